@@ -1,6 +1,9 @@
 """Broken drivers: for each check of the conformance suite, one that must fail it.
 
 Each is a correct driver with one bug that a patch adds. Real drivers have had these bugs.
+
+The checks run at the same time and share the patches. So a patch must keep its state for each driver,
+node or claim separately.
 """
 
 from __future__ import annotations
@@ -27,7 +30,8 @@ from draplugin import (
 from draplugin.driver import claims, claimservice, overlap, plugin, wire
 from draplugin.driver.claimservice import ClaimService
 from draplugin.driver.model import PreparedClaim
-from draplugin.kube import RESOURCECLAIMS, Change, NotFound
+from draplugin.driver.slices.plan import Plan
+from draplugin.kube import RESOURCECLAIMS, NotFound
 
 DRIVER = "fortune.example.com"
 DriverFactory = Callable[[NodeEnvironment], AbstractAsyncContextManager[object]]
@@ -98,14 +102,17 @@ async def publishes_without_owner() -> AsyncIterator[DriverFactory]:
 
 
 @breaks("test_a_deleted_slice_is_created_again")
-async def ignores_deleted_slices() -> AsyncIterator[DriverFactory]:
-    original = SlicePublisher._on_change
+async def writes_slices_only_once() -> AsyncIterator[DriverFactory]:
+    original, written = SlicePublisher._write, set[SlicePublisher]()
 
-    def ignore_deletions(self: SlicePublisher, change: Change) -> None:
-        if change.kind != "deleted":
-            original(self, change)
+    # A publisher that only ignored the event would still notice an early deletion, because it reads
+    # the slices again after each write.
+    async def once(self: SlicePublisher, writes: Plan) -> None:
+        if self not in written:
+            await original(self, writes)
+            written.add(self)
 
-    with mock.patch.object(SlicePublisher, "_on_change", ignore_deletions):
+    with mock.patch.object(SlicePublisher, "_write", once):
         yield driver()
 
 
@@ -224,28 +231,21 @@ async def prepares_devices_twice() -> AsyncIterator[DriverFactory]:
 
 @breaks("test_unprepare_removes_the_cdi_devices")
 async def leaves_cdi_files() -> AsyncIterator[DriverFactory]:
-    prepared: set[str] = set()
+    # The file remains until the driver starts again, with another store.
+    written_by: dict[str, cdi.Store] = {}
     write, begin, finish = cdi.Store.write, cdi.Store.begin_unprepare, cdi.Store.finish_unprepare
 
     def recorded(self: cdi.Store, claim: ClaimRef, devices: Sequence[Prepared]) -> PreparedClaim:
-        prepared.add(claim.uid)
+        written_by[claim.uid] = self
         return write(self, claim, devices)
 
     def kept(original: Any) -> Any:
-        return lambda self, uid: None if uid in prepared else original(self, uid)
-
-    # The driver unprepares the device but leaves the file until its next start.
-    start = Plugin.start
-
-    async def start_without_files(self: Plugin) -> None:
-        prepared.clear()
-        await start(self)
+        return lambda self, uid: None if written_by.get(uid) is self else original(self, uid)
 
     with (
         mock.patch.object(cdi.Store, "write", recorded),
         mock.patch.object(cdi.Store, "begin_unprepare", kept(begin)),
         mock.patch.object(cdi.Store, "finish_unprepare", kept(finish)),
-        mock.patch.object(Plugin, "start", start_without_files),
         mock.patch.object(overlap, "refuse_overlap", _refuse_without_files()),
     ):
         yield driver()

@@ -491,11 +491,13 @@ spec:
         readinessProbe:
           exec:
             command:
-            - sh
-            - -c
-            - '[ ! -e /var/lib/bluetooth/restored ] || exec dbus-send --system --print-reply
-              --reply-timeout=5000 --dest=org.bluez / org.freedesktop.DBus.Peer.Ping'
-          failureThreshold: 3
+            - dbus-send
+            - --system
+            - --print-reply
+            - --reply-timeout=5000
+            - --dest=org.bluez
+            - /
+            - org.freedesktop.DBus.Peer.Ping
           periodSeconds: 30
           timeoutSeconds: 10
         resources:

@@ -12,10 +12,10 @@ spec:
     spec:
       initContainers:
         # Without a startup probe, because the operator starts after this container, and bluetoothd waits for the
-        # operator. The probes succeed until then, but not while bluetoothd refuses to start.
+        # operator. Until then the container is alive, but not ready.
         - name: bluetoothd
           # Its main loop answers. The call does not reach a radio.
-          livenessProbe: &bluetoothd
+          livenessProbe:
             exec:
               command:
                 - sh
@@ -27,8 +27,11 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 3
           readinessProbe:
-            <<: *bluetoothd
+            exec:
+              command: [dbus-send, --system, --print-reply, --reply-timeout=5000, --dest=org.bluez, /,
+                        org.freedesktop.DBus.Peer.Ping]
             periodSeconds: 30
+            timeoutSeconds: 10
       containers:
         - name: operator
           startupProbe:

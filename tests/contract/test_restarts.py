@@ -3,24 +3,30 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import AsyncIterator
 
 import pytest
 import pytest_asyncio
+from bluetooth_operator.kinds.resources import ADAPTERS
 from cluster.node import Node
-from draplugin.kube import NAMESPACES, NODES, PODS, SECRETS, NotFound
+from draplugin.kube import NAMESPACES, NODES, PODS, SECRETS, NotFound, Object
+from draplugin.kube.resources import uid_of
 from e2e import permissions
 from e2e.installation import (
     OPERATOR,
     RELAY,
     Installation,
+    container_statuses,
     delete_everything,
     install,
+    is_ready,
     uninstall,
     wait_until_rolled_out,
 )
-from e2e.scenario import Scenario
+from e2e.scenario import Scenario, condition
 from e2e.system import NAMESPACE
+from e2e.waiting import until
 
 from .test_devices import identity
 
@@ -76,6 +82,36 @@ async def test_the_player_plays_on_after_bluetoothd_was_killed(
     await turn_on(player)
     await player.press()
     assert await identity(player) == before
+
+
+async def test_a_new_operator_pod_is_never_ready_while_another_program_uses_bluetooth(
+    gamepad: Scenario, product: Installation
+) -> None:
+    (old,) = await product.pods(OPERATOR)
+
+    async def read_new_pods() -> list[Object]:
+        return [pod for pod in await product.pods(OPERATOR) if uid_of(pod) != uid_of(old)]
+
+    def has_refused_twice(pods: list[Object]) -> bool:
+        statuses = {status["name"]: status for pod in pods for status in container_statuses(pod)}
+        bluetoothd = statuses.get("bluetoothd", {})
+        assert not bluetoothd.get("ready")
+        assert not any(map(is_ready, pods))
+        return bool(bluetoothd.get("restartCount", 0) >= 2)
+
+    with socket.socket(socket.AF_BLUETOOTH, socket.SOCK_SEQPACKET, socket.BTPROTO_L2CAP):
+        await gamepad.api.delete(PODS, old["metadata"]["name"], NAMESPACE)
+        await until(
+            "two refusals", read_new_pods, has_refused_twice, logs=product.logs, seconds=400
+        )
+        await gamepad.wait_for(
+            "the command that stops the node's own bluetoothd",
+            ADAPTERS,
+            gamepad.adapter,
+            lambda adapter: "systemctl mask" in condition(adapter, "Ready")["message"],
+        )
+    await product.wait_until_replaced(OPERATOR, old)
+    await turn_on(gamepad)
 
 
 async def test_the_player_plays_on_while_operator_and_relay_are_updated(

@@ -50,6 +50,10 @@ _READY_TIMEOUT = 300.0
 _POLL = 0.5
 # An emulated machine has enough memory but a slow CPU, so let Go collect garbage less often.
 _GO_ENVIRONMENT = {"GOGC": "400"}
+# Both are much longer than the kernel's defaults, because QEMU empties its caches of addresses and of
+# code at each switch to another process.
+_TIME_SLICE_NANOSECONDS = 16_000_000
+_TIMER_SLACK_NANOSECONDS = 10_000_000
 
 
 class NodeError(RuntimeError):
@@ -221,6 +225,7 @@ class Node:
         # The kubelet and the containers have to see each other's mounts.
         _run(["mount", "--make-rshared", "/"])
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
+        Path("/sys/kernel/debug/sched/base_slice_ns").write_text(str(_TIME_SLICE_NANOSECONDS))
         _run(_route_service(self.api.server))
         for name in nodeconfig.CDI_FOLDERS:
             Path(name).mkdir(parents=True, exist_ok=True)
@@ -254,6 +259,7 @@ class Node:
     ) -> None:
         path = None if program is None else _find(program)
         self._processes[name] = self._group.spawn(name, arguments, path, environment)
+        _wake_rarely(self._processes[name].pid)
 
     def _stop(self, name: str) -> None:
         self._group.stop(self._processes.pop(name), 15.0)
@@ -327,6 +333,16 @@ def _route_service(server: str) -> list[str]:
     service = ["--destination", KUBERNETES_SERVICE, "--protocol", "tcp", "--dport", "443"]
     target = ["--jump", "DNAT", "--to-destination", urlsplit(server).netloc]
     return ["iptables", "--table", "nat", "--append", "OUTPUT", *service, *target]
+
+
+def _wake_rarely(pid: int) -> None:
+    """Let a new process, and the threads and processes that it starts, rarely interrupt others.
+
+    Otherwise a busy Go program wakes a thread every 20 microseconds (runtime/proc.go, sysmon). The
+    containers inherit these settings, so do not measure delays in a pod of this node.
+    """
+    Path(f"/proc/{pid}/timerslack_ns").write_text(str(_TIMER_SLACK_NANOSECONDS))
+    os.sched_setscheduler(pid, os.SCHED_BATCH, os.sched_param(0))
 
 
 def _accepts_connections() -> bool:

@@ -7,6 +7,8 @@ mount -t sysfs none /sys
 mount -t cgroup2 none /sys/fs/cgroup
 # containerd only uses AppArmor if it can read this.
 mount -t securityfs none /sys/kernel/security
+# For the settings of the scheduler.
+mount -t debugfs none /sys/kernel/debug
 mkdir -p /dev/pts /dev/shm
 mount -t devpts -o gid=5,mode=620,ptmxmode=666 none /dev/pts
 for place in /dev/shm /run /tmp /var/lib/bluetooth; do

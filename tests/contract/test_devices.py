@@ -455,7 +455,8 @@ async def player(gamepad: Scenario, client: Api) -> AsyncIterator[Scenario]:
     await start_reader(gamepad, through_class(claim, "gamepad"))
     yield gamepad
     await gamepad.end_pod()
-    assert stick(gamepad) == (0, 0), "the axis did not go back to the values of the device"
+    # The operator restores the values of the device in its next pass after the unprepare.
+    await wait_for_stick(gamepad, 0, 0)
 
 
 class TestAPodWithAClaimThroughAClass:

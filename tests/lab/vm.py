@@ -425,7 +425,7 @@ class Machine:
             # QEMU 7.2 finds translated code by its virtual address. With random addresses it translates
             # each program and library again at each start, which then takes 2 to 5 times as long.
             " norandmaps"
-            # Debian also enables TOMOYO, IMA and others, which have no policy but see each open file.
+            # Debian also enables TOMOYO and others, which have no policy but check each opened file.
             " lsm=landlock,yama,apparmor"
             f" random.trust_cpu=on tsc=reliable rdinit=/init {self.options.append}"
         )

@@ -273,4 +273,5 @@ async def wait_for_stick(scenario: Scenario, fuzz: int, flat: int) -> None:
         return stick(scenario)
 
     expected = f"fuzz {fuzz} and flat {flat}"
-    await until(expected, read_stick, (fuzz, flat).__eq__, logs=scenario.logs)
+    # Much less than the minute after which the operator makes a pass without any event.
+    await until(expected, read_stick, (fuzz, flat).__eq__, logs=scenario.logs, seconds=15)

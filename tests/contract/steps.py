@@ -17,6 +17,7 @@ from e2e.scenario import DOMAIN, Scenario, condition
 from e2e.waiting import until
 from evdev import ecodes
 from lab.controllers import Remote
+from lab.radio import Dongle
 
 OPERATOR_IMAGE = "bluetooth-operator:0.1.0"
 READER = ["/usr/bin/python3", "-S", "-u", "/pad_reader.py", "--all"]
@@ -93,6 +94,20 @@ async def wait_for_devices(api: Api, logs: Path, expected: set[str]) -> None:
         return set(await devices(api))
 
     await until(f"the devices {expected}", read_names, expected.__eq__, logs=logs)
+
+
+async def wait_for_taint(api: Api, logs: Path, name: str) -> dict[str, Mapping[str, Any]]:
+    """Wait until this device has a taint, and return all devices of that version of the slice."""
+    return await until(
+        f"{name} has a taint", lambda: devices(api), lambda found: taints(found[name]), logs=logs
+    )
+
+
+async def wait_for_attributes(scenario: Scenario, expected: Mapping[str, Any]) -> None:
+    """Wait until the device has exactly these attributes, which are published later than taints."""
+    await scenario.wait_for_device(
+        f"the attributes {expected}", lambda device: attributes(device) == expected
+    )
 
 
 async def wait_for_event(scenario: Scenario, node: Node, pod: str, text: str) -> None:
@@ -209,6 +224,16 @@ async def without_kubelet(node: Node) -> AsyncIterator[None]:
         yield
     finally:
         await asyncio.to_thread(node.start_kubelet)
+
+
+@asynccontextmanager
+async def unplugged(dongle: Dongle) -> AsyncIterator[None]:
+    """Unplug the radio while the block runs. The next tests have it again, also after a failure."""
+    await asyncio.to_thread(dongle.unplug)
+    try:
+        yield
+    finally:
+        await asyncio.to_thread(dongle.plug)
 
 
 def events(lines: list[str], prefix: str) -> list[list[str]]:

@@ -33,7 +33,7 @@ from draplugin.kube import (
     Object,
 )
 from e2e import load
-from e2e.installation import OPERATOR, PRODUCT, RELAY, Installation
+from e2e.installation import OPERATOR, PRODUCT, RELAY, Installation, container_statuses
 from e2e.plugin import Plugin
 from e2e.scenario import DOMAIN, DUALSENSE, ControllerModel, Scenario, condition
 from e2e.system import DEPLOY, NAMESPACE
@@ -59,9 +59,12 @@ from .steps import (
     stick,
     taints,
     through_class,
+    unplugged,
+    wait_for_attributes,
     wait_for_devices,
     wait_for_event,
     wait_for_stick,
+    wait_for_taint,
     wait_until_connected,
     wait_until_unschedulable,
     with_admin_access,
@@ -116,16 +119,11 @@ async def test_the_slice_is_deleted_only_while_no_adapter_has_answered_and_nothi
 ) -> None:
     """The operator forgets an unplugged radio when its Adapter is deleted."""
     bus = f"{adapter}-media"
-    await asyncio.to_thread(dongle.unplug)
-
-    async def read_taints() -> set[tuple[str, str]]:
-        return taints((await devices(client))[bus])
-
-    await until("the bus has a taint", read_taints, bool, logs=product.logs)
-    await client.delete(ADAPTERS, adapter)
-    await wait_for_devices(client, product.logs, set())
-    assert not [item for item in await client.list(RESOURCESLICES) if is_own(item)]
-    await asyncio.to_thread(dongle.plug)
+    async with unplugged(dongle):
+        await wait_for_taint(client, product.logs, bus)
+        await client.delete(ADAPTERS, adapter)
+        await wait_for_devices(client, product.logs, set())
+        assert not [item for item in await client.list(RESOURCESLICES) if is_own(item)]
     await wait_for_devices(client, product.logs, {bus})
 
 
@@ -246,10 +244,9 @@ async def test_the_operator_writes_one_slice_per_node_with_two_kinds_of_device(
 
 
 async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact(
-    gamepad: Scenario, remote: Scenario, client: Api
+    gamepad: Scenario, remote: Scenario
 ) -> None:
-    published = await devices(client)
-    assert attributes(published[gamepad.name]) == {
+    of_gamepad = {
         "address": gamepad.address,
         "connected": False,  # it keeps its classes while it sleeps
         **DUALSENSE_BOND,
@@ -257,7 +254,7 @@ async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact
         "accelerometer": True,
         "touchpad": True,
     }
-    assert attributes(published[remote.name]) == {
+    of_remote = {
         "address": remote.address,
         "connected": True,
         "name": "Remote",
@@ -270,6 +267,8 @@ async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact
         "key": True,
         "mouse": True,
     }
+    await wait_for_attributes(gamepad, of_gamepad)
+    await wait_for_attributes(remote, of_remote)
 
 
 async def test_a_sleeping_controller_has_one_taint(
@@ -624,7 +623,10 @@ async def test_invalid_parameters_are_refused_when_the_claim_is_prepared(
         await client.create(PODS, gamepad.pod_manifest(name, name))
     for name, (_, message) in REFUSED.items():
         await wait_for_event(gamepad, node_in_guest, name, message)
-        pod = await client.get(PODS, name, gamepad.namespace)
+        # The kubelet sends events and statuses independently of each other.
+        pod = await gamepad.wait_for(
+            f"pod {name} has a status", PODS, name, container_statuses, gamepad.namespace
+        )
         (container,) = pod["status"]["containerStatuses"]
         assert container["state"]["waiting"]["reason"] == "ContainerCreating"
         await client.delete(PODS, name, gamepad.namespace)
@@ -654,16 +656,22 @@ async def test_a_departed_adapter_taints_everything_until_it_returns(
     """The sound server of the test before runs on."""
     bus = f"{gamepad.adapter}-media"
     known = attributes((await devices(client))[gamepad.name])
-    await asyncio.to_thread(dongle.unplug)
-    await gamepad.controller.vanish()
-    await gamepad.wait_until_tainted("disconnected")
-    published = await devices(client)
+    async with unplugged(dongle):
+        await gamepad.controller.vanish()
+        # bluetoothd removes the devices before their adapter (src/adapter.c, adapter_remove), so the
+        # gamepad can have its taint before the operator knows that the radio has departed.
+        published = await wait_for_taint(client, gamepad.logs, bus)
+        await gamepad.wait_for(
+            "the Adapter says that its radio is unplugged",
+            ADAPTERS,
+            gamepad.adapter,
+            lambda adapter: condition(adapter, "Ready")["reason"] == "AdapterRemoved",
+        )
     assert set(published) == {gamepad.name, bus}
     assert attributes(published[gamepad.name]) == known | {"connected": False}
     assert taints(published[gamepad.name]) == {(f"{DOMAIN}/disconnected", "NoExecute")}
     assert taints(published[bus]) == {(f"{DOMAIN}/disconnected", "NoSchedule")}
 
-    await asyncio.to_thread(dongle.plug)
     await gamepad.wait_for_adapter()
     await gamepad.wake()
     assert not taints((await devices(client))[bus])

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Protocol
 
+from bluetooth_operator.kinds.bond_secret import parse_secret
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import (
     PODS,
@@ -186,10 +187,11 @@ class Scenario:
         return await self.wait_until_paired(name)
 
     async def wait_until_stored(self) -> Object:
-        """Wait until a Secret holds the bond and the snapshots of the input nodes."""
+        """Wait until a Secret holds the bond and the snapshots of all input nodes."""
 
         def is_complete(secret: Object) -> bool:
-            return {"info", "nodes.json"} <= set(secret.get("data") or {})
+            bond = parse_secret(secret)
+            return "info" in bond.files and len(bond.snapshots) == self.model.input_nodes
 
         return await self.wait_for(
             "the bond is in a Secret",

@@ -103,6 +103,21 @@ def test_a_pad_stays_listed_by_its_stored_bond_when_its_radio_is_unplugged(build
     assert bus.taints == (Taint("bluetooth.liken.sh/disconnected", "NoSchedule"),)
 
 
+def test_the_media_bus_is_tainted_in_the_pass_that_no_longer_finds_its_radio(build: Any) -> None:
+    """bluetoothd removes the devices of an unplugged radio first, and a pass can see each step."""
+    cluster = build.cluster(bonds=[build.stored(build.pad_node)])
+    steps = (
+        build.world(cluster=cluster, device=build.pad()),
+        build.world(cluster=cluster),
+        build.world(cluster=cluster, adapter=None),
+    )
+    assert [[device.taints for device in devices(world)] for world in steps] == [
+        [(), ()],
+        [(DISCONNECTED,), ()],
+        [(DISCONNECTED,), (Taint(DISCONNECTED.key, "NoSchedule"),)],
+    ]
+
+
 def test_without_a_radio_and_without_a_bond_nothing_is_listed(build: Any) -> None:
     assert devices(build.world(adapter=None, cluster=build.cluster(adapters=[]))) == ()
 

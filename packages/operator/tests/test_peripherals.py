@@ -212,6 +212,17 @@ def test_conditions(build: Any, facts: dict[str, Any], expected: tuple[str, ...]
     )
 
 
+def test_a_bond_is_not_reported_as_missing_while_its_radio_is_being_unplugged(build: Any) -> None:
+    """bluetoothd has switched the radio off and removed the device, and still shows the radio."""
+    cluster = build.cluster(
+        peripherals=[build.peripheral_object()], bonds=[build.stored(build.pad_node)]
+    )
+    facts = {"adapter": build.radio(powered=False), "cluster": cluster}
+    before = build.world(device=build.pad(connected=False), **facts)
+    assert conditions(before)["Bonded"] == ("True", "Bonded")
+    assert conditions(build.world(**facts))["Bonded"] == ("Unknown", "AdapterPoweredOff")
+
+
 AFTER_RESTARTS = {
     "asleep": (Reason.ASLEEP, "Asleep", False),
     "out of range": (Reason.LINK_LOST, "LinkLost", None),

@@ -181,7 +181,10 @@ def _ready(peripheral: Peripheral, needed: Sequence[Condition]) -> Condition:
 
 def _bonded(world: World, controller: Controller, link: Link | None) -> Condition:
     problem = radio_problem(world, controller.adapter)
-    if problem is not None and controller.adapter not in world.radios():
+    # While a radio is being unplugged, bluetoothd shows it switched off and without its devices
+    # (src/adapter.c, adapter_remove). That says nothing about their bonds.
+    is_shown = controller.device is not None and controller.adapter in world.radios()
+    if problem is not None and not is_shown:
         return condition("Bonded", None, *problem)
     if controller.bonded and link is not None and link.key_missing:
         message = (

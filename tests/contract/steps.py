@@ -269,6 +269,7 @@ async def start_sound_server(scenario: Scenario) -> None:
     claim, pod = sound_server(scenario)
     await scenario.api.create(RESOURCECLAIMS, claim)
     await scenario.api.create(PODS, pod)
+    await scenario.wait_until_started("sound")
     lines = await scenario.wait_for_output(
         "what the sound server can do", lambda lines: len(lines) == 3, "sound"
     )

@@ -298,9 +298,9 @@ class Scenario:
         await self.api.create(PODS, self.pod_manifest(name))
         return await self.wait_until_running(name)
 
-    async def wait_until_running(self, name: str = "player") -> Object:
-        """Wait until the pod is Running and has opened its device nodes."""
-        running = await self.wait_for(
+    async def wait_until_started(self, name: str) -> Object:
+        """Wait until the pod is Running. Before that, `output` can be that of an earlier pod."""
+        return await self.wait_for(
             f"pod {name} is Running",
             PODS,
             name,
@@ -308,6 +308,10 @@ class Scenario:
             self.namespace,
             POD_SECONDS,
         )
+
+    async def wait_until_running(self, name: str = "player") -> Object:
+        """Wait until the pod is Running and has opened its device nodes."""
+        running = await self.wait_until_started(name)
         await self.wait_for_output(
             f"the pod reads {self.model.input_nodes} input nodes",
             lambda lines: (

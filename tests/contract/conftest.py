@@ -114,11 +114,13 @@ async def gamepad(
 async def remote(
     gamepad: Scenario, product: Installation, client: Api, room: str, adapter: str
 ) -> AsyncIterator[Scenario]:
-    """A paired and connected remote with a cursor, while the gamepad sleeps. A test unpairs it.
+    """A paired and connected remote with a cursor, while the gamepad sleeps.
 
     btvirt can connect only one controller at a time: it numbers the connections of each side from 1
     and forwards data with the number of the sender (bluez 5.87, emulator/btdev.c, conn_new).
     """
     await gamepad.sleep()
     async with Remote(product.logs, cursor=True) as controller:
-        yield await _pair(controller, REMOTE, product, client, room, adapter)
+        scenario = await _pair(controller, REMOTE, product, client, room, adapter)
+        yield scenario
+        await scenario.unpair()

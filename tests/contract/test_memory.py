@@ -25,12 +25,19 @@ LISTED = 16  # the most devices that a request lists
 
 
 @pytest_asyncio.fixture(loop_scope="module")
-async def controllers(client: Api, adapter: str) -> AsyncIterator[None]:
+async def controllers(product: Installation, client: Api, adapter: str) -> AsyncIterator[None]:
     """The bonds of sixteen controllers."""
     await load.store_controllers(client, Address(adapter))
     yield
     for item in await client.list(PERIPHERALS):
         await client.delete(PERIPHERALS, item["metadata"]["name"])
+    # Only a running operator unpairs them, and the next fixture to end uninstalls it.
+    await until(
+        "no Peripheral is left",
+        lambda: client.list(PERIPHERALS),
+        lambda left: not left,
+        logs=product.logs,
+    )
 
 
 async def test_no_container_reaches_its_limit_with_sixteen_controllers_and_three_thousand_devices(

@@ -54,6 +54,7 @@ _GO_ENVIRONMENT = {"GOGC": "400"}
 # code at each switch to another process.
 _TIME_SLICE_NANOSECONDS = 16_000_000
 _TIMER_SLACK_NANOSECONDS = 10_000_000
+_WEIGHT_OF_PODS = 1000
 
 
 class NodeError(RuntimeError):
@@ -213,7 +214,7 @@ class Node:
     def stop(self) -> None:
         """Stop all processes, then kill the remaining containers."""
         self._group.close()
-        for name in ("kubepods", "containerd"):
+        for name in (nodeconfig.PODS_CGROUP, "containerd"):
             with contextlib.suppress(OSError):
                 (_CGROUP / name / "cgroup.kill").write_text("1")
 
@@ -226,6 +227,7 @@ class Node:
         _run(["mount", "--make-rshared", "/"])
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
         Path("/sys/kernel/debug/sched/base_slice_ns").write_text(str(_TIME_SLICE_NANOSECONDS))
+        _prefer_pods()
         _run(_route_service(self.api.server))
         for name in nodeconfig.CDI_FOLDERS:
             Path(name).mkdir(parents=True, exist_ok=True)
@@ -333,6 +335,20 @@ def _route_service(server: str) -> list[str]:
     service = ["--destination", KUBERNETES_SERVICE, "--protocol", "tcp", "--dport", "443"]
     target = ["--jump", "DNAT", "--to-destination", urlsplit(server).netloc]
     return ["iptables", "--table", "nat", "--append", "OUTPUT", *service, *target]
+
+
+def _prefer_pods() -> None:
+    """Create the cgroup of all pods, which gets most of the processor time when that is short.
+
+    On two processors the kubelet gives all pods together a weight of 79, while the tests, udevd, the
+    kubelet and containerd have 100 each. Emulated, these can use both processors. The operator and the
+    relay then waited for seconds and lost their connection, which taints every controller.
+    """
+    controllers = (_CGROUP / "cgroup.controllers").read_text().split()
+    (_CGROUP / "cgroup.subtree_control").write_text(" ".join(f"+{name}" for name in controllers))
+    pods = _CGROUP / nodeconfig.PODS_CGROUP
+    pods.mkdir(exist_ok=True)
+    (pods / "cpu.weight").write_text(str(_WEIGHT_OF_PODS))
 
 
 def _wake_rarely(pid: int) -> None:

@@ -14,6 +14,8 @@ CNI_PLUGINS = "/usr/lib/cni"
 # The default folders of CDI. /var/run is a link to /run.
 CDI_FOLDERS = ("/var/run/cdi", "/etc/cdi")
 CONTAINERD_SOCKET = "/run/containerd/containerd.sock"
+# The parent of the kubelet's own cgroup kubepods, whose weight it sets again at each start.
+PODS_CGROUP = "pods"
 
 
 def containerd() -> str:
@@ -61,6 +63,7 @@ def kubelet(folder: Path, feature_gates: Mapping[str, bool]) -> str:
             "tlsPrivateKeyFile": f"{folder}/kubelet.key",
             "containerRuntimeEndpoint": f"unix://{CONTAINERD_SOCKET}",
             "cgroupDriver": "cgroupfs",
+            "cgroupRoot": f"/{PODS_CGROUP}",
             "clusterDNS": ["10.96.0.10"],
             "clusterDomain": "cluster.local",
             "failSwapOn": False,

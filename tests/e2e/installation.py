@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster.node import Node
+from cluster.nodeconfig import PODS_CGROUP
 from draplugin.kube import PODS, Api, Object
 
 from e2e.system import DEPLOY, NAMESPACE
@@ -19,7 +20,7 @@ PRODUCT, PRODUCT_FOR_LIKEN = DEPLOY / "install.yaml", DEPLOY / "install-liken.ya
 CRDS, DEVICE_CLASS = DEPLOY / "crds.yaml", DEPLOY / "samples/bluetooth-input/deviceclass.yaml"
 RADIO_LABEL = "bluetooth.liken.sh/radio=true"
 
-_CGROUPS = Path("/sys/fs/cgroup/kubepods")
+_CGROUPS = Path("/sys/fs/cgroup", PODS_CGROUP)
 _POD_LOGS = Path("/var/log/pods")
 # In an emulated machine each start of Python takes seconds, and a pod has several.
 _ROLLOUT_SECONDS = 400.0

@@ -6,7 +6,6 @@ The HID usages are from the HID Usage Tables 1.5, pages 0x07 (keyboard) and 0x0C
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import string
 import struct
 from typing import Any
@@ -131,18 +130,21 @@ class RemotePeer(Peer):
         await self._stop_advertising()
 
     async def _stop_advertising(self) -> None:
-        # A connection that has just been made has stopped it already: COMMAND_DISALLOWED.
-        with contextlib.suppress(HCI_Error):
+        try:
+            await self.device.stop_advertising()
+        except HCI_Error:
+            # A connection has stopped it already: COMMAND_DISALLOWED. bumble 0.0.236 overlooks that if
+            # the host connects before AdvertisingSet.start has returned, and then never starts again.
+            self.device.legacy_advertising_set.enabled = False
             await self.device.stop_advertising()
 
     async def _advertise(self) -> None:
         """Start advertising repeatedly, because btvirt delivers only one packet for each start."""
         while self.lost_keys or not self.link:
             if not self.link:
+                await self._stop_advertising()
                 await self.device.start_advertising(auto_restart=False)
             await asyncio.sleep(_ADVERTISING_SECONDS)
-            if not self.link:
-                await self._stop_advertising()
 
     async def lose_keys(self) -> None:
         await self.device.keystore.delete_all()

@@ -25,6 +25,7 @@ from uinputrelay.engine import Engine
 from uinputrelay.hidparents import Selection
 from uinputrelay.mirror import Mirror
 from uinputrelay.mirrorspec import mirror_spec
+from uinputrelay.waiting import COMPILED
 
 RATES = (1000, 8000)  # events/s; a frame has four
 SECONDS = 2
@@ -60,6 +61,8 @@ class Run:
 
 def main() -> int:
     """Start all relays, measure them and print the results."""
+    if not COMPILED.exists():
+        print(f"Without {COMPILED.name} the relay is slower. `./dev nox -s bench` builds it.")
     with ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory())
         program = Path(folder, "relay")

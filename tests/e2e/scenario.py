@@ -12,9 +12,10 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Protocol
+from typing import Any, Protocol, cast
 
 from bluetooth_operator.kinds.bond_secret import parse_secret
+from bluetooth_operator.kinds.form import RawObject
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import (
     PODS,
@@ -190,7 +191,7 @@ class Scenario:
         """Wait until a Secret holds the bond and the snapshots of all input nodes."""
 
         def is_complete(secret: Object) -> bool:
-            bond = parse_secret(secret)
+            bond = parse_secret(cast("RawObject", secret))
             return "info" in bond.files and len(bond.snapshots) == self.model.input_nodes
 
         return await self.wait_for(

@@ -44,8 +44,9 @@ def virtual_radios(logs: Path, request: pytest.FixtureRequest) -> Iterator[Virtu
 
 @pytest.fixture
 def bluetoothd(logs: Path, system_bus: Bus, virtual_radios: VirtualRadios) -> Iterator[Bluetoothd]:
-    """The real bluetoothd, without bonds. Its adapter is already on the system bus."""
-    daemon = Bluetoothd(logs)
+    """The real bluetoothd, without bonds. Its adapters are on the system bus and switched on."""
+    # If btvirt makes no radio for the kernel, the test has a dongle.
+    daemon = Bluetoothd(logs, adapters=virtual_radios.count or 1)
     daemon.forget()
     with daemon:
         yield daemon

@@ -303,13 +303,16 @@ class Bluetoothd(_Service):
         self.daemon = Daemon("bluetoothd", argv, logs)
 
     def start(self) -> None:
-        """Start bluetoothd and wait until its adapters are on the bus."""
+        """Start bluetoothd and wait until its adapters are on the bus and none is being switched on."""
         self.daemon.launch(self._environment)
-        self.daemon.wait_until(self._has_adapters, "adapter on the bus")
+        self.daemon.wait_until(self._has_started, "usable adapter on the bus")
 
-    def _has_adapters(self) -> bool:
+    def _has_started(self) -> bool:
         objects = _managed_objects(self._environment)
-        return objects.count('"org.bluez.Adapter1"') >= self.adapters
+        # An adapter appears while AutoEnable is still switching it on. In that PowerState bluetoothd
+        # answers Busy to a client that sets Powered (bluez 5.87, src/adapter.c).
+        switching = '"off-enabling"' in objects
+        return objects.count('"org.bluez.Adapter1"') >= self.adapters and not switching
 
     def forget(self) -> None:
         """Delete all bonds. bluetoothd must not be running."""

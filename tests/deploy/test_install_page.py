@@ -43,6 +43,16 @@ def install(kubectl: Kubectl) -> None:
         kubectl(*command)
 
 
+def read_every_kind(kubectl: Kubectl) -> None:
+    """Wait until the API server has a cache of each kind, as it has while an operator runs.
+
+    Otherwise its first attempt to delete a kind fails. If the next one has a conflict, it tries again
+    only after up to five minutes (Kubernetes 1.37, CRDFinalizer.sync in crd_finalizer.go).
+    """
+    # A list in chunks does not wait for the cache.
+    kubectl("get", "adapters,peripherals,pairingrequests", "-A", "--chunk-size=0")
+
+
 def uninstall(kubectl: Kubectl, start: str, end: str) -> None:
     for command in commands(start, end):
         kubectl(*command, timeout=120)
@@ -66,5 +76,6 @@ def test_a_cluster_can_be_left_with_the_pairings_or_without_anything(kubectl: Ku
     install(kubectl)
     kubectl("get", BOND, PAD, "-n", "bluetooth-system")
 
+    read_every_kind(kubectl)
     uninstall(kubectl, "**Delete everything.**", "The first command")
     assert remaining(kubectl) == ""

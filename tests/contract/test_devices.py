@@ -283,7 +283,8 @@ async def test_a_controller_carries_the_classes_that_udevadm_info_prints_for_it(
     remote: Scenario, client: Api
 ) -> None:
     (node,) = remote.input_nodes()
-    command = ("udevadm", "info", "--query=property", node)
+    # The relay waits only a second for udevd, so the classes can be published before that has run.
+    command = ("udevadm", "info", "--wait-for-initialization=120", "--query=property", node)
     printed = await asyncio.to_thread(subprocess.check_output, command, text=True)
     classes = {name for name in inputid.CLASSES if f"ID_INPUT_{name.upper()}=1" in printed.split()}
     assert classes == {"key", "mouse"}
@@ -313,10 +314,17 @@ async def test_each_secret_holds_the_files_of_bluez_byte_for_byte_and_names_the_
     (pod,) = await product.pods(OPERATOR)
     read = ("exec", "-n", NAMESPACE, pod["metadata"]["name"], "-c", "bluetoothd", "--")
     script = 'for path; do base64 -w0 "$path"; echo; done'
-    on_disk = await asyncio.to_thread(
-        node_in_guest.kubectl, *read, "sh", "-c", script, "sh", *paths
-    )
-    assert [secret["data"][name] for name in files] == on_disk.split()
+
+    async def differing_files() -> list[str]:
+        stored = (await client.get(SECRETS, secret["metadata"]["name"], NAMESPACE))["data"]
+        on_disk = await asyncio.to_thread(
+            node_in_guest.kubectl, *read, "sh", "-c", script, "sh", *paths
+        )
+        contents = zip(files, on_disk.split(), strict=True)
+        return [name for name, content in contents if stored.get(name) != content]
+
+    # The operator copies a file some time after bluetoothd has written it.
+    await until("no file differs", differing_files, lambda names: not names, logs=product.logs)
 
 
 async def return_with_other_numbers(scenario: Scenario) -> None:

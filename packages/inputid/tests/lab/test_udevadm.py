@@ -34,6 +34,8 @@ def _udevd_paused() -> Iterator[None]:
     subprocess.run(["udevadm", "control", "--stop-exec-queue"], check=True)
     yield
     subprocess.run(["udevadm", "control", "--start-exec-queue"], check=True)
+    # The queued events take up to minutes, and the devices of the next test would wait behind them.
+    subprocess.run(["udevadm", "settle", "--timeout=300"], check=True)
 
 
 @pytest.fixture(scope="module")

@@ -2,7 +2,8 @@
 
 The model: a mirror has exactly the pressed keys of its device, if EV_KEY is desired. It keeps its
 number while it is desired and the relay runs, and also over a restart if the number is reserved. No
-mirror ever has a number that is reserved for another one.
+mirror ever has a number that is reserved for another one. When a reservation ends, the mirror is
+replaced, so that the last pod cannot read the keys of the next one. The new one may have another number.
 """
 
 from __future__ import annotations
@@ -64,8 +65,12 @@ class Machine(RuleBasedStateMachine):
 
     @rule(address=ADDRESSES)
     def release(self, address: str) -> None:
-        self.reserved.pop(address, None)
+        used = set[str | None]()
+        if self.reserved.pop(address, None) and address in self.types:
+            used = {node.device for node in self.bench.nodes(address)}
+            del self.numbers[address]
         self._apply()
+        assert not used & {node.device for node in self.bench.nodes()}
 
     @rule(address=ADDRESSES)
     def plug(self, address: str) -> None:
@@ -154,6 +159,22 @@ class Machine(RuleBasedStateMachine):
             source.unplug()
         if hasattr(self, "bench"):
             self.bench.close()
+
+
+def test_the_end_of_a_reservation_matches_the_model() -> None:
+    """Few random sequences have these steps."""
+    machine = Machine()
+    try:
+        machine.start()
+        machine.set_types(address=ADDRESS, types=None)
+        machine.plug(address=ADDRESS)
+        machine.reserve(address=ADDRESS)
+        machine.press(address=ADDRESS, button=BTN_SOUTH, down=True)
+        machine.a_mirror_has_the_pressed_keys_of_its_device()
+        machine.release(address=ADDRESS)
+        machine.a_mirror_has_the_pressed_keys_of_its_device()
+    finally:
+        machine.teardown()
 
 
 @pytest.mark.timeout(600)

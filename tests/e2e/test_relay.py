@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import closing, suppress
 from pathlib import Path
@@ -9,6 +10,7 @@ from pathlib import Path
 import evdev
 import pytest
 from evdev import ecodes
+from lab import inputs
 from lab.bluez import Bluetoothctl
 from lab.controllers import DualSense
 from lab.radio import FIRST_RADIO
@@ -50,6 +52,7 @@ async def wait_for_nodes(
 
 async def tap_and_read(reader: evdev.InputDevice[str], pad: DualSense) -> None:
     """Tap BTN_SOUTH and wait until the reader has received the press and the release."""
+    await asyncio.to_thread(inputs.wait_for, pad.address, 3)
     await pad.tap("BTN_SOUTH")
     values: list[int] = []
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import re
 import time
 from collections.abc import Callable
@@ -44,9 +45,27 @@ def wait(done: Callable[[], object], expected: str, seconds: float = 60.0) -> No
 
 
 def wait_for(address: str, count: int, seconds: float = 60.0) -> list[Node]:
-    """Wait until the peripheral has `count` nodes, and return them."""
+    """Wait until the peripheral has `count` nodes that receive its reports, and return them."""
     wait(lambda: len(of(address)) == count, f"{count} nodes of {address}", seconds)
-    return of(address)
+    found = of(address)
+    for node in found:
+        wait_for_driver(node.path)
+    return found
+
+
+def wait_for_driver(node: Path) -> None:
+    """Wait until the HID driver that has created this node accepts reports, or the node is gone.
+
+    A driver creates its nodes during its probe, and the kernel drops every report until the probe
+    has ended (driver_input_lock in drivers/hid/hid-core.c). A request to bind the device again waits
+    for the probe and then fails with EBUSY (device_driver_attach in drivers/base/dd.c).
+    """
+    device = Path("/sys/class/input", node.name, "device/device").resolve()
+    try:
+        (device / "driver/bind").write_text(device.name)
+    except OSError as error:
+        if error.errno not in (errno.EBUSY, errno.ENODEV, errno.ENOENT):
+            raise
 
 
 def _node(block: str) -> Node | None:

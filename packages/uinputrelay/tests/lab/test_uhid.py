@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
+import time
+from collections.abc import Iterator
 from pathlib import Path
 
 import inputid
@@ -11,7 +14,7 @@ from uinputrelay import DesiredPeripheral, Observed, Snapshot
 from uinputrelay.hidparents import select_by_address
 
 from .devices import ADDRESS, OTHER, SYN, Bench, Read, desired, key
-from .uhid import ADAPTER, Emulate, dualsense, keyboard
+from .uhid import ADAPTER, Emulate, Hid, dualsense, keyboard
 
 SELECT = select_by_address
 pytestmark = pytest.mark.lab
@@ -147,3 +150,31 @@ def test_keys_of_a_keyboard_are_forwarded(bench: Bench, emulate: Emulate, read: 
     bench.until(lambda _: bench.nodes()[0].events >= 6, "two frames of three events")
     seen = [event for event in reader.events() if event[0] != 4]
     assert seen == [key(30, 1), SYN, key(30, 0), SYN]
+
+
+@pytest.fixture
+def ahead_of_the_kernel() -> Iterator[None]:
+    """Let the test interrupt the probe of a driver, which runs on the processor of the test."""
+    processors = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {min(processors)})
+    os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
+    yield
+    os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
+    os.sched_setaffinity(0, processors)
+
+
+def test_an_emulated_gamepad_loses_no_report_while_its_driver_starts(
+    ahead_of_the_kernel: None, emulate: Emulate, read: Read
+) -> None:
+    pad = emulate(dualsense(ADDRESS))
+    while not (paths := _button_nodes(pad)):
+        time.sleep(0.001)
+    reader = read(paths[0])
+    pad.report(buttons={2: True})
+    assert _keys(reader.events()) == [key(304, 1)]
+
+
+def _button_nodes(pad: Hid) -> list[str]:
+    # A node is in sysfs before it is in /dev. The first one is complete when a second one exists.
+    nodes = pad.nodes
+    return [path for name, path in nodes.items() if len(nodes) > 1 and name.endswith("Controller")]

@@ -15,6 +15,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from lab import inputs
+
 # include/uapi/linux/uhid.h: type, name, phys, uniq, rd_size, bus, vendor, product, version, country
 _CREATE2 = struct.Struct("<L128s64s64sHHLLLL4096s")
 ADAPTER = "04:4A:69:66:92:27"
@@ -37,6 +39,7 @@ class Hid:
         self._lock = threading.Lock()
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._serve, daemon=True)
+        self._probed = False
         self._create()
         if claims is not None:
             device.uniq = claims.lower()
@@ -63,11 +66,14 @@ class Hid:
 
     def report(self, **changes: Any) -> None:
         """Send one input report."""
-        with self._lock:
-            self.device.call_input_event(self.device.create_report(**changes))
+        self.raw(bytes(self.device.create_report(**changes)))
 
     def raw(self, data: bytes) -> None:
-        """Send one input report as bytes."""
+        """Send one input report as bytes. If the device has a node, the report is not lost."""
+        if not self._probed:
+            for path in self.nodes.values():
+                inputs.wait_for_driver(Path(path))
+                self._probed = True
         with self._lock:
             self.device.call_input_event(data)
 

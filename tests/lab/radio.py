@@ -35,6 +35,12 @@ FIRST_RADIO = "00:AA:01:00:00:00"
 _BLUETOOTHD = ("/usr/libexec/bluetooth/bluetoothd", "/usr/lib/bluetooth/bluetoothd")
 
 
+def bluez_version() -> tuple[int, ...]:
+    """Return the version of the guest's BlueZ, which includes btvirt, such as (5, 87)."""
+    version = subprocess.check_output(["btvirt", "--version"], text=True)
+    return tuple(map(int, version.split(".")))
+
+
 class _Service:
     """Base class: a daemon that the context manager starts and stops."""
 

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from lab.bluez import Bluetoothctl
-from lab.radio import VirtualRadios
+from lab.radio import VirtualRadios, bluez_version
 
 pytestmark = pytest.mark.lab
 
@@ -18,9 +17,8 @@ RADIOS = 8
 
 @pytest.fixture
 def virtual_radios(logs: Path) -> Iterator[VirtualRadios]:
-    version = subprocess.check_output(["btvirt", "--version"], text=True).strip()
-    if tuple(map(int, version.split("."))) < (5, 73):
-        pytest.skip(f"BlueZ {version} does not have the property PowerState, which the lab reads")
+    if bluez_version() < (5, 73):
+        pytest.skip("This BlueZ does not have the property PowerState, which the lab reads")
     with VirtualRadios(logs, count=RADIOS) as radios:
         yield radios
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import subprocess
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -31,8 +30,9 @@ FIXED_EMULATOR = (5, 87)
 @pytest.fixture(scope="session")
 def old_emulator() -> bool:
     """Whether btvirt is older than `FIXED_EMULATOR`."""
-    output = subprocess.run(["btvirt", "--version"], capture_output=True, text=True, check=True)
-    return tuple(int(part) for part in output.stdout.strip().split(".")) < FIXED_EMULATOR
+    from lab.radio import bluez_version
+
+    return bluez_version() < FIXED_EMULATOR
 
 
 @pytest.fixture

@@ -12,11 +12,11 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
+from lab import setpriv
+
 from cluster.rundir import Account
 
 _TAIL_LINES = 25
-# The kernel kills the component when its parent ends (prctl(2), PR_SET_PDEATHSIG).
-_END_WITH_PARENT = ("setpriv", "--pdeathsig", "KILL", "--")
 
 
 class ComponentDiedError(RuntimeError):
@@ -122,10 +122,10 @@ class ComponentGroup:
 
     def _start(self, name: str, command: list[str], environment: Mapping[str, str]) -> Component:
         log = self._logs / f"{name}.log"
-        account = self._account
+        user = setpriv.as_user(self._account.uid, self._account.gid) if self._account else ()
         with log.open("ab") as output, self._accessible(command[0]) as (program, descriptors):
             process = subprocess.Popen(
-                [*_END_WITH_PARENT, program, *command[1:]],
+                [*user, *setpriv.END_WITH_PARENT, program, *command[1:]],
                 pass_fds=descriptors,
                 stdin=subprocess.DEVNULL,
                 stdout=output,
@@ -134,9 +134,6 @@ class ComponentGroup:
                 env={**self._environment(), **environment},
                 # Ctrl-C in the terminal must reach only the parent, which stops the components.
                 start_new_session=True,
-                user=account.uid if account else None,
-                group=account.gid if account else None,
-                extra_groups=() if account else None,
             )
         return Component(name, process, log)
 

@@ -19,6 +19,7 @@ import pytest
 from dbus_fast import Message, MessageType
 from dbus_fast.aio import MessageBus
 from dbus_fast.auth import AuthExternal
+from lab import setpriv
 from lab.daemon import Daemon
 from lab.radio import listens
 
@@ -145,8 +146,8 @@ async def send(address: str, call: Call, user: int = 0) -> str:
     destination, path, method, arguments = call
     options = (f"--bus={address}", f"--dest={destination}", "--print-reply", "--reply-timeout=9000")
     process = await asyncio.create_subprocess_exec(
-        "dbus-send", *options, path, method, *arguments,
-        user=user, group=user, extra_groups=[], stderr=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.DEVNULL,
+        *setpriv.as_user(user, user), "dbus-send", *options, path, method, *arguments,
+        stderr=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.DEVNULL,
     )  # fmt: skip
     _, errors = await process.communicate()
     return errors.decode().removeprefix("Error ").partition(":")[0]

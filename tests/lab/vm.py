@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import ctypes
 import itertools
 import json
 import os
@@ -29,7 +28,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from lab import accelerator, console, cpio, preload, results, root
+from lab import accelerator, console, cpio, preload, results, root, setpriv
 from lab.disk import Disk
 from lab.progress import print_progress
 
@@ -386,11 +385,10 @@ class Machine:
         print_progress(f"booting {rootfs.name} with {accel} (console: {self.logs}/console.log)")
         with (self.logs / "qemu.log").open("wb") as log:
             self.qemu = subprocess.Popen(
-                self._command(rootfs, accel, initrd),
+                [*setpriv.END_WITH_PARENT, *self._command(rootfs, accel, initrd)],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                preexec_fn=_die_with_parent,
             )
         if accel == "kvm" and not self._has_console_output(self.qemu):
             print_progress("KVM cannot run the guest's kernel on this machine")
@@ -538,14 +536,6 @@ def _boot_archive(rootfs: root.Root, work: Path) -> bytes:
         files[path.lstrip("/")] = cpio.file(preload.compile_library(path, work))
     files["lab/modules"] = cpio.file("\n".join(rootfs.recipe.modules).encode())
     return cpio.archive(files)
-
-
-def _die_with_parent() -> None:
-    """Let the kernel kill QEMU when its parent process dies (prctl(2)). Runs in the new process."""
-    ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
-
-
-_PR_SET_PDEATHSIG = 1
 
 
 def _share_arguments(number: int, share: Share) -> list[str]:

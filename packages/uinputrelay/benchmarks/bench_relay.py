@@ -6,6 +6,9 @@ measurement. They are measured one after the other in each round, so that other 
 affects all of them. The CPU time is that of the relay's process, as the scheduler counts it. Only
 the ratios are meaningful: absolute times depend on the emulated machine. They are exact if its
 clock counts instructions, as in `nox -s bench` (LAB_ACCEL=icount, tests/lab/vm.py).
+
+The last table is measured while another controller keeps connecting and disconnecting. Only
+uinputrelay handles that controller, so its CPU time cannot be compared there.
 """
 
 from __future__ import annotations
@@ -14,30 +17,38 @@ import json
 import subprocess
 import sys
 import tempfile
+import threading
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from statistics import median
 
-from uinputrelay import AbsInfo, DesiredNode, DesiredPeripheral, DesiredState, Snapshot
+from uinputrelay import AbsInfo, Axis, DesiredNode, DesiredPeripheral, DesiredState, Snapshot
 from uinputrelay.engine import Engine
+from uinputrelay.forwardingthread import COMPILED
 from uinputrelay.hidparents import Selection
 from uinputrelay.mirror import Mirror
 from uinputrelay.mirrorspec import mirror_spec
-from uinputrelay.waiting import COMPILED
 
 RATES = (1000, 8000)  # events/s; a frame has four
 SECONDS = 2
 ROUNDS = 7  # on a busy host the result of a single round can be wrong by half
 # Relative to the C relay: CPU time per event, and median of the added latency.
 GOAL, LATENCY_GOAL = 1.2, 2
+GOALS = (
+    f"goal of {GOAL} times the CPU time and {LATENCY_GOAL} times the added median latency of the C "
+    "relay, and no frame lost"
+)
 STICK = AbsInfo(128, 0, 255)
 SNAPSHOT = Snapshot(
     "Benchmark Pad", 5, 1, 2, 3,
     types={0: (), 1: (304,), 3: (0, 1), 4: (4,)}, absinfo={0: STICK, 1: STICK},
 )  # fmt: skip
-PYTHON_RELAYS = ("uinputrelay", "objects")
+# "dead zone" is uinputrelay with an axis whose events it has to change.
+PYTHON_RELAYS = ("uinputrelay", "dead zone", "objects")
+OTHER_NODES = tuple(replace(SNAPSHOT, name=f"Other Pad {n}") for n in range(3))
+RECONNECT = 0.3  # s between two connections of the other controller
 
 
 @dataclass(frozen=True)
@@ -75,7 +86,13 @@ def main() -> int:
                 {name: _measure(program, relay, rate) for name, relay in relays.items()}
                 for _ in range(ROUNDS)
             ]
-            _print(rate, rounds)
+            _print(f"{rate} events/s", rounds)
+            print(f"  {GOALS}: {_verdict(rounds)}")
+        rounds = [
+            {name: _measure_disturbed(program, name, relay) for name, relay in relays.items()}
+            for _ in range(ROUNDS)
+        ]
+        _print(f"{RATES[-1]} events/s while another controller reconnects", rounds)
     return 0
 
 
@@ -99,8 +116,8 @@ def _start_all(stack: ExitStack, program: Path) -> dict[str, Relay]:
 
 
 @contextmanager
-def _device(phys: str) -> Iterator[Mirror]:
-    device = Mirror(mirror_spec(SNAPSHOT), phys)
+def _device(phys: str, snapshot: Snapshot = SNAPSHOT) -> Iterator[Mirror]:
+    device = Mirror(mirror_spec(snapshot), phys)
     try:
         yield device
     finally:
@@ -135,14 +152,35 @@ def _measure(program: Path, relay: Relay, rate: int) -> Run:
     return Run(spent / events, output["p50"], output["p99"], lost)
 
 
+def _measure_disturbed(program: Path, name: str, relay: Relay) -> Run:
+    """Measure at the highest rate, while the relay's other controller keeps reconnecting."""
+    done = threading.Event()
+
+    def reconnect() -> None:
+        while not done.wait(RECONNECT / 2):
+            with ExitStack() as connection:
+                for snapshot in OTHER_NODES:
+                    connection.enter_context(_device(f"source/{name}/other", snapshot))
+                done.wait(RECONNECT / 2)
+
+    controller = threading.Thread(target=reconnect)
+    controller.start()
+    try:
+        return _measure(program, relay, RATES[-1])
+    finally:
+        done.set()
+        controller.join()
+        subprocess.run(["udevadm", "settle"], check=True)
+
+
 def _cpu(pid: int) -> int:
     """Return the CPU time of a process in ns (Documentation/scheduler/sched-stats.rst)."""
     threads = Path(f"/proc/{pid}/task").glob("*/schedstat") if pid else ()
     return sum(int(thread.read_text().split()[0]) for thread in threads)
 
 
-def _print(rate: int, rounds: Sequence[Mapping[str, Run]]) -> None:
-    print(f"{rate} events/s, {ROUNDS} rounds of {SECONDS} s; ratio to the C relay (and ms)")
+def _print(title: str, rounds: Sequence[Mapping[str, Run]]) -> None:
+    print(f"{title}, {ROUNDS} rounds of {SECONDS} s; ratio to the C relay (and ms)")
     print(f"  {'':12} {'CPU/event':>10} {'added p50':>18} {'added p99':>18} {'frames lost':>12}")
     for name in rounds[0]:
         if name == "direct":
@@ -151,10 +189,6 @@ def _print(rate: int, rounds: Sequence[Mapping[str, Run]]) -> None:
         lost = sum(runs[name].lost for runs in rounds)
         p50, p99 = (_latency(rounds, name, percentile) for percentile in ("p50", "p99"))
         print(f"  {name:12} {cpu:10.2f} {p50:>18} {p99:>18} {lost:12}", flush=True)
-    print(
-        f"  goal of {GOAL} times the CPU time and {LATENCY_GOAL} times the added median latency of "
-        f"the C relay, and no frame lost: {_verdict(rounds)}"
-    )
 
 
 def _verdict(rounds: Sequence[Mapping[str, Run]]) -> str:
@@ -183,14 +217,17 @@ def _latency(rounds: Sequence[Mapping[str, Run]], name: str, percentile: str) ->
     return f"{here / max(c, 1):.2f} ({here / 1e6:.2f})"
 
 
-def relay_with_uinputrelay() -> None:
-    """Run the engine as `uinputrelay serve` does."""
+def relay_with_uinputrelay(name: str) -> None:
+    """Run the engine as `uinputrelay serve` does, for the measured controller and another one."""
+    phys = {"PAD": f"source/{name}", "OTHER": f"source/{name}/other"}
     engine = Engine(
         phys_prefix="bench",
-        select=lambda _, nodes, __: Selection([n for n in nodes if n.phys == "source/uinputrelay"]),
+        select=lambda pad, nodes, _: Selection([n for n in nodes if n.phys == phys[pad.address]]),
     )
-    desired = DesiredState((DesiredPeripheral("BENCH", None, (DesiredNode(SNAPSHOT, None),)),))
-    engine.apply(desired)
+    axes = {0: Axis(flat=8)} if name == "dead zone" else {}
+    pad = DesiredPeripheral("PAD", None, (DesiredNode(SNAPSHOT, None),), axes, exclusive=True)
+    other_nodes = tuple(DesiredNode(snapshot, None) for snapshot in OTHER_NODES)
+    engine.apply(DesiredState((pad, DesiredPeripheral("OTHER", None, other_nodes, exclusive=True))))
     while not (node := engine.observe().peripherals[0].nodes[0]).connected:
         engine.step(0.1)
     print(node.path, flush=True)
@@ -212,6 +249,6 @@ if __name__ == "__main__":
     if sys.argv[1:2] == ["objects"]:
         relay_with_evdev_objects(sys.argv[2])
     elif len(sys.argv) > 1:
-        relay_with_uinputrelay()
+        relay_with_uinputrelay(sys.argv[1])
     else:
         sys.exit(main())

@@ -2,61 +2,40 @@
 
 from __future__ import annotations
 
-import errno
 import os
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from threading import get_ident
 
 import pytest
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState, Snapshot
 from uinputrelay.discovery import InputNode
 from uinputrelay.engine import Engine
+from uinputrelay.forwarder import Forwarder
 from uinputrelay.matching import assign
 from uinputrelay.minors import MirrorId
 from uinputrelay.mirrorednode import MirroredNode
+from uinputrelay.state import State
+
+from .pipes import MirrorPipe, NodePipe, raw
+
+KEY_FRAME = [(1, 304, 1), (0, 0, 0)]
 
 
-class Pipe:
-    """A pipe that stands in for an input node and always has something to read."""
+class Pad:
+    """A node of the engine that forwards events between two pipes."""
 
-    def __init__(self) -> None:
-        self.fd, self._in = os.pipe()
-        os.write(self._in, b"x")
+    def __init__(self, engine: Engine, name: str) -> None:
+        self.device, self.mirror = NodePipe(State()), MirrorPipe(State())
+        self.node = node = MirroredNode(MirrorId("AA", name), Snapshot(name, 5, 1, 2, 3), 0)
+        node.input_node = InputNode(name, f"/dev/input/{name}", 64, name, "", "", 1, settled=True)
+        node.source = self.device  # type: ignore[assignment]
+        node.forwarder = Forwarder(self.mirror, {})  # type: ignore[arg-type]
+        node.forwarder.start(self.device, None)
+        engine._nodes[node.mirror_id] = node
 
-    def close(self) -> None:
-        os.close(self.fd)
-        os.close(self._in)
-
-
-class FakeForwarder:
-    """Counts its calls and calls ``action`` for each."""
-
-    copy_target = -1
-
-    def __init__(self, action: Callable[[], None]) -> None:
-        self._action = action
-        self.calls = 0
-        self.stopped = False
-
-    def count(self, reads: int, events: int) -> None:
-        assert (reads, events) == (0, 0)
-
-    def forward(self, events: bytes) -> None:
-        assert not events
-        self.calls += 1
-        self._action()
-
-    def stop(self) -> None:
-        self.stopped = True
-
-
-def _node(name: str, forwarder: FakeForwarder) -> MirroredNode:
-    node = MirroredNode(MirrorId("AA", name), Snapshot(name, 5, 1, 2, 3), 0)
-    node.input_node = InputNode(name, f"/dev/input/{name}", 64, name, "", "", 1, settled=True)
-    node.source = Pipe()  # type: ignore[assignment]
-    node.forwarder = forwarder  # type: ignore[assignment]
-    return node
+    def press(self) -> None:
+        self.device.put(raw(*KEY_FRAME))
 
 
 @pytest.fixture
@@ -71,24 +50,57 @@ def engine() -> Iterator[Engine]:
     new_engine.close()
 
 
-def _fail() -> None:
-    raise OSError(errno.EMFILE, "Too many open files")
-
-
 def test_a_node_that_fails_does_not_stop_the_others(engine: Engine) -> None:
-    failing, working = FakeForwarder(_fail), FakeForwarder(lambda: None)
-    nodes = [_node("failing", failing), _node("working", working)]
-    engine._nodes.update({node.mirror_id: node for node in nodes})
-    engine._poll_inputs()
+    failing, working = Pad(engine, "failing"), Pad(engine, "working")
+    os.dup2(failing.device.fd, failing.mirror.fd)  # not open for writing
+    failing.press()
     for _ in range(3):
+        working.press()
         engine.step(0)
-    assert (failing.calls, failing.stopped, working.calls) == (1, True, 3)
-    assert nodes[0].source is None
-    assert nodes[0].error == "/dev/input/failing: [Errno 24] Too many open files"
-    assert nodes[1].error == ""
+    assert working.mirror.written() == KEY_FRAME * 3
+    assert failing.node.source is None
+    assert failing.node.error == "/dev/input/failing: [Errno 9] Bad file descriptor"
+    assert working.node.error == ""
 
 
-def test_a_ping_is_answered_by_the_thread_that_forwards_events(engine: Engine) -> None:
+def test_a_thread_that_cannot_start_is_the_error_of_its_node(
+    engine: Engine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse(_: threading.Thread) -> None:
+        raise RuntimeError("can't start new thread")
+
+    pad = Pad(engine, "pad")
+    monkeypatch.setattr(threading.Thread, "start", refuse)
+    engine.step(0)
+    assert pad.node.error == (
+        "/dev/input/pad: [Errno 11] cannot start forwarding: can't start new thread"
+    )
+
+
+def test_no_thread_outlives_a_step(engine: Engine) -> None:
+    pad, before = Pad(engine, "pad"), set(threading.enumerate())
+    pad.press()
+    engine.step(0)
+    assert pad.mirror.written() == KEY_FRAME
+    assert set(threading.enumerate()) <= before
+
+
+def test_the_engine_makes_the_call_before_the_next_event_and_then_forwards_it(
+    engine: Engine,
+) -> None:
+    pad = Pad(engine, "pad")
+    calls: list[object] = []
+    pad.node.set_before_next(lambda: calls.append((get_ident(), pad.mirror.written())))
+    engine.step(0)
+    assert calls == []
+    pad.press()
+    for _ in range(2):
+        engine.step(0)
+    assert calls == [(get_ident(), [])]
+    assert pad.mirror.written() == KEY_FRAME
+
+
+def test_a_ping_is_answered_by_the_thread_that_reconciles(engine: Engine) -> None:
     answered: list[int] = []
     threading.Thread(target=engine.ping, args=[lambda: answered.append(get_ident())]).start()
     while not answered:

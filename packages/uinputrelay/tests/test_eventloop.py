@@ -8,45 +8,11 @@ import threading
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from types import SimpleNamespace
 
 import pytest
 from uinputrelay import eventloop
 from uinputrelay.eventloop import IMMEDIATELY, NEVER, RESYNC, EventLoop
-
-
-class Pipe:
-    """A pipe that stands in for an input node and always has something to read."""
-
-    def __init__(self) -> None:
-        self.fd, self._in = os.pipe()
-        self.write()
-
-    def write(self) -> None:
-        """Wake up the reader, as a new event does."""
-        os.write(self._in, b"x")
-
-    def close(self) -> None:
-        os.close(self.fd)
-        os.close(self._in)
-
-
-class FakeForwarder:
-    """Counts its calls. ``forward`` raises ``error``, if there is one."""
-
-    copy_target = -1
-
-    def __init__(self, error: OSError | None = None) -> None:
-        self.error = error
-        self.calls = 0
-
-    def count(self, reads: int, events: int) -> None:
-        assert (reads, events) == (0, 0)
-
-    def forward(self, events: bytes) -> None:
-        assert not events
-        self.calls += 1
-        if self.error is not None:
-            raise self.error
 
 
 @dataclass
@@ -57,13 +23,11 @@ class Owner:
     reconciled: int = 0
     woken: int = 0
     looked: list[float] = field(default_factory=list)
-    ended: list[tuple[int, OSError]] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self.loop = EventLoop(
             reconcile=self.reconcile,
             on_wake=self.on_wake,
-            on_input_end=lambda fd, error: self.ended.append((fd, error)),
             on_look=self.looked.append,
             clock=lambda: self.now,
         )
@@ -76,9 +40,6 @@ class Owner:
     def on_wake(self) -> None:
         self.woken += 1
 
-    def poll(self, *inputs: tuple[Pipe, FakeForwarder]) -> None:
-        self.loop.set_inputs(inputs)  # type: ignore[arg-type]
-
 
 @pytest.fixture
 def owner() -> Iterator[Owner]:
@@ -87,68 +48,15 @@ def owner() -> Iterator[Owner]:
     new_owner.loop.close()
 
 
-@pytest.fixture
-def pipes() -> Iterator[list[Pipe]]:
-    two_pipes = [Pipe(), Pipe()]
-    yield two_pipes
-    for pipe in two_pipes:
-        pipe.close()
-
-
-def test_input_nodes_that_are_removed_or_fail_are_reported(owner: Owner, pipes: list[Pipe]) -> None:
-    removed, failed = OSError(errno.ENODEV, "No such device"), OSError(errno.EIO, "I/O error")
-    owner.poll((pipes[0], FakeForwarder(removed)), (pipes[1], FakeForwarder(failed)))
-    owner.loop.step()
-    assert dict(owner.ended) == {pipes[0].fd: removed, pipes[1].fd: failed}
-
-
-def test_an_input_node_stays_if_its_events_were_already_read(
-    owner: Owner, pipes: list[Pipe]
-) -> None:
-    forwarder = FakeForwarder(BlockingIOError(errno.EAGAIN, "Resource temporarily unavailable"))
-    owner.poll((pipes[0], forwarder))
-    owner.loop.step()
-    pipes[0].write()
-    owner.loop.step()
-    assert (forwarder.calls, owner.ended) == (2, [])
-
-
-def test_an_input_node_with_more_events_is_read_again(owner: Owner, pipes: list[Pipe]) -> None:
-    forwarder = FakeForwarder()
-    owner.poll((pipes[0], forwarder))
-    for _ in range(3):
-        owner.loop.step()
-    assert forwarder.calls == 3
-
-
-def test_only_the_input_nodes_that_were_set_last_are_read(owner: Owner, pipes: list[Pipe]) -> None:
-    first, second = FakeForwarder(), FakeForwarder()
-    owner.poll((pipes[0], first), (pipes[1], second))
-    owner.poll((pipes[1], second))
-    owner.loop.step()
-    assert (first.calls, second.calls) == (0, 1)
-
-
-def test_a_reused_descriptor_number_is_polled_for_its_new_owner(owner: Owner) -> None:
-    old, new = FakeForwarder(), FakeForwarder()
-    before = Pipe()
-    owner.poll((before, old))
-    before.close()
-    after = Pipe()
-    assert after.fd == before.fd
-    owner.poll((after, new))
-    owner.loop.step()
-    after.close()
-    assert (old.calls, new.calls) == (0, 1)
-
-
-def test_an_error_of_any_other_handler_is_raised(owner: Owner, pipes: list[Pipe]) -> None:
+def test_an_error_of_a_handler_is_raised(owner: Owner) -> None:
     def fail() -> None:
         raise OSError(errno.EMFILE, "Too many open files")
 
-    owner.loop.watch(pipes[0].fd, fail)
+    readable = os.eventfd(1)
+    owner.loop.watch(readable, fail)
     with pytest.raises(OSError, match="Too many open files"):
         owner.loop.step()
+    os.close(readable)
 
 
 @pytest.mark.parametrize(
@@ -176,12 +84,10 @@ def test_reconcile_is_called_at_the_earliest_scheduled_time(
     assert owner.reconciled == 1
 
 
-def test_the_devices_are_looked_at_every_two_seconds_while_an_input_node_is_read(
-    owner: Owner, pipes: list[Pipe]
-) -> None:
-    for now, inputs in ((0.0, pipes[:1]), (2.0, pipes[:1]), (3.9, pipes[:1]), (4.0, []), (9.0, [])):
+def test_the_devices_are_looked_at_every_two_seconds_while_that_is_set(owner: Owner) -> None:
+    for now, is_looking in ((0, True), (2, True), (3.9, True), (4, True), (6, False), (9, False)):
         owner.now = now
-        owner.poll(*((pipe, FakeForwarder()) for pipe in inputs))
+        owner.loop.set_looking(is_looking)
         owner.loop.step()
     assert owner.looked == [2.0, 4.0]
     assert owner.reconciled == 0
@@ -191,13 +97,17 @@ def test_idle_time_before_a_reconcile_does_not_delay_what_is_scheduled_after_it(
     owner: Owner, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     delays: list[float] = []
+
+    def poll(timeout: float, _: int) -> list[tuple[int, int]]:
+        delays.append(timeout)
+        return []
+
     owner.loop.step()
     owner.now = 30.0
     owner.reconcile()
     owner.loop.schedule(0.5)
     with monkeypatch.context() as patched:
-        patched.setattr(owner.loop._timer, "start", delays.append)
-        patched.setattr(owner.loop, "_wait", lambda _: [])
+        patched.setattr(owner.loop, "_epoll", SimpleNamespace(poll=poll))
         owner.loop.step(60)
     assert delays == [0.5]
 

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import errno
-import os
-import struct
 from collections.abc import Iterator
 
 import pytest
@@ -14,12 +12,7 @@ from uinputrelay.deadzones import DeadZones
 from uinputrelay.forwarder import Forwarder, last_report, lost_at
 from uinputrelay.state import State
 
-EVENT = struct.Struct("@qqHHi")
-
-
-def _raw(*events: tuple[int, int, int], at: tuple[int, int] = (1_700_000_001, 123_456)) -> bytes:
-    return b"".join(EVENT.pack(*at, *event) for event in events)
-
+from .pipes import EVENT, MirrorPipe, NodePipe, raw
 
 SYN, LOST, X0, KEY = (0, 0, 0), (0, 3, 0), (3, 0, 0), (1, 30, 1)
 KERNEL_SYN, CONTACT = (0, 0, 1), (0, 2, 0)  # ended by the kernel; SYN_MT_REPORT
@@ -36,11 +29,11 @@ KERNEL_SYN, CONTACT = (0, 0, 1), (0, 2, 0)  # ended by the kernel; SYN_MT_REPORT
     ],
 )
 def test_a_loss_is_found(events: list[tuple[int, int, int]], offset: int) -> None:
-    assert lost_at(_raw(*events)) == offset
+    assert lost_at(raw(*events)) == offset
 
 
 def test_other_events_with_the_same_bytes_are_not_mistaken_for_a_loss() -> None:
-    early = _raw((3, 0, 0), (3, 0, 0), (0, 0, 0), at=(0, 0))
+    early = raw((3, 0, 0), (3, 0, 0), (0, 0, 0), at=(0, 0))
     assert lost_at(early) == -1
 
 
@@ -51,7 +44,7 @@ def test_other_events_with_the_same_bytes_are_not_mistaken_for_a_loss() -> None:
 def test_the_end_of_the_last_whole_frame_is_found(
     events: list[tuple[int, int, int]], end: int
 ) -> None:
-    assert last_report(_raw(*events)) == end * EVENT.size
+    assert last_report(raw(*events)) == end * EVENT.size
 
 
 Stamped = list[tuple[tuple[int, int], tuple[int, int, int]]]
@@ -77,47 +70,9 @@ EVENTS = st.sampled_from(
 def test_a_loss_is_found_at_its_offset(
     stamped: Stamped,
 ) -> None:
-    data = b"".join(_raw(event, at=time) for time, event in stamped)
+    data = b"".join(raw(event, at=time) for time, event in stamped)
     listed = [event for _, event in stamped]
     assert lost_at(data) == (listed.index(LOST) * EVENT.size if LOST in listed else -1)
-
-
-class NodePipe:
-    """A pipe that stands in for an input node. ``put`` queues events, as the kernel does."""
-
-    def __init__(self, state: State) -> None:
-        self.fd, self._in = os.pipe()
-        os.set_blocking(self.fd, False)
-        self.current = state
-        self.masks: list[frozenset[int] | None] = []
-        self.during_state: list[bytes] = []
-
-    def put(self, data: bytes) -> None:
-        os.write(self._in, data)
-
-    def mask(self, types: frozenset[int] | None) -> None:
-        self.masks.append(types)
-
-    def state(self) -> State:
-        """Return the state. The next events of ``during_state`` are queued meanwhile."""
-        if self.during_state:
-            self.put(self.during_state.pop(0))
-        return self.current
-
-
-class MirrorPipe(NodePipe):
-    """A pipe that stands in for a mirror. ``written`` returns the events that were written to it."""
-
-    def __init__(self, state: State) -> None:
-        super().__init__(state)
-        self._out, self.fd = self.fd, self._in
-
-    def written(self) -> list[tuple[int, int, int]]:
-        try:
-            data = os.read(self._out, 1 << 16)
-        except BlockingIOError:
-            return []
-        return [event[2:] for event in EVENT.iter_unpack(data)]
 
 
 @pytest.fixture
@@ -126,8 +81,8 @@ def ends() -> Iterator[tuple[Forwarder, NodePipe, MirrorPipe]]:
     forwarder = Forwarder(mirror, {0: 5})  # type: ignore[arg-type]
     forwarder.start(device, None)
     yield forwarder, device, mirror
-    for fd in (device.fd, device._in, mirror._out, mirror._in):
-        os.close(fd)
+    device.close()
+    mirror.close()
 
 
 Ends = tuple[Forwarder, NodePipe, MirrorPipe]
@@ -136,15 +91,15 @@ OFF = (1, 30, 0)
 
 def test_frames_are_forwarded_unchanged_and_counted(ends: Ends) -> None:
     forwarder, device, mirror = ends
-    device.put(_raw(KEY, SYN, OFF, SYN))
+    device.put(raw(KEY, SYN, OFF, SYN))
     forwarder.forward()
     assert mirror.written() == [KEY, SYN, OFF, SYN]
-    assert (forwarder.events, forwarder.losses, forwarder.reads) == (4, 0, 1)
+    assert (forwarder.counters.events, forwarder.losses, forwarder.counters.reads) == (4, 0, 1)
 
 
 def test_an_unfinished_frame_waits_for_its_end(ends: Ends) -> None:
     forwarder, device, mirror = ends
-    device.put(_raw(*[KEY, SYN] * 31, KEY, X0, OFF, SYN))
+    device.put(raw(*[KEY, SYN] * 31, KEY, X0, OFF, SYN))
     forwarder.forward()
     assert mirror.written() == [KEY, SYN] * 31
     forwarder.forward()
@@ -153,7 +108,7 @@ def test_an_unfinished_frame_waits_for_its_end(ends: Ends) -> None:
 
 def test_an_unfinished_frame_before_a_loss_is_dropped(ends: Ends) -> None:
     forwarder, device, mirror = ends
-    device.put(_raw(*[KEY, SYN] * 31, KEY, X0, LOST, SYN))
+    device.put(raw(*[KEY, SYN] * 31, KEY, X0, LOST, SYN))
     device.current = State(keys=frozenset({48}), axes={0: 9})
     forwarder.forward()
     forwarder.forward()
@@ -163,7 +118,7 @@ def test_an_unfinished_frame_before_a_loss_is_dropped(ends: Ends) -> None:
 
 def test_a_frame_longer_than_a_batch_is_forwarded_in_parts(ends: Ends) -> None:
     forwarder, device, mirror = ends
-    device.put(_raw(*[KEY] * 70, SYN))
+    device.put(raw(*[KEY] * 70, SYN))
     forwarder.forward()
     forwarder.forward()
     assert mirror.written() == [*[KEY] * 70, SYN]
@@ -171,9 +126,9 @@ def test_a_frame_longer_than_a_batch_is_forwarded_in_parts(ends: Ends) -> None:
 
 def test_events_during_a_state_query_are_part_of_the_state(ends: Ends) -> None:
     forwarder, device, mirror = ends
-    device.during_state = [_raw(OFF, SYN), _raw(KEY, SYN)]
+    device.during_state = [raw(OFF, SYN), raw(KEY, SYN)]
     device.current = State(keys=frozenset({30}), axes={0: 5})
-    device.put(_raw(LOST, SYN))
+    device.put(raw(LOST, SYN))
     forwarder.forward()
     assert mirror.written() == [KEY, SYN]
     with pytest.raises(BlockingIOError):
@@ -196,10 +151,10 @@ def test_a_repeat_is_not_forwarded_before_its_press(ends: Ends) -> None:
     forwarder, device, mirror = ends
     repeat = (1, 30, 2)
     device.current = State(keys=frozenset({30}), axes={0: 5})
-    device.put(_raw(repeat, KERNEL_SYN, (2, 0, 4), repeat, SYN, repeat, KERNEL_SYN))
+    device.put(raw(repeat, KERNEL_SYN, (2, 0, 4), repeat, SYN, repeat, KERNEL_SYN))
     forwarder.start(device, frozenset({1, 2}))
     assert mirror.written() == [(2, 0, 4), SYN, KEY, SYN]
-    device.put(_raw(repeat, KERNEL_SYN))
+    device.put(raw(repeat, KERNEL_SYN))
     forwarder.forward()
     assert mirror.written() == [repeat, KERNEL_SYN]
 
@@ -219,7 +174,7 @@ def test_a_device_may_disconnect_while_the_state_is_read_after_a_loss(
         raise OSError(errno.ENODEV, "EVIOCGKEY: No such device")
 
     monkeypatch.setattr(device, "state", gone)
-    device.put(_raw(KEY, SYN, LOST, SYN))
+    device.put(raw(KEY, SYN, LOST, SYN))
     forwarder.forward()
     assert forwarder.losses == 1
 
@@ -236,7 +191,7 @@ def test_a_dead_zone_applies_to_the_present_position_to_events_and_to_the_rest(e
     device.current = mirror.current = State(axes={0: 5})
     forwarder.set_dead_zones(DeadZones({0: (2, 6)}))
     assert mirror.written() == [(3, 0, 6), SYN]
-    device.put(_raw((3, 0, 8), SYN, (3, 0, 9), SYN, (3, 0, 7), SYN))
+    device.put(raw((3, 0, 8), SYN, (3, 0, 9), SYN, (3, 0, 7), SYN))
     forwarder.forward()
     assert mirror.written() == [(3, 0, 6), SYN, (3, 0, 9), SYN, (3, 0, 6), SYN]
     mirror.current = State(axes={0: 9})
@@ -251,6 +206,6 @@ def test_without_a_dead_zone_the_present_position_is_reported_again(ends: Ends) 
     mirror.current = State(axes={0: 6})
     forwarder.set_dead_zones(None)
     assert mirror.written() == [(3, 0, 5), SYN]
-    device.put(_raw((3, 0, 7), SYN))
+    device.put(raw((3, 0, 7), SYN))
     forwarder.forward()
     assert mirror.written() == [(3, 0, 7), SYN]

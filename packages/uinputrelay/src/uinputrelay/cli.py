@@ -22,6 +22,7 @@ from .daemon import Daemon, SocketInUseError, is_in_use, listen
 from .descriptorstore import HANDOFF, DescriptorStore
 from .discovery import Discovery, InputNode, udev_context
 from .engine import Engine
+from .forwardingthread import COMPILED
 from .health import DIRECTORY, Health
 from .hidparents import Selection
 from .mirror import uinput_problem
@@ -37,7 +38,6 @@ from .model import (
 from .snapshot import Snapshot
 from .source import snapshot_of
 from .udevrule import UdevRule
-from .waiting import COMPILED
 
 DEFAULT_PREFIX = "uinputrelay"
 CLIENTS = "clients"  # the name of the listening socket in the store

@@ -4,9 +4,8 @@ Each notification leads to a scan of the whole /sys/class/input, so a lost netli
 delays the result until the next one. No device node is opened: if a device number has been reused
 for another device, its sysfs attributes show that.
 
-No event is forwarded during a scan, and a device's queue overflows after 16 ms at 8,000 events/s.
-Therefore udev is queried only once for each node. Later scans only read a directory and one link
-for each node.
+A connecting controller waits for the scan, so udev is queried only once for each node. Later scans
+only read a directory and one link for each node.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """The engine: creates the mirrors and makes reality match the whole desired state.
 
-One thread runs the event loop. It forwards events, and reconciles whenever the desired state or the
-input nodes have changed. Applying the same desired state again does not affect any mirror.
+One thread runs the event loop. It reconciles whenever the desired state or the input nodes have
+changed. Other threads forward the events, and are only interrupted if their own node changes.
+Applying the same desired state again does not affect any mirror.
 """
 
 from __future__ import annotations
@@ -10,9 +11,10 @@ import errno
 import logging
 import time
 from collections import deque
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from . import matching, minors
@@ -30,7 +32,7 @@ from .mirrorednode import MirroredNode, NodeTarget
 from .mirrorfactory import MirrorFactory
 from .model import MAX_NODES, DesiredPeripheral, DesiredState, Observed, PeripheralState
 from .snapshot import Snapshot
-from .source import WrongDeviceError
+from .source import Source, WrongDeviceError
 from .udevrule import UdevRule
 from .wakepress import WakePresses
 
@@ -71,7 +73,8 @@ class Engine:
         self._on_change = on_change
         self._udev_rule = udev_rule
         self._inbox: deque[DesiredState] = deque()
-        self._pings: deque[Callable[[], None]] = deque()
+        self._calls: deque[Callable[[], None]] = deque()
+        self._is_forwarding = False
         self._refresh = False
         self._desired = DesiredState()
         self._digest = ""
@@ -88,7 +91,6 @@ class Engine:
         self._loop = EventLoop(
             reconcile=self._reconcile,
             on_wake=self._handle_thread_calls,
-            on_input_end=self._stop_reading,
             on_look=self._look_for_rests,
             clock=clock,
         )
@@ -126,6 +128,7 @@ class Engine:
         self._reconcile()
         self._finish_continuing()
         self._wake_presses.update()
+        self._resume_all()
         keep_desired(self._store, desired)
         return self.observe()
 
@@ -138,12 +141,14 @@ class Engine:
         )
 
     def step(self, timeout: float = 0) -> None:
-        """Wait up to ``timeout`` seconds for events, handle them, and reconcile if it is due."""
-        self._loop.step(timeout)
+        """Forward events for up to ``timeout`` seconds, and reconcile if it is due."""
+        with self._forwarding():
+            self._loop.step(timeout)
 
     def run(self) -> None:
-        """Step until ``stop``. An exception is logged, and the mirrors stay."""
-        self._loop.run()
+        """Forward and reconcile until ``stop``. An exception is logged, and the mirrors stay."""
+        with self._forwarding():
+            self._loop.run()
 
     def submit(self, desired: DesiredState) -> None:
         """Apply a desired state from another thread; ``on_change`` gets the observed state."""
@@ -157,8 +162,7 @@ class Engine:
 
     def ping(self, respond: Callable[[], None]) -> None:
         """Call ``respond`` from the engine's thread, which shows that it does not hang."""
-        self._pings.append(respond)
-        self._loop.wake()
+        self._call_soon(respond)
 
     def watch(self, on_change: Callable[[Observed], None]) -> None:
         """Replace ``on_change``. Must be called before ``run``."""
@@ -177,12 +181,53 @@ class Engine:
         self._discovery.close()
         self._loop.close()
 
+    # The threads that forward events
+
+    @contextmanager
+    def _forwarding(self) -> Iterator[None]:
+        """Let the threads run. None of them outlives ``step`` or ``run``."""
+        self._is_forwarding = True
+        try:
+            self._resume_all()
+            yield
+        finally:
+            self._is_forwarding = False
+            for node in self._nodes.values():
+                node.pause()
+
+    def _resume(self, node: MirroredNode) -> None:
+        if self._is_forwarding:
+            node.resume(lambda *ended: self._call_soon(partial(self._handle_thread_end, *ended)))
+
+    def _resume_all(self) -> None:
+        for node in self._nodes.values():
+            self._resume(node)
+        self._loop.set_looking(any(node.is_read for node in self._nodes.values()))
+
+    def _handle_thread_end(self, node: MirroredNode, source: Source, error: OSError | None) -> None:
+        """Forward the events that follow a wake press, or close an input node that has failed."""
+        if node.source is not source:  # it was closed meanwhile
+            return
+        try:
+            if error is not None:
+                raise error
+            node.forward_batch()
+        except OSError as failure:
+            node.fail(failure)
+            self._loop.schedule(IMMEDIATELY if failure.errno == errno.ENODEV else RETRY)
+        self._resume_all()
+
     # Callbacks of the event loop
+
+    def _call_soon(self, call: Callable[[], None]) -> None:
+        """Make the engine's thread call this. Can be called from any thread."""
+        self._calls.append(call)
+        self._loop.wake()
 
     def _handle_thread_calls(self) -> None:
         """Handle calls from other threads: respond, apply new states, or report counters."""
-        while self._pings:
-            self._pings.popleft()()
+        for _ in range(len(self._calls)):
+            self._calls.popleft()()
         submitted = [self._inbox.popleft() for _ in range(len(self._inbox))]
         if submitted:
             self._reported = None  # report even if nothing changed
@@ -197,22 +242,10 @@ class Engine:
         self._discovery.drain()
         self._loop.schedule(UDEV_DELAY)
 
-    def _stop_reading(self, fd: int, error: OSError) -> None:
-        """Close one input node after its device was removed or reading it has failed."""
-        for node in self._nodes.values():
-            if node.source is not None and node.source.fd == fd:
-                node.fail(error)
-        self._poll_inputs()
-        self._loop.schedule(IMMEDIATELY if error.errno == errno.ENODEV else RETRY)
-
     def _look_for_rests(self, now: float) -> None:
         for node in self._nodes.values():
             with suppress(OSError):  # the mirror has no device file yet
                 node.look_for_rests(now)
-
-    def _poll_inputs(self) -> None:
-        nodes = self._nodes.values()
-        self._loop.set_inputs((n.source, n.forwarder) for n in nodes if n.source and n.forwarder)
 
     # Reconciling
 
@@ -241,11 +274,12 @@ class Engine:
                 self._wake_presses.input_appeared(self._nodes[mirror_id])
         for node in self._nodes.values():
             node.reconcile()
+            self._resume(node)
             if node.mirror is not None:
                 node.mirror.drain()
             if node.awaits_release:
                 self._loop.schedule(RETRY)
-        self._poll_inputs()
+        self._resume_all()
         self._retry_failed(logged, complete=complete)
 
     def _detach_absent(self, present: set[str]) -> None:

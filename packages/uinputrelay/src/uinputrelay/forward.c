@@ -1,35 +1,23 @@
 /*
- * Wait for input nodes, and copy whole frames to their mirrors. `waiting.py` calls this.
+ * Copy whole frames from an input node to its mirror. `forwardingthread.py` calls this.
  *
  * For nearly every frame there is nothing to decide, and running the Python interpreter takes longer
  * than the copy. This function returns as soon as there is something to decide.
  */
-#include <errno.h>
 #include <linux/input.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
 #define BATCH 64
-#define MOST_READY 32
 
-struct input {
-	int node, mirror; /* file descriptors; without a mirror, nothing is read from the node */
+struct counters {
 	unsigned long long reads, events;
 };
 
-struct found {
-	int node, size; /* the events that were read from this node but not copied; size in bytes */
-	struct input_event events[BATCH];
-	int count, readable[MOST_READY]; /* nothing was read from these file descriptors */
+/* Positions from `low` to `high` are reported as `centre`. Three zeros therefore change nothing. */
+struct dead_zone {
+	long long low, high, centre;
 };
-
-static struct input *find(struct input *inputs, int count, int node)
-{
-	for (int i = 0; i < count; i++)
-		if (inputs[i].node == node && inputs[i].mirror >= 0)
-			return &inputs[i];
-	return NULL;
-}
 
 static int are_whole_frames(const struct input_event *events, int count)
 {
@@ -39,47 +27,47 @@ static int are_whole_frames(const struct input_event *events, int count)
 	return events[count - 1].type == EV_SYN && events[count - 1].code == SYN_REPORT;
 }
 
-/*
- * Copy events to the mirror, or leave them in `found`. Return 0 if Python has to read from the node:
- * after an error, or because more events may be queued.
- */
-static int copy(struct input *input, struct found *found)
+static void apply_dead_zones(const struct dead_zone *zones, struct input_event *events, int count)
 {
-	ssize_t size = read(input->node, found->events, sizeof found->events);
-	int count = size / (ssize_t)sizeof *found->events;
+	for (struct input_event *event = events; event < events + count; event++) {
+		if (event->type != EV_ABS || event->code >= ABS_CNT)
+			continue;
+		const struct dead_zone *zone = &zones[event->code];
 
-	if (count <= 0)
-		return 0;
-	if (are_whole_frames(found->events, count) &&
-	    write(input->mirror, found->events, size) == size) {
-		input->reads++;
-		input->events += count;
-	} else {
-		found->node = input->node;
-		found->size = size;
-		return 1;
+		if (zone->low <= event->value && event->value <= zone->high)
+			event->value = zone->centre;
 	}
-	return count < BATCH;
 }
 
-/* Return 0 as soon as `found` has something, or after a signal. Otherwise return an error number. */
-int forward(int epoll, struct input *inputs, int input_count, struct found *found)
+/*
+ * `epoll` has the node, edge-triggered, and a descriptor that ends the copying. `zones` is NULL, or
+ * has ABS_CNT elements. `events` has room for BATCH events.
+ *
+ * Return the size in bytes of the events that were read but not copied. That is 0 if the other
+ * descriptor is readable, after a signal, and after an error, which the caller's next read repeats.
+ */
+int forward(int epoll, int node, int mirror, const struct dead_zone *zones,
+	    struct input_event *events, struct counters *counters)
 {
-	struct epoll_event ready[MOST_READY];
+	struct epoll_event ready[2];
 
-	found->size = found->count = 0;
-	while (!found->size && !found->count) {
-		/* No timeout: for each frame, the kernel would start a timer and cancel it. */
-		int count = epoll_wait(epoll, ready, MOST_READY, -1);
+	/* No timeout: for each frame, the kernel would start a timer and cancel it. */
+	while (epoll_wait(epoll, ready, 2, -1) == 1 && ready[0].data.fd == node) {
+		ssize_t size = read(node, events, BATCH * sizeof *events);
+		int count = size / (ssize_t)sizeof *events;
 
-		if (count < 0)
-			return errno == EINTR ? 0 : errno;
-		for (int i = 0; i < count; i++) {
-			int fd = ready[i].data.fd;
-			struct input *input = found->size ? NULL : find(inputs, input_count, fd);
-
-			if (!input || !copy(input, found))
-				found->readable[found->count++] = fd;
+		if (count <= 0)
+			return 0;
+		if (zones)
+			apply_dead_zones(zones, events, count);
+		if (!are_whole_frames(events, count) || write(mirror, events, size) != size)
+			return size;
+		counters->reads++;
+		counters->events += count;
+		/* More events may be queued, and the node would only be reported for new ones. */
+		if (count == BATCH) {
+			ready[0].events = EPOLLIN | EPOLLET;
+			epoll_ctl(epoll, EPOLL_CTL_MOD, node, &ready[0]);
 		}
 	}
 	return 0;

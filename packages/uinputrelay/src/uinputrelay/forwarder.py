@@ -1,8 +1,8 @@
 """Forward events from one input node to its mirror, as the unchanged bytes that the kernel returns.
 
-Usually ``waiting`` copies whole frames to the mirror. A forwarder handles everything else: lost
-events (SYN_DROPPED), a frame that does not fit into the batch of 64 events, and axes with a dead
-zone, the only events that are changed.
+Usually forward.c copies whole frames to the mirror (see ``forwardingthread``). A forwarder handles
+everything else: lost events (SYN_DROPPED), and a frame that does not fit into the batch of 64
+events. Positions of axes with a dead zone are the only events that are changed.
 
     stopped --start()--> forwarding --SYN_DROPPED--> forwarding, after a synchronization
       ^                      |
@@ -14,6 +14,7 @@ frames. The same is done at the start and whenever the event types change.
 
 from __future__ import annotations
 
+import ctypes
 import errno
 import os
 import select
@@ -51,21 +52,28 @@ class Readable(Protocol):
         """Return the current state of the device."""
 
 
-class Forwarder:
-    """Forwards events to one mirror. Its counters never decrease.
+class Counters(ctypes.Structure):
+    """The read calls, and the events written to the mirror: `struct counters` of forward.c."""
 
-    ``reads`` counts read calls and ``losses`` counts SYN_DROPPED. ``before_next`` is called once,
-    before the next events are forwarded. ``rests`` are the rest positions of the axes.
+    _fields_ = (("reads", ctypes.c_ulonglong), ("events", ctypes.c_ulonglong))
+
+
+class Forwarder:
+    """Forwards events to one mirror. Only one thread at a time may call it.
+
+    ``counters`` and ``losses``, which counts SYN_DROPPED, never decrease. ``before_next`` is called
+    once, before the next events are forwarded. ``rests`` are the rest positions of the axes.
     """
 
     def __init__(self, mirror: Mirror, rests: Mapping[int, int]) -> None:
-        self.events = self.losses = self.reads = 0
+        self.counters = Counters()
+        self.losses = 0
         self.before_next: Callable[[], None] | None = None
         self._mirror = mirror
         self.rests = rests
         self._source: Readable | None = None
         self._types: frozenset[int] | None = frozenset()
-        self._dead_zones: DeadZones | None = None
+        self.dead_zones: DeadZones | None = None
         self._unfinished = b""  # the beginning of a frame whose end was not read yet
 
     @property
@@ -89,8 +97,8 @@ class Forwarder:
 
     def set_dead_zones(self, dead_zones: DeadZones | None) -> None:
         """Change the dead zones, and report the present position of each axis accordingly."""
-        if dead_zones != self._dead_zones:
-            self._dead_zones = dead_zones
+        if dead_zones != self.dead_zones:
+            self.dead_zones = dead_zones
             self._synchronize(forward=True)
 
     def stop(self) -> None:
@@ -120,13 +128,7 @@ class Forwarder:
     @property
     def copy_target(self) -> int:
         """The descriptor to which whole frames can be copied, or -1 if ``forward`` is needed."""
-        is_needed = self._unfinished or self._dead_zones is not None or self.before_next is not None
-        return -1 if is_needed or self._source is None else self._mirror.fd
-
-    def count(self, reads: int, events: int) -> None:
-        """Add what was copied without ``forward``."""
-        self.reads += reads
-        self.events += events
+        return -1 if self._unfinished else self._mirror.fd
 
     def forward(self, data: bytes = b"") -> None:
         """Forward events that were read from the input node. Without any, read one batch.
@@ -136,9 +138,9 @@ class Forwarder:
         if self._source is None:
             return
         data = data or os.read(self._source.fd, BATCH_BYTES)
-        self.reads += 1
-        if self._dead_zones is not None:
-            data = self._dead_zones.events(data)
+        self.counters.reads += 1
+        if self.dead_zones is not None:
+            data = self.dead_zones.events(data)
         if self.before_next is not None:
             self._call_before_next()
         if (at := lost_at(data)) >= 0:
@@ -155,7 +157,7 @@ class Forwarder:
         """Write events, at most one batch at a time: more would not fit into a reader's queue."""
         for start in range(0, len(data), BATCH_BYTES):
             os.write(self._mirror.fd, data[start : start + BATCH_BYTES])
-        self.events += len(data) // SIZE
+        self.counters.events += len(data) // SIZE
 
     def _write_whole_frames(self, data: bytes) -> None:
         """Write the whole frames, and keep an unfinished one: if its end is lost, it is dropped."""
@@ -205,9 +207,9 @@ class Forwarder:
 
     def _centred(self, state: State) -> State:
         """Return the state with the positions to report for axes that have a dead zone."""
-        if self._dead_zones is None:
+        if self.dead_zones is None:
             return state
-        return replace(state, axes=self._dead_zones.positions(state.axes))
+        return replace(state, axes=self.dead_zones.positions(state.axes))
 
     def _empty_queue(self, fd: int, *, forward: bool, read: list[bytes] | None = None) -> bool:
         """Read all queued events, forward them if ``forward``, and append them to ``read``.
@@ -216,13 +218,13 @@ class Forwarder:
         forwarded either: the mirror may not have received the press yet.
         """
         while (data := _read(fd)) is not None:
-            self.reads += 1
+            self.counters.reads += 1
             if self.before_next is not None:
                 self._call_before_next()
             if read is not None:
                 read.append(data)
-            if self._dead_zones is not None:
-                data = self._dead_zones.events(data)
+            if self.dead_zones is not None:
+                data = self.dead_zones.events(data)
             if forward and (at := lost_at(data)) >= 0:
                 self._write_before_loss(without_repeats(data[:at]))
                 self.losses += 1

@@ -233,7 +233,7 @@ def in_background(call: Callable[[], None]) -> None:
 
     The kernel waits for every processor then, several times (drivers/input/evdev.c, evdev_release;
     drivers/input/input.c, input_close_device and input_unregister_handle: synchronize_rcu). That
-    takes tens of milliseconds, in which the queues of other input nodes would overflow.
+    takes tens of milliseconds, for which a connecting device or a new claim would wait.
     """
     threading.Thread(target=call, daemon=True).start()
 

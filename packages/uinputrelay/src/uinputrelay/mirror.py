@@ -98,11 +98,8 @@ class Mirror:
         EV_MSC event that the relay has written, so polling would double the cost of forwarding a
         frame.
         """
-        try:
-            while len(os.read(self.fd, kernel.BATCH * kernel.EVENT_SIZE)):
-                pass
-        except BlockingIOError:
-            pass
+        with suppress(BlockingIOError):
+            os.read(self.fd, kernel.BATCH * kernel.EVENT_SIZE)
 
     def destroy(self, *, wait: bool = True) -> None:
         """Destroy the device, also if other processes have its descriptor. Readers get ENODEV.

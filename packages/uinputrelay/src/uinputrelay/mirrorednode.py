@@ -7,6 +7,9 @@
 Without a mirror, ``error`` says why. The input node is not read while none of its event types is
 desired. It is closed then, unless it is desired exclusively: then it stays grabbed, with an event
 mask that lets nothing pass.
+
+While the input node is read, a thread of its own forwards the events. Each method that uses the
+forwarder or the queue of the input node first calls ``pause``. The engine calls ``resume``.
 """
 
 from __future__ import annotations
@@ -14,7 +17,9 @@ from __future__ import annotations
 import errno
 import logging
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from inputid import codes
 
@@ -22,6 +27,7 @@ from .deadzones import dead_zones
 from .descriptorstore import DescriptorStore
 from .discovery import InputNode
 from .forwarder import Forwarder
+from .forwardingthread import ForwardingThread
 from .keptdevices import KeptInputs
 from .minors import MirrorId
 from .mirror import Mirror
@@ -90,6 +96,8 @@ class MirroredNode:
         self.error = ""
         self.before_start: Callable[[], None] | None = None
         self._inputs = inputs or KeptInputs(DescriptorStore())
+        self._thread: ForwardingThread | None = None
+        self._applied: tuple[NodeTarget, Snapshot] | None = None
         self._grabs_postponed = 0
         self._last_detached = ""  # sysfs may still list it after a read returned ENODEV
         self._flats: dict[int, int] = {}
@@ -104,6 +112,35 @@ class MirroredNode:
     def is_read(self) -> bool:
         """Whether events of the input node are being forwarded."""
         return self.source is not None and self.target.is_read
+
+    def resume(self, on_end: Callable[[MirroredNode, Source, OSError | None], None]) -> None:
+        """Start the thread, if events are desired. ``ForwardingThread`` explains ``on_end``."""
+        source, forwarder = self.source, self.forwarder
+        if self._thread or source is None or forwarder is None or not forwarder.is_forwarding:
+            return
+        try:
+            self._thread = ForwardingThread(source.fd, forwarder, partial(on_end, self, source))
+        except (OSError, RuntimeError) as error:
+            on_end(self, source, OSError(errno.EAGAIN, f"cannot start forwarding: {error}"))
+
+    def pause(self) -> None:
+        """End the thread. The kernel queues the events until ``resume``."""
+        thread, self._thread = self._thread, None
+        if thread is not None:
+            thread.stop()
+
+    def forward_batch(self) -> None:
+        """Forward one batch of events in the calling thread, if there is one. Raises OSError."""
+        self.pause()
+        if self.forwarder is not None:
+            with suppress(BlockingIOError):
+                self.forwarder.forward()
+
+    def set_before_next(self, call: Callable[[], None] | None) -> None:
+        """Call this once, before the next events are forwarded. None cancels an earlier call."""
+        if self.forwarder is not None and (call or self.forwarder.before_next):
+            self.pause()
+            self.forwarder.before_next = call
 
     def use_stored(self, snapshot: Snapshot) -> None:
         """Use the client's snapshot, which has what the device first reported.
@@ -140,6 +177,7 @@ class MirroredNode:
         """Remove the mirror from this node, if it has one. The input node stays open."""
         if self.mirror is None or self.forwarder is None:
             return []
+        self.pause()
         if self.is_read:
             self._set_rests(self.forwarder)
         taken, self.mirror, self.forwarder = self.mirror, None, None
@@ -171,16 +209,29 @@ class MirroredNode:
     def press_now(self) -> None:
         """Send a wake press to the mirror, if the input node is being read."""
         if self.is_read and self.forwarder is not None:
+            self.pause()
             self.forwarder.press(codes.KEY_UNKNOWN)
 
     def reconcile(self) -> None:
         """Read the input node as ``target`` requires. After a failure, set ``error``."""
         try:
-            self._apply_target()
+            if not self._forwards_as_desired():
+                self.pause()
+                self._apply_target()
         except WrongDeviceError as error:
             self._fail(str(error))
         except OSError as error:
             self.fail(error)
+
+    def _forwards_as_desired(self) -> bool:
+        """Return whether the thread can continue. Programs of the host can change the axes."""
+        return (
+            self._thread is not None
+            and self.source is not None
+            and self._applied == (self.target, self.snapshot)
+            and self.source.is_exclusive == self.target.exclusive
+            and self.source.has_axes(self.target.axes)
+        )
 
     def _apply_target(self) -> None:
         if self.forwarder is None or self.mirror is None or self.input_node is None:
@@ -192,6 +243,7 @@ class MirroredNode:
         else:
             self._stop_reading()
         self._copy_flats(self.mirror, flats)
+        self._applied = self.target, self.snapshot
         self.error = ""
 
     def _open(self, input_node: InputNode) -> Source:
@@ -237,6 +289,7 @@ class MirroredNode:
             self._close_source()
 
     def _close_source(self) -> None:
+        self.pause()
         source, self.source = self.source, None
         if source is None:
             return
@@ -281,6 +334,7 @@ class MirroredNode:
 
     def close(self, *, destroy: bool = False) -> None:
         """Close the input node and the mirror. With ``destroy``, no later relay gets the mirror."""
+        self.pause()
         try:
             self._stop_reading()
         except OSError:  # the device was removed
@@ -303,9 +357,9 @@ class MirroredNode:
             minor=mirror.minor if mirror else None,
             device=mirror.device if mirror else "",
             connected=self.input_node is not None,
-            events=forwarder.events if forwarder else 0,
+            events=forwarder.counters.events if forwarder else 0,
             losses=forwarder.losses if forwarder else 0,
-            reads=forwarder.reads if forwarder else 0,
+            reads=forwarder.counters.reads if forwarder else 0,
             error=self.error,
             differences=mirror.differences if mirror else (),
             input_path=self.input_node.path if self.input_node else None,

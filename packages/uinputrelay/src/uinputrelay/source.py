@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import errno
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
@@ -18,7 +18,7 @@ from inputid import codes
 from . import kernel
 from .descriptorstore import Kept
 from .model import Axis
-from .snapshot import Snapshot
+from .snapshot import AbsInfo, Snapshot
 from .state import State
 from .statereader import StateReader
 
@@ -73,7 +73,7 @@ def snapshot_of(path: str, expected: Identity) -> Snapshot:
 
 
 class Source:
-    """An open input node. ``fd`` is polled by the event loop and read by the forwarder.
+    """An open input node. ``fd`` is read by the forwarder.
 
     ``is_continued`` means that the descriptor is that of an earlier relay. ``on_close`` is called
     before it is closed, and ``on_exclusive`` when ``is_exclusive`` has changed.
@@ -137,6 +137,16 @@ class Source:
         changes, and the value is corrected afterwards. Otherwise the kernel would drop the next
         report of the device if it equalled the outdated value.
         """
+        for code, info in self._changed_axes(desired):
+            kernel.set_absinfo(self.fd, code, info)
+            self._correct_value(code, empty_queue)
+
+    def has_axes(self, desired: Mapping[int, Axis]) -> bool:
+        """Return whether ``set_axes`` would change nothing."""
+        return not any(self._changed_axes(desired))
+
+    def _changed_axes(self, desired: Mapping[int, Axis]) -> Iterator[tuple[int, AbsInfo]]:
+        """Yield each axis whose fuzz or flat has to change, with its present value."""
         for code, first in self._first_reported.items():
             if code == codes.ABS_MT_SLOT:
                 continue
@@ -145,8 +155,7 @@ class Source:
             flat = first.flat if axis.flat is None else axis.flat
             current = kernel.absinfo(self.fd, code)
             if (current.fuzz, current.flat) != (fuzz, flat):
-                kernel.set_absinfo(self.fd, code, current._replace(fuzz=fuzz, flat=flat))
-                self._correct_value(code, empty_queue)
+                yield code, current._replace(fuzz=fuzz, flat=flat)
 
     def _correct_value(self, code: int, empty_queue: Callable[[], bytes]) -> None:
         """Set the value of an axis to that of its last queued event, until no newer one follows."""

@@ -70,10 +70,8 @@ class WakePresses:
     def _press_before_next_event(self) -> None:
         """Send each press that is owed before the next event of any existing input node."""
         for node in self._nodes.values():
-            if node.forwarder is not None:
-                is_due = node.address in self._owed and node.source is not None
-                press = partial(self._press_now, node.address)
-                node.forwarder.before_next = press if is_due else None
+            is_due = node.address in self._owed and node.source is not None
+            node.set_before_next(partial(self._press_now, node.address) if is_due else None)
 
     def _press_now(self, address: str) -> None:
         """Send the press that a returned device is owed, once the node that gets it is being read.

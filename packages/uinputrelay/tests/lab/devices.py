@@ -273,6 +273,13 @@ def wait_typed(terminal: int, last: bytes) -> bytes:
     return bytes(typed)
 
 
+def is_readable(fd: int) -> bool:
+    """Return whether a descriptor would wake a program that waits for it."""
+    poll = select.poll()
+    poll.register(fd, select.POLLIN)
+    return bool(poll.poll(0))
+
+
 def await_events(reader: Reader, count: int) -> list[Event]:
     """Wait for this many events from a relay in another process."""
     poll = select.poll()

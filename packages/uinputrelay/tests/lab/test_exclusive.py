@@ -21,6 +21,7 @@ from .devices import (
     axis,
     desired,
     gamepad,
+    is_readable,
     key,
     keyboard_and_mouse,
     wait_typed,
@@ -57,7 +58,7 @@ def test_nobody_receives_events_of_an_unclaimed_device_and_the_relay_does_not_wa
         source.frame(key(BTN_SOUTH, n % 2), axis(0, n % 255))
     (mirrored,) = bench.engine._nodes.values()
     assert mirrored.source is not None
-    assert mirrored.source.fd not in dict(bench.engine._loop._epoll.poll(0.2))
+    assert not is_readable(mirrored.source.fd)
     assert host.events() == []
     assert bench.nodes()[0].events == 0
 

@@ -20,6 +20,7 @@ from .devices import (
     axis,
     desired,
     gamepad,
+    is_readable,
     key,
     wait_until,
 )
@@ -103,7 +104,7 @@ def test_a_program_that_writes_at_full_speed_does_not_wake_the_relay(
     os.close(writer)
     (mirrored,) = bench.engine._nodes.values()
     assert mirrored.source is not None
-    assert mirrored.source.fd not in dict(bench.engine._loop._epoll.poll(0))
+    assert not is_readable(mirrored.source.fd)
     assert bench.nodes()[0].reads == 0
     reader = read(node.path or "")
     source.frame(axis(1, 7))

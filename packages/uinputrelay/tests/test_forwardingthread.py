@@ -1,0 +1,185 @@
+"""The thread that forwards the events of one input node, with and without the compiled function."""
+
+from __future__ import annotations
+
+import errno
+import os
+import select
+from collections.abc import Iterator
+from pathlib import Path
+from queue import SimpleQueue
+
+import pytest
+from uinputrelay.deadzones import DeadZones
+from uinputrelay.forwarder import Forwarder
+from uinputrelay.forwardingthread import COMPILED, ForwardingThread
+from uinputrelay.state import State
+
+from .pipes import MirrorPipe, NodePipe, raw
+
+Event = tuple[int, int, int]
+KEY, SYN, LOST, CONTACT = (1, 304, 1), (0, 0, 0), (0, 3, 0), (0, 2, 0)
+X, LAST_AXIS, INT32_MAX = 0, 0x3F, 2**31 - 1
+TIMEOUT = 30  # s
+
+
+class WatchedForwarder(Forwarder):
+    """Counts the batches that it reads or receives, which the compiled function has not copied."""
+
+    interpreted = 0
+
+    def forward(self, data: bytes = b"") -> None:
+        super().forward(data)
+        self.interpreted += 1
+
+
+class Pad:
+    """An input node with its mirror. ``ended`` has the arguments of ``on_end``."""
+
+    def __init__(self, compiled: Path) -> None:
+        self.compiled = compiled
+        self.device, self.mirror = NodePipe(State()), MirrorPipe(State())
+        self.forwarder = WatchedForwarder(self.mirror, {})  # type: ignore[arg-type]
+        self.forwarder.start(self.device, None)
+        self.ended: SimpleQueue[OSError | None] = SimpleQueue()
+
+    def start(self) -> ForwardingThread:
+        return ForwardingThread(self.device.fd, self.forwarder, self.ended.put, self.compiled)
+
+    def receive(self, count: int) -> list[Event]:
+        """Wait until the mirror has received this many events."""
+        received: list[Event] = []
+        while len(received) < count:
+            assert select.select([self.mirror._out], [], [], TIMEOUT)[0], received
+            received += self.mirror.written()
+        return received
+
+    def forward(self, events: list[Event], count: int) -> list[Event]:
+        """Queue events, and run a thread until the mirror has received ``count``."""
+        self.device.put(raw(*events))
+        thread = self.start()
+        received = self.receive(count)
+        thread.stop()
+        return received + self.mirror.written()
+
+    def run_to_end(self) -> OSError | None:
+        """Run a thread until it ends by itself, and return the argument of ``on_end``."""
+        thread = self.start()
+        ended = self.ended.get(timeout=TIMEOUT)
+        thread.stop()
+        return ended
+
+
+@pytest.fixture(params=[COMPILED, Path("missing.so")], ids=["compiled", "interpreted"])
+def pad(request: pytest.FixtureRequest) -> Iterator[Pad]:
+    assert COMPILED.exists(), "HATCH_BUILD_HOOK_ENABLE_CUSTOM was not set when the wheel was built"
+    new = Pad(request.param)
+    yield new
+    new.device.close()
+    new.mirror.close()
+    assert new.ended.empty()
+
+
+# The queued events, and the number of reads that they need.
+WHOLE = {
+    "a frame": ([KEY, SYN], 1),
+    "several frames": ([KEY, SYN, KEY, SYN], 1),
+    "the end of a contact": ([CONTACT, SYN], 1),
+    "more than two batches": ([KEY, SYN] * 65, 3),
+}
+
+
+@pytest.mark.parametrize(("events", "reads"), WHOLE.values(), ids=WHOLE)
+def test_whole_frames_are_copied_and_counted(pad: Pad, events: list[Event], reads: int) -> None:
+    assert pad.forward(events, len(events)) == events
+    assert (pad.forwarder.counters.reads, pad.forwarder.counters.events) == (reads, len(events))
+    assert pad.forwarder.interpreted == (0 if pad.compiled == COMPILED else reads)
+
+
+# The queued events, what the mirror receives, and the losses.
+OTHERS = {
+    "a loss at the end": ([KEY, SYN, LOST, SYN], [KEY, SYN], 1),
+    "a loss at the beginning": ([LOST, SYN, KEY, SYN], [], 1),
+    "an unfinished frame": ([KEY, SYN, KEY], [KEY, SYN], 0),
+    "only a contact": ([KEY, CONTACT], [], 0),
+    "a frame across two batches": ([KEY, KEY, SYN] * 22, [KEY, KEY, SYN] * 22, 0),
+}
+
+
+@pytest.mark.parametrize(("events", "received", "losses"), OTHERS.values(), ids=OTHERS)
+def test_other_events_are_left_to_the_forwarder(
+    pad: Pad, events: list[Event], received: list[Event], losses: int
+) -> None:
+    assert pad.forward(events, len(received)) == received
+    assert pad.forwarder.losses == losses
+
+
+def test_the_next_thread_completes_an_unfinished_frame(pad: Pad) -> None:
+    assert pad.forward([KEY], 0) == []
+    assert pad.forward([CONTACT, SYN], 3) == [KEY, CONTACT, SYN]
+
+
+def test_events_are_forwarded_as_they_arrive(pad: Pad) -> None:
+    thread = pad.start()
+    for _ in range(3):
+        pad.device.put(raw(KEY, SYN))
+        assert pad.receive(2) == [KEY, SYN]
+    thread.stop()
+
+
+@pytest.mark.parametrize(
+    "zones",
+    [{X: (8, 128)}, {X: (8, -3), LAST_AXIS: (1, 136)}, {X: (INT32_MAX, 128)}],
+    ids=["a stick", "two axes", "the largest flat"],
+)
+def test_dead_zones_are_applied_as_the_forwarder_applies_them(
+    pad: Pad, zones: dict[int, tuple[int, int]]
+) -> None:
+    dead_zones = DeadZones(zones)
+    pad.forwarder.set_dead_zones(dead_zones)
+    values = (-INT32_MAX, -12, -11, 0, 5, 6, 119, 120, 136, 137, INT32_MAX)
+    axes = [(3, code, value) for code in (X, 1, LAST_AXIS) for value in values]
+    expected = [(3, code, dead_zones.position(code, value)) for _, code, value in axes]
+    others = [(2, X, 120), SYN]  # REL_X has the same code as ABS_X
+    assert pad.forward([*axes, *others], len(axes) + 2) == [*expected, *others]
+    assert pad.forwarder.interpreted == (0 if pad.compiled == COMPILED else 1)
+
+
+def test_a_node_that_cannot_be_read_ends_the_thread(pad: Pad) -> None:
+    os.dup2(pad.mirror.fd, pad.device.fd)  # not open for reading
+    os.dup2(pad.device._in, pad.mirror._out)  # a pipe without a reader is reported by epoll
+    error = pad.run_to_end()
+    assert error is not None
+    assert error.errno == errno.EBADF
+
+
+def test_a_mirror_that_cannot_be_written_ends_the_thread(pad: Pad) -> None:
+    os.dup2(pad.device.fd, pad.mirror.fd)  # not open for writing
+    pad.device.put(raw(KEY, SYN))
+    error = pad.run_to_end()
+    assert error is not None
+    assert error.errno == errno.EBADF
+
+
+def test_an_unexpected_error_is_logged_and_reported(
+    pad: Pad, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    monkeypatch.setattr(pad.forwarder, "forward", lambda _: 1 / 0)
+    pad.device.put(raw(LOST, SYN))
+    assert str(pad.run_to_end()) == "[Errno 5] unexpected error: division by zero"
+    assert "ZeroDivisionError" in caplog.text
+
+
+def test_events_that_follow_a_call_stay_queued_for_the_engine(pad: Pad) -> None:
+    pad.forwarder.before_next = lambda: None
+    pad.start().stop()
+    assert pad.ended.empty()
+    pad.device.put(raw(KEY, SYN))
+    assert pad.run_to_end() is None
+    assert os.read(pad.device.fd, 1024) == raw(KEY, SYN)
+
+
+def test_a_thread_leaves_no_open_file(pad: Pad) -> None:
+    before = set(Path("/proc/self/fd").iterdir())
+    pad.start().stop()
+    assert set(Path("/proc/self/fd").iterdir()) <= before

@@ -72,9 +72,7 @@ def test_a_thread_that_cannot_start_is_the_error_of_its_node(
     pad = Pad(engine, "pad")
     monkeypatch.setattr(threading.Thread, "start", refuse)
     engine.step(0)
-    assert pad.node.error == (
-        "/dev/input/pad: [Errno 11] cannot start forwarding: can't start new thread"
-    )
+    assert pad.node.error == "cannot start forwarding: can't start new thread"
 
 
 def test_no_thread_outlives_a_step(engine: Engine) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import errno
 import os
 import select
@@ -12,7 +13,7 @@ from queue import SimpleQueue
 import pytest
 from uinputrelay.deadzones import DeadZones
 from uinputrelay.forwarder import Forwarder
-from uinputrelay.forwardingthread import COMPILED, ForwardingThread
+from uinputrelay.forwardingthread import LIBRARY, ForwardingThread
 from uinputrelay.state import State
 
 from .pipes import MirrorPipe, NodePipe, raw
@@ -36,15 +37,15 @@ class WatchedForwarder(Forwarder):
 class Pad:
     """An input node with its mirror. ``ended`` has the arguments of ``on_end``."""
 
-    def __init__(self, compiled: Path) -> None:
-        self.compiled = compiled
+    def __init__(self, library: ctypes.CDLL | None) -> None:
+        self.library = library
         self.device, self.mirror = NodePipe(State()), MirrorPipe(State())
         self.forwarder = WatchedForwarder(self.mirror, {})  # type: ignore[arg-type]
         self.forwarder.start(self.device, None)
         self.ended: SimpleQueue[OSError | None] = SimpleQueue()
 
     def start(self) -> ForwardingThread:
-        return ForwardingThread(self.device.fd, self.forwarder, self.ended.put, self.compiled)
+        return ForwardingThread(self.device.fd, self.forwarder, self.ended.put, self.library)
 
     def receive(self, count: int) -> list[Event]:
         """Wait until the mirror has received this many events."""
@@ -70,9 +71,9 @@ class Pad:
         return ended
 
 
-@pytest.fixture(params=[COMPILED, Path("missing.so")], ids=["compiled", "interpreted"])
+@pytest.fixture(params=[LIBRARY, None], ids=["compiled", "interpreted"])
 def pad(request: pytest.FixtureRequest) -> Iterator[Pad]:
-    assert COMPILED.exists(), "HATCH_BUILD_HOOK_ENABLE_CUSTOM was not set when the wheel was built"
+    assert LIBRARY, "HATCH_BUILD_HOOK_ENABLE_CUSTOM was not set when the wheel was built"
     new = Pad(request.param)
     yield new
     new.device.close()
@@ -93,7 +94,7 @@ WHOLE = {
 def test_whole_frames_are_copied_and_counted(pad: Pad, events: list[Event], reads: int) -> None:
     assert pad.forward(events, len(events)) == events
     assert (pad.forwarder.counters.reads, pad.forwarder.counters.events) == (reads, len(events))
-    assert pad.forwarder.interpreted == (0 if pad.compiled == COMPILED else reads)
+    assert pad.forwarder.interpreted == (0 if pad.library else reads)
 
 
 # The queued events, what the mirror receives, and the losses.
@@ -142,7 +143,7 @@ def test_dead_zones_are_applied_as_the_forwarder_applies_them(
     expected = [(3, code, dead_zones.position(code, value)) for _, code, value in axes]
     others = [(2, X, 120), SYN]  # REL_X has the same code as ABS_X
     assert pad.forward([*axes, *others], len(axes) + 2) == [*expected, *others]
-    assert pad.forwarder.interpreted == (0 if pad.compiled == COMPILED else 1)
+    assert pad.forwarder.interpreted == (0 if pad.library else 1)
 
 
 def test_a_node_that_cannot_be_read_ends_the_thread(pad: Pad) -> None:

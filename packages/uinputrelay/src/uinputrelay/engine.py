@@ -74,7 +74,7 @@ class Engine:
         self._udev_rule = udev_rule
         self._inbox: deque[DesiredState] = deque()
         self._calls: deque[Callable[[], None]] = deque()
-        self._is_forwarding = False
+        self._may_resume = False
         self._refresh = False
         self._desired = DesiredState()
         self._digest = ""
@@ -125,9 +125,11 @@ class Engine:
         self._digest = desired.digest
         if self._udev_rule is not None:
             self._udev_rule.set_shared(p.address for p in desired.peripherals if not p.exclusive)
-        self._reconcile()
-        self._finish_continuing()
-        self._wake_presses.update()
+        # A new thread could forward an event before the wake press that has to precede it.
+        with self._resuming(may_resume=False):
+            self._reconcile()
+            self._finish_continuing()
+            self._wake_presses.update()
         self._resume_all()
         keep_desired(self._store, desired)
         return self.observe()
@@ -186,18 +188,28 @@ class Engine:
     @contextmanager
     def _forwarding(self) -> Iterator[None]:
         """Let the threads run. None of them outlives ``step`` or ``run``."""
-        self._is_forwarding = True
         try:
-            self._resume_all()
-            yield
+            with self._resuming(may_resume=True):
+                self._resume_all()
+                yield
         finally:
-            self._is_forwarding = False
             for node in self._nodes.values():
                 node.pause()
 
+    @contextmanager
+    def _resuming(self, *, may_resume: bool) -> Iterator[None]:
+        """Allow or forbid the start of threads. Those that run are not affected."""
+        before, self._may_resume = self._may_resume, may_resume
+        try:
+            yield
+        finally:
+            self._may_resume = before
+
     def _resume(self, node: MirroredNode) -> None:
-        if self._is_forwarding:
+        if self._may_resume:
             node.resume(lambda *ended: self._call_soon(partial(self._handle_thread_end, *ended)))
+        if node.error:
+            self._loop.schedule(MAX_RETRY)
 
     def _resume_all(self) -> None:
         for node in self._nodes.values():

@@ -18,7 +18,6 @@ import select
 import threading
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
-from functools import cache
 from pathlib import Path
 
 from inputid import codes
@@ -30,10 +29,12 @@ from .limits import CODE_COUNTS
 _log = logging.getLogger(__name__)
 
 COMPILED = Path(__file__).with_name("forward.so")
+# Loaded at once, because the relay may be unable to read the file after dropping its privileges.
+LIBRARY = ctypes.CDLL(str(COMPILED)) if COMPILED.exists() else None
 # epoll reports the input node once for each wake-up by the kernel. That saves it a look at the node
 # before each sleep, but the node is only reported again if it is armed again or has new events.
 _INPUT = select.EPOLLIN | select.EPOLLET
-_ZONES = ctypes.c_longlong * 3 * CODE_COUNTS[codes.EV_ABS]  # `struct dead_zone` of forward.c
+_Zone = ctypes.c_longlong * 3  # `struct dead_zone` of forward.c
 
 
 class ForwardingThread:
@@ -49,13 +50,13 @@ class ForwardingThread:
         fd: int,
         forwarder: Forwarder,
         on_end: Callable[[OSError | None], None],
-        compiled: Path = COMPILED,
+        library: ctypes.CDLL | None = LIBRARY,
     ) -> None:
         """Start the thread. Raises OSError or RuntimeError if the process lacks the resources."""
         self._fd = fd
         self._forwarder = forwarder
         self._on_end = on_end
-        self._library = _load(compiled)
+        self._library = library
         self._zones = _zones(forwarder.dead_zones)
         self._events = ctypes.create_string_buffer(BATCH_BYTES)
         self._is_stopped = False
@@ -110,16 +111,11 @@ class ForwardingThread:
         return self._events.raw[:size]
 
 
-@cache
-def _load(compiled: Path) -> ctypes.CDLL | None:
-    return ctypes.CDLL(str(compiled)) if compiled.exists() else None
-
-
 def _zones(dead_zones: DeadZones | None) -> object:
     """Return the argument ``zones`` of forward.c."""
     if dead_zones is None:
         return None
-    zones = _ZONES()
+    zones = (_Zone * CODE_COUNTS[codes.EV_ABS])()
     for code, (flat, centre) in dead_zones.zones.items():
-        zones[code][:] = centre - flat, centre + flat, centre
+        zones[code] = _Zone(centre - flat, centre + flat, centre)
     return zones

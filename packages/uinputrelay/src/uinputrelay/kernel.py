@@ -235,7 +235,10 @@ def in_background(call: Callable[[], None]) -> None:
     drivers/input/input.c, input_close_device and input_unregister_handle: synchronize_rcu). That
     takes tens of milliseconds, for which a connecting device or a new claim would wait.
     """
-    threading.Thread(target=call, daemon=True).start()
+    try:
+        threading.Thread(target=call, daemon=True).start()
+    except RuntimeError:  # the limit of threads; an input node that stayed open would stay grabbed
+        call()
 
 
 def set_monotonic(fd: int) -> None:

@@ -114,14 +114,17 @@ class MirroredNode:
         return self.source is not None and self.target.is_read
 
     def resume(self, on_end: Callable[[MirroredNode, Source, OSError | None], None]) -> None:
-        """Start the thread, if events are desired. ``ForwardingThread`` explains ``on_end``."""
+        """Start the thread, if events are desired. After a failure, set ``error``.
+
+        ``ForwardingThread`` explains ``on_end``.
+        """
         source, forwarder = self.source, self.forwarder
         if self._thread or source is None or forwarder is None or not forwarder.is_forwarding:
             return
         try:
             self._thread = ForwardingThread(source.fd, forwarder, partial(on_end, self, source))
         except (OSError, RuntimeError) as error:
-            on_end(self, source, OSError(errno.EAGAIN, f"cannot start forwarding: {error}"))
+            self._fail(f"cannot start forwarding: {error}")
 
     def pause(self) -> None:
         """End the thread. The kernel queues the events until ``resume``."""

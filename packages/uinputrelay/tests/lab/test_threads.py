@@ -1,4 +1,4 @@
-"""No frame of a gamepad waits for the engine, however long that needs for other devices."""
+"""The threads that forward events do not wait for the engine, and follow its decisions."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
+from inputid import codes
 from uinputrelay import Axis, DesiredPeripheral, DesiredState, kernel
 from uinputrelay.discovery import InputNode
 from uinputrelay.hidparents import Selection
@@ -16,6 +17,7 @@ from uinputrelay.hidparents import Selection
 from .devices import (
     ADDRESS,
     BTN_SOUTH,
+    KEY_A,
     OTHER,
     SYN,
     TIMEOUT,
@@ -27,6 +29,7 @@ from .devices import (
     desired,
     gamepad,
     key,
+    keyboard_and_mouse,
     select_by_phys,
     wait_until,
 )
@@ -122,3 +125,42 @@ def test_a_running_engine_follows_the_claim_and_restores_the_axes(
         os.close(of_the_host)
         bench.engine.submit(claimed)
         wait_until(lambda: source.absinfo(0).fuzz == 2, "the fuzz of the claim")
+
+
+def test_a_gamepad_is_forwarded_again_after_no_thread_could_be_started(
+    bench: Bench, plug: Plug, read: Read, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse(_: threading.Thread) -> None:
+        raise RuntimeError("can't start new thread")
+
+    bench.apply(replace(desired(gamepad()), exclusive=True))
+    source = plug(gamepad())
+    (node,) = bench.wait_connected()
+    mirror = read(node.path or "")
+    with monkeypatch.context() as patched:
+        patched.setattr(threading.Thread, "start", refuse)
+        bench.until(lambda _: "new thread" in bench.nodes()[0].error, "the error")
+    bench.until(lambda _: not bench.nodes()[0].error, "the retry")
+    source.frame(key(BTN_SOUTH, 1))
+    assert bench.collect(mirror, bool) == [key(BTN_SOUTH, 1), SYN]
+
+
+def test_the_wake_press_precedes_an_event_that_arrives_while_a_claim_is_applied(
+    bench: Bench, plug: Plug, read: Read, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    remote = keyboard_and_mouse()
+    bench.apply(desired(remote, types=frozenset()))
+    source = plug(remote)
+    (node,) = bench.wait_connected()
+    mirror = read(node.path or "")
+    update = bench.engine._wake_presses.update
+
+    def press_and_update() -> None:
+        source.frame(key(KEY_A, 1))
+        update()
+
+    monkeypatch.setattr(bench.engine._wake_presses, "update", press_and_update)
+    with _running(bench):
+        bench.engine.submit(DesiredState((desired(remote, awake=False),)))
+        wake_press = [key(codes.KEY_UNKNOWN, 1), SYN, key(codes.KEY_UNKNOWN, 0), SYN]
+        assert await_events(mirror, 6) == [*wake_press, key(KEY_A, 1), SYN]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import threading
 import time
 from pathlib import Path
 
@@ -76,16 +77,23 @@ def test_a_client_that_never_lists_them_gets_a_limited_number_of_mirrors(
     assert _mirrors() == MAX_NODES
 
 
-def test_many_reconnects_leave_no_open_file(bench: Bench, plug: Plug) -> None:
+@pytest.mark.parametrize(
+    "reconnects", [60, pytest.param(2000, marks=(pytest.mark.long, pytest.mark.timeout(1800)))]
+)
+def test_many_reconnects_leave_no_open_file_and_no_thread(
+    bench: Bench, plug: Plug, reconnects: int
+) -> None:
+    threads = threading.active_count()
     bench.apply(desired(gamepad()))
     opened = []
-    for _ in range(60):
+    for _ in range(reconnects):
         source = plug(gamepad())
         bench.wait_connected()
         source.unplug()
         bench.wait_disconnected()
         opened.append(_open_files())
     wait_until(lambda: _open_files() <= opened[0], "the relay to close its files")
+    wait_until(lambda: threading.active_count() <= threads, "the end of the relay's threads")
 
 
 def test_a_program_that_writes_at_full_speed_does_not_wake_the_relay(

@@ -20,10 +20,10 @@ pytestmark = pytest.mark.lab
 REMOTE = Snapshot("Remote", 5, 1, 2, 3, types={codes.EV_KEY: (*range(1, 40), codes.KEY_POWER)})
 
 
-def _database(node: str) -> list[str]:
+def _database(node: str, subsystem: str = "input") -> list[str]:
     """Return udevd's entry for a node: E: for properties, Q: for tags."""
     subprocess.run(["udevadm", "settle"], check=True)
-    numbers = Path("/sys/class/input", Path(node).name, "dev").read_text().strip()
+    numbers = Path("/sys/class", subsystem, Path(node).name, "dev").read_text().strip()
     return Path(f"/run/udev/data/c{numbers}").read_text().splitlines()
 
 
@@ -65,3 +65,30 @@ def test_a_bluetooth_keyboard_is_hidden_unless_the_host_uses_it_too(
     assert is_hidden()
     udev_rule.set_shared([ADDRESS])
     wait_until(lambda: not is_hidden(), "udevd to use the new rule")
+
+
+def test_the_desktop_loses_the_access_to_hidraw_that_a_rule_for_games_gives_it(
+    udev_rule: UdevRule, emulate: Emulate, request: pytest.FixtureRequest
+) -> None:
+    """Steam installs such a rule for each gamepad that it knows."""
+    for_games = Path("/run/udev/rules.d/60-games.rules")
+    for_games.parent.mkdir(exist_ok=True)
+    for_games.write_text('KERNEL=="hidraw*", KERNELS=="0005:*", MODE="0666", TAG+="uaccess"\n')
+    request.addfinalizer(for_games.unlink)
+    subprocess.run(["udevadm", "control", "--reload"], check=True)
+
+    def access() -> tuple[bool, int]:
+        device = emulate(keyboard(ADDRESS))
+        wait_until(lambda: bool(device.nodes), "the input node")
+        (node,) = device.nodes.values()
+        hid = Path("/sys/class/input", Path(node).name, "device/device")
+        wait_until((hid / "country").exists, "the hidraw node")  # this file appears last
+        (hidraw,) = (path.name for path in hid.glob("hidraw/*"))
+        has_tag = "Q:uaccess" in _database(hidraw, "hidraw")
+        mode = Path("/dev", hidraw).stat().st_mode & 0o777
+        device.unplug()
+        return has_tag, mode
+
+    assert access() == (True, 0o666)
+    udev_rule.install()
+    assert access() == (False, 0o600)

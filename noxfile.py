@@ -237,7 +237,7 @@ def long(session: nox.Session) -> None:
 
 @nox.session(name="update-test", default=False)
 def update_test(session: nox.Session) -> None:
-    """Update an earlier release while a pod plays: the newest tag, or `-- COMMIT`."""
+    """Update an earlier release and roll back while a pod plays: the newest tag, or `-- COMMIT`."""
     session.install(*group("test"), *group("lab"), *wheels(session, *PACKAGES))
     _build(session, ROOT_FILE_SYSTEM, KUBERNETES, IMAGES)
     command = ("python", "-m", "images.earlier", *session.posargs)

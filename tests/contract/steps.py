@@ -66,6 +66,58 @@ OF_SOUND_SERVER = [
 ]
 
 
+def button_values(player: Scenario) -> list[int]:
+    """Return each value of the button that the player has read: 1 is pressed, 0 released."""
+    button = f" {player.model.button} "
+    return [int(line.split()[-1]) for line in player.output() if button in line]
+
+
+async def wait_for_button(player: Scenario, values: list[int]) -> None:
+    """Wait until the player has read exactly these values of the button."""
+    await player.wait_for_output(
+        f"the values {values} of the button", lambda _: button_values(player) == values
+    )
+
+
+@asynccontextmanager
+async def button_down(player: Scenario, *, disconnects: bool = False) -> AsyncIterator[None]:
+    """Keep the button pressed during the block. The player has to read one press and one release.
+
+    If the controller `disconnects`, the release has to come from the relay.
+    """
+    await player.press()
+    await player.wait_for_output("the last release", lambda _: button_values(player)[-1] == 0)
+    before = button_values(player)
+    await player.controller.press(player.model.button)
+    await wait_for_button(player, [*before, 1])
+    yield
+    if not disconnects:
+        assert button_values(player) == [*before, 1]
+        await player.controller.release(player.model.button)
+    await wait_for_button(player, [*before, 1, 0])
+
+
+@asynccontextmanager
+async def same_descriptors(player: Scenario) -> AsyncIterator[None]:
+    """After the block the player has to read the controller through the descriptors that it had.
+
+    Its program opens each device once, and prints a line if one of them has ended.
+    """
+    before, delivered = await identity(player), player.cdi_spec()
+    yield
+    await player.press()
+    assert await identity(player) == before
+    assert player.cdi_spec() == delivered
+    assert not [line for line in player.output() if line.startswith("gone ")]
+
+
+async def identity(scenario: Scenario) -> tuple[str, int]:
+    """Return the UID of the player's pod, and how often its container was restarted."""
+    pod = await scenario.api.get(PODS, "player", scenario.namespace)
+    (container,) = pod["status"]["containerStatuses"]
+    return pod["metadata"]["uid"], container["restartCount"]
+
+
 def is_own(resource_slice: Object) -> bool:
     """Return whether a ResourceSlice is the driver's."""
     return bool(resource_slice["spec"]["driver"] == DOMAIN)

@@ -46,13 +46,16 @@ from .steps import (
     OF_SOUND_SERVER,
     SOUND_SERVER,
     attributes,
+    button_down,
     devices,
     end_observer,
     end_sound_server,
     events,
+    identity,
     is_own,
     motion_arrives,
     reader,
+    same_descriptors,
     start_observer,
     start_reader,
     start_sound_server,
@@ -342,13 +345,6 @@ async def return_with_other_numbers(scenario: Scenario) -> None:
             placeholder.close()
 
 
-async def identity(scenario: Scenario) -> tuple[str, int]:
-    """Return the UID of the player's pod, and how often its container was restarted."""
-    pod = await scenario.api.get(PODS, "player", scenario.namespace)
-    (container,) = pod["status"]["containerStatuses"]
-    return pod["metadata"]["uid"], container["restartCount"]
-
-
 async def wait_for_a_long_sleep(since: float) -> None:
     """Wait until a wake press is due. Usually a pod was started meanwhile, which takes longer.
 
@@ -513,18 +509,22 @@ class TestAPodWithAClaimThroughAClass:
         await end_observer(player)
         await wait_for_stick(player, 4, 9)
 
+    async def test_a_running_consumer_misses_no_event_while_the_relay_crashes(
+        self, player: Scenario, product: Installation
+    ) -> None:
+        """The button is released before the next relay has started."""
+        async with same_descriptors(player), button_down(player):
+            await product.kill_process(RELAY, "relay", "uinputrelay")
+
     async def test_a_running_consumer_keeps_its_nodes_while_the_operator_restarts(
         self, player: Scenario, product: Installation
     ) -> None:
-        before, delivered = await identity(player), player.cdi_spec()
-        operator = await product.kill(OPERATOR, "operator")
-        await player.press()
-        await product.wait_until_restarted(OPERATOR, operator)
-        await player.sleep()
-        await player.wake()
-        await player.press()
-        assert await identity(player) == before
-        assert player.cdi_spec() == delivered
+        async with same_descriptors(player):
+            operator = await product.kill(OPERATOR, "operator")
+            await player.press()
+            await product.wait_until_restarted(OPERATOR, operator)
+            await player.sleep()
+            await player.wake()
 
     async def test_a_controller_serves_one_claim_at_a_time(
         self, player: Scenario, client: Api

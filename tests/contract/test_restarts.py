@@ -28,7 +28,7 @@ from e2e.scenario import Scenario, condition
 from e2e.system import NAMESPACE
 from e2e.waiting import until
 
-from .test_devices import identity
+from .steps import button_down, identity, same_descriptors
 
 pytestmark = [
     pytest.mark.cluster,
@@ -65,23 +65,35 @@ async def start_again(player: Scenario) -> None:
 async def test_a_new_operator_pod_restores_the_bonds_and_the_player_plays_on(
     player: Scenario, product: Installation
 ) -> None:
-    before, delivered = await identity(player), player.cdi_spec()
-    await product.replace_pod(OPERATOR)
-    await turn_on(player)
-    await player.press()
-    assert await identity(player) == before
-    assert player.cdi_spec() == delivered
+    async with same_descriptors(player):
+        async with button_down(player, disconnects=True):
+            await product.replace_pod(OPERATOR)
+        await turn_on(player)
 
 
-async def test_the_player_plays_on_after_bluetoothd_was_killed(
+@pytest.mark.parametrize("process", ["bluetoothd", "dbus-daemon"])
+async def test_the_player_plays_on_after_a_process_that_the_connection_needs_was_killed(
+    player: Scenario, product: Installation, process: str
+) -> None:
+    async with same_descriptors(player):
+        async with button_down(player, disconnects=True):
+            container = await product.kill_process(OPERATOR, "bluetoothd", process)
+        await product.wait_until_restarted(OPERATOR, container)
+        await turn_on(player)
+
+
+async def test_the_player_misses_no_event_while_each_other_process_is_killed(
     player: Scenario, product: Installation
 ) -> None:
-    before = await identity(player)
-    bluetoothd = await product.kill(OPERATOR, "bluetoothd")
-    await product.wait_until_restarted(OPERATOR, bluetoothd)
-    await turn_on(player)
-    await player.press()
-    assert await identity(player) == before
+    async with same_descriptors(player):
+        for app, container, process in (
+            (RELAY, "relay", "uinputrelay"),
+            (OPERATOR, "media-bus", "xdg-dbus-proxy"),
+            (OPERATOR, "operator", "bluetooth-opera"),  # the kernel keeps 15 characters
+        ):
+            async with button_down(player):
+                killed = await product.kill_process(app, container, process)
+        await product.wait_until_restarted(OPERATOR, killed)
 
 
 async def test_a_new_operator_pod_is_never_ready_while_another_program_uses_bluetooth(
@@ -117,14 +129,29 @@ async def test_a_new_operator_pod_is_never_ready_while_another_program_uses_blue
 async def test_the_player_plays_on_while_operator_and_relay_are_updated(
     player: Scenario, node_in_guest: Node
 ) -> None:
-    before, delivered = await identity(player), player.cdi_spec()
     restart = ("rollout", "restart", "daemonset", "-n", NAMESPACE)
-    await asyncio.to_thread(node_in_guest.kubectl, *restart)
-    await asyncio.to_thread(wait_until_rolled_out, node_in_guest)
-    await turn_on(player)
-    await player.press()
-    assert await identity(player) == before
-    assert player.cdi_spec() == delivered
+    async with same_descriptors(player):
+        async with button_down(player, disconnects=True):
+            await asyncio.to_thread(node_in_guest.kubectl, *restart)
+            await asyncio.to_thread(wait_until_rolled_out, node_in_guest)
+        await turn_on(player)
+
+
+async def test_a_button_stays_pressed_while_the_relay_is_updated(
+    player: Scenario, product: Installation, node_in_guest: Node
+) -> None:
+    restart = ("rollout", "restart", f"daemonset/{RELAY}", "-n", NAMESPACE)
+    (old,) = await product.pods(RELAY)
+    async with same_descriptors(player), button_down(player):
+        await asyncio.to_thread(node_in_guest.kubectl, *restart)
+        await product.wait_until_replaced(RELAY, old)
+
+
+async def test_a_relay_that_was_killed_with_its_parent_has_new_devices_so_the_player_is_replaced(
+    player: Scenario, product: Installation
+) -> None:
+    await product.wait_until_restarted(RELAY, await product.kill(RELAY, "relay"))
+    await start_again(player)
 
 
 async def test_a_new_relay_pod_has_new_device_nodes_so_the_player_is_replaced(

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import shutil
+import signal
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -102,6 +104,17 @@ class Installation:
         (self.cgroup(before) / "cgroup.kill").write_text("1")
         return before
 
+    async def kill_process(self, app: str, container: str, name: str) -> Mapping[str, Any]:
+        """Kill one process of a container, and return the status that the container had.
+
+        Of a parent and its child with the same name, the child is killed.
+        """
+        before = await self.container(app, container)
+        parents = _parents(self.cgroup(before), name)
+        (pid,) = parents.keys() - parents.values()
+        os.kill(pid, signal.SIGKILL)
+        return before
+
     async def wait_until_restarted(self, app: str, before: Mapping[str, Any]) -> None:
         """Wait until a container that had this status was started again and is ready."""
         name, restarts = before["name"], before["restartCount"]
@@ -148,6 +161,18 @@ class Installation:
             # The kubelet may delete a log during the copy.
             with suppress(OSError, shutil.Error):
                 shutil.copytree(folder, self.logs / folder.name, dirs_exist_ok=True)
+
+
+def _parents(cgroup: Path, name: str) -> dict[int, int]:
+    """Map each process of a cgroup that has this name to its parent."""
+    parents = {}
+    for pid in (cgroup / "cgroup.procs").read_text().split():
+        with suppress(FileNotFoundError, ProcessLookupError):  # a probe has ended
+            lines = Path("/proc", pid, "status").read_text().splitlines()
+            status = dict(line.split(":", 1) for line in lines)
+            if status["Name"].strip() == name:
+                parents[int(pid)] = int(status["PPid"])
+    return parents
 
 
 def _memory(cgroup: Path) -> tuple[float, float]:

@@ -100,6 +100,7 @@ class Scenario:
         self.namespace = namespace
         self.logs = product.logs
         self.adapter = adapter
+        self._started: dict[str, str] = {}  # name of a pod -> its UID
 
     @property
     def address(self) -> str:
@@ -300,8 +301,8 @@ class Scenario:
         return await self.wait_until_running(name)
 
     async def wait_until_started(self, name: str) -> Object:
-        """Wait until the pod is Running. Before that, `output` can be that of an earlier pod."""
-        return await self.wait_for(
+        """Wait until the pod is Running. From then on, `output` is that of this pod."""
+        running = await self.wait_for(
             f"pod {name} is Running",
             PODS,
             name,
@@ -309,6 +310,8 @@ class Scenario:
             self.namespace,
             POD_SECONDS,
         )
+        self._started[name] = running["metadata"]["uid"]
+        return running
 
     async def wait_until_running(self, name: str = "player") -> Object:
         """Wait until the pod is Running and has opened its device nodes."""
@@ -335,14 +338,16 @@ class Scenario:
     def output(self, name: str = "player") -> list[str]:
         """Return the lines that the pod has printed so far, from the kubelet's log files.
 
-        The kubelet deletes the logs of earlier pods with this name some time after their end.
+        The kubelet deletes them some time after the end of a pod, so an earlier pod with the same name
+        may still have some.
         """
-        folders = Path("/var/log/pods").glob(f"{self.namespace}_{name}_*")
-        newest = max(folders, key=lambda folder: folder.stat().st_ctime, default=None)
+        folder = Path("/var/log/pods", f"{self.namespace}_{name}_{self._started[name]}")
         lines = []
-        for log in sorted(newest.glob("player/*.log")) if newest else ():
-            # CRI's log format: time, stream, F or P, and the line.
-            lines += [line.split(" ", 3)[3] for line in log.read_text().splitlines() if line]
+        for log in sorted(folder.glob("player/*.log")):
+            with suppress(FileNotFoundError):
+                *complete, _ = log.read_text().split("\n")
+                # CRI's log format: time, stream, F or P, and the line.
+                lines += [line.split(" ", 3)[3] for line in complete]
         return lines
 
     def cdi_spec(self) -> Mapping[str, Any]:

@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 import pytest
+from lab import inputs
 from uinputrelay import DesiredNode, DesiredPeripheral, engine, kernel
 from uinputrelay.model import MAX_NODES
 
@@ -34,8 +35,7 @@ def _open_files() -> int:
 
 
 def _mirrors() -> int:
-    names = Path("/sys/devices/virtual/input").glob("input*/phys")
-    return sum(name.read_text().startswith(f"lab.test/{ADDRESS}/") for name in names)
+    return sum(node.phys.startswith(f"lab.test/{ADDRESS}/") for node in inputs.nodes())
 
 
 def _list_present_nodes(bench: Bench) -> None:

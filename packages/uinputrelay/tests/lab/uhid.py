@@ -83,7 +83,7 @@ class Hid:
         return {
             (node.parent / "name").read_text().strip(): f"/dev/input/{node.name}"
             for folder in Path("/sys/bus/hid/devices").iterdir()
-            if self._identity <= set((folder / "uevent").read_text().splitlines())
+            if self._identity <= _properties(folder)
             for node in folder.glob("input/input*/event*")
         }
 
@@ -93,6 +93,14 @@ class Hid:
             self._stop.set()
             self._thread.join()
             self.device.destroy()
+
+
+def _properties(device: Path) -> set[str]:
+    """Return the properties of a HID device; none if it was removed, as mirrors are at any time."""
+    try:
+        return set((device / "uevent").read_text().splitlines())
+    except OSError:
+        return set()
 
 
 Emulate = Callable[[Hid], Hid]

@@ -231,7 +231,7 @@ def cluster(session: nox.Session) -> None:
 
 @nox.session(default=False)
 def long(session: nox.Session) -> None:
-    """Run the tests marked `long`: several nodes, power failures. Takes 15 minutes."""
+    """Run the tests marked `long`: several nodes, power failures. Can take an hour."""
     _run_integration(session, "long")
 
 

@@ -420,6 +420,8 @@ class Machine:
             "console=ttyS0 loglevel=5 panic=-1 oops=panic mitigations=off audit=0"
             # Less work for each page, and shorter waits when namespaces and cgroups change.
             " init_on_alloc=0 rcupdate.rcu_expedited=1 cgroup_favordynmods=true"
+            # guest/boot.sh starts the other processors, and says why.
+            " maxcpus=1"
             # QEMU 7.2 finds translated code by its virtual address. With random addresses it translates
             # each program and library again at each start, which then takes 2 to 5 times as long.
             " norandmaps"

@@ -24,6 +24,14 @@ hostname lab
 echo "127.0.0.1 localhost lab" > /etc/hosts
 
 modprobe --all $(cat /lab/modules)
+# With the first cgroup of a controller, the kernel rewrites code of its page allocator (static keys).
+# If another processor runs that code meanwhile, QEMU 7.2 can keep a temporary int3 in its translation,
+# which crashes the guest. So this cgroup stays, and the other processors only start now (maxcpus=1).
+echo "+cpuset +memory" > /sys/fs/cgroup/cgroup.subtree_control
+mkdir /sys/fs/cgroup/static-keys
+for online in /sys/devices/system/cpu/cpu[1-9]*/online; do
+    [ ! -e "$online" ] || echo 1 > "$online"
+done
 /usr/lib/systemd/systemd-udevd --daemon
 # Only the subsystems that tests need. A full coldplug takes half a minute under TCG.
 udevadm trigger --action=add --subsystem-match=virtio-ports --subsystem-match=misc \

@@ -230,7 +230,10 @@ class Dongle:
             with self._lock:
                 vhci = self._vhci
             watched = [self._btvirt.fileno(), *([] if vhci is None else [vhci])]
-            ready, _, _ = select.select(watched, [], [], 0.1)
+            try:
+                ready, _, _ = select.select(watched, [], [], 0.1)
+            except OSError:  # EBADF: `unplug` has just closed the descriptor
+                continue
             with self._lock, contextlib.suppress(OSError):
                 if self._btvirt.fileno() in ready:
                     self._receive(self._btvirt.recv(65536))

@@ -1,16 +1,20 @@
-"""Load the two plugins that run tests in a virtual machine and against a Kubernetes cluster."""
+"""Load the plugins that select a tier, and run tests in a virtual machine and against a cluster."""
 
 from __future__ import annotations
 
 import asyncio
 
-import hypothesis
+from harness.vm import IN_GUEST
 
-# No deadline, because a slow example on a busy machine is not a failure.
-hypothesis.settings.register_profile("repository", deadline=None, print_blob=True)
-hypothesis.settings.load_profile("repository")
+pytest_plugins: list[str] = ["harness.tiers", "harness.vm.plugin", "harness.cluster.plugin"]
 
-pytest_plugins: list[str] = ["lab.plugin", "cluster.plugin"]
+# The import takes seconds in the guest, where the few tests that use it have their own settings.
+if not IN_GUEST:
+    import hypothesis
+
+    # No deadline, because a slow example on a busy machine is not a failure.
+    hypothesis.settings.register_profile("repository", deadline=None, print_blob=True)
+    hypothesis.settings.load_profile("repository")
 
 
 def pytest_configure() -> None:

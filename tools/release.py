@@ -14,8 +14,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import yaml
-from images.buildah import MACHINES, NATIVE
-from lab import program
+
+from tools import program
+from tools.images.buildah import MACHINES, NATIVE
 
 ROOT = Path(__file__).parents[1]
 # The names, registries and tags of the images, which all manifests use.

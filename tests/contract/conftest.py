@@ -1,26 +1,31 @@
-"""Fixtures of the contract tests: the installed product, and two controllers that stay paired.
+"""Fixtures of the contract tests: the installed product, a gamepad and a remote.
 
-They live as long as the module, because the installation and a pairing take most of the time.
+The installation lives as long as the module. Each test names the state that it starts from with the
+fixtures at the end, so it can run alone and in any order.
 """
 
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
 import pytest_asyncio
 from bluetooth_operator.kinds.resources import ADAPTERS
-from cluster.node import Node
-from cluster.plugin import new_namespace
 from draplugin.kube import Api
-from e2e.installation import Installation, install, uninstall
-from e2e.plugin import Plugin
-from e2e.scenario import DUALSENSE, REMOTE, ControllerModel, Scenario
-from e2e.waiting import until
-from lab.controllers import DualSense, Remote, forkserver
-from lab.radio import Dongle, VirtualRadios
-from lab.vm import RESULTS
+
+from harness.bluetooth.controllers import DualSense, Remote, forkserver
+from harness.bluetooth.radio import Dongle, VirtualRadios
+from harness.cluster.node import Node
+from harness.cluster.plugin import new_namespace
+from harness.scenario.installation import Installation, install, uninstall
+from harness.scenario.plugin import Plugin
+from harness.scenario.scenario import DUALSENSE, REMOTE, Scenario
+from harness.scenario.stage import Stage
+from harness.scenario.steps import wait_for_devices
+from harness.scenario.waiting import until
+from harness.vm.qemu import RESULTS
 
 
 @pytest.fixture(scope="module")
@@ -84,43 +89,61 @@ async def adapter(product: Installation, client: Api) -> str:
     return name
 
 
-async def _pair(
-    controller: DualSense | Remote,
-    model: ControllerModel,
-    product: Installation,
-    client: Api,
-    room: str,
-    adapter: str,
-) -> Scenario:
-    scenario = Scenario(client, product, controller, model, room, adapter)
-    await scenario.pair(model.input_class)
-    await scenario.wait_until_stored()
-    await scenario.wait_until_published()
-    return scenario
-
-
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
-async def gamepad(
+async def stage(
     product: Installation, client: Api, room: str, adapter: str
-) -> AsyncIterator[Scenario]:
-    """A paired and connected DualSense."""
-    async with DualSense(product.logs) as controller:
-        scenario = await _pair(controller, DUALSENSE, product, client, room, adapter)
-        yield scenario
-        await scenario.unpair()
+) -> AsyncIterator[Stage]:
+    """The controllers and pods of the module."""
+    stage = Stage(client, product, room, adapter)
+    yield stage
+    await stage.close()
 
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
-async def remote(
-    gamepad: Scenario, product: Installation, client: Api, room: str, adapter: str
-) -> AsyncIterator[Scenario]:
-    """A paired and connected remote with a cursor, while the gamepad sleeps.
+async def the_gamepad(stage: Stage) -> Scenario:
+    """A DualSense in any state."""
+    return await stage.controller("gamepad", DualSense, DUALSENSE)
 
-    btvirt can connect only one controller at a time: it numbers the connections of each side from 1
-    and forwards data with the number of the sender (bluez 5.87, emulator/btdev.c, conn_new).
-    """
-    await gamepad.sleep()
-    async with Remote(product.logs, cursor=True) as controller:
-        scenario = await _pair(controller, REMOTE, product, client, room, adapter)
-        yield scenario
-        await scenario.unpair()
+
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def the_remote(stage: Stage) -> Scenario:
+    """A remote with a cursor in any state."""
+    return await stage.controller("remote", partial(Remote, cursor=True), REMOTE)
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def nothing_paired(stage: Stage, client: Api, product: Installation, adapter: str) -> None:
+    """No controller is paired, and no pod runs."""
+    await stage.empty()
+    await wait_for_devices(client, product.logs, {f"{adapter}-media"})
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def gamepad(stage: Stage, the_gamepad: Scenario) -> Scenario:
+    """The gamepad is paired and connected, and no pod runs."""
+    await stage.without_pods()
+    return await stage.connected(the_gamepad)
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def remote(stage: Stage, the_remote: Scenario) -> Scenario:
+    """The remote is paired and connected, and no pod runs."""
+    await stage.without_pods()
+    return await stage.connected(the_remote)
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def sleeping_gamepad(stage: Stage, the_gamepad: Scenario, the_remote: Scenario) -> Scenario:
+    """The gamepad is paired and sleeps, because the remote is connected."""
+    await stage.paired(the_gamepad)
+    await stage.connected(the_remote)
+    return the_gamepad
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def player(stage: Stage, the_gamepad: Scenario) -> Scenario:
+    """A pod reads the connected gamepad."""
+    await stage.connected(the_gamepad)
+    return await stage.playing(
+        the_gamepad, the_gamepad.claim_manifest(), the_gamepad.pod_manifest()
+    )

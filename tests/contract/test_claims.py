@@ -9,10 +9,11 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from cluster.controlplane import ControlPlane
-from deploy.client import ApiClient
-from deploy.manifests import INSTALL, INSTALL_LIKEN, SAMPLES, objects
-from deploy.scheduling import (
+
+from harness.cluster import scheduling as nodes
+from harness.cluster.client import ApiClient
+from harness.cluster.controlplane import ControlPlane
+from harness.cluster.scheduling import (
     BUS,
     DISCONNECTED,
     NODE_MOVED,
@@ -25,10 +26,9 @@ from deploy.scheduling import (
     pad,
     remote,
 )
+from tools.manifests import INSTALL, INSTALL_LIKEN, SAMPLES, objects
 
-from deploy import scheduling as nodes
-
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 CLASSES = "/apis/resource.k8s.io/v1/deviceclasses"
 CLAIMS = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims"

@@ -11,14 +11,13 @@ from pathlib import Path
 
 import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
-from cluster.node import Node
 from draplugin.kube import DEVICECLASSES, PODS, RESOURCECLAIMS, Object
-from e2e.installation import OPERATOR, Installation
-from e2e.scenario import DOMAIN, Scenario, condition
-from e2e.waiting import until
-from lab.controllers import DualSense, Remote
 
-from .steps import (
+from harness.bluetooth.controllers import DualSense, Remote
+from harness.cluster.node import Node
+from harness.scenario.installation import OPERATOR, Installation
+from harness.scenario.scenario import DOMAIN, Scenario, condition
+from harness.scenario.steps import (
     class_with_inputs,
     events,
     motion_arrives,
@@ -26,15 +25,17 @@ from .steps import (
     start_reader,
     taints,
     through_class,
+    wait_for_a_long_sleep,
+    wait_for_wake_press,
     wait_until_connected,
     with_delayed_eviction,
     without_kubelet,
 )
-from .test_devices import wait_for_a_long_sleep
+from harness.scenario.waiting import until
 
 pytestmark = [
     pytest.mark.cluster,
-    pytest.mark.long,
+    pytest.mark.long("conditions"),
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
@@ -126,8 +127,8 @@ async def test_a_sleep_and_its_wake_press_outlast_a_restart_of_the_operator(
     assert await wait_until_connected(remote, {"reason": "Asleep"}) == asleep
     await wait_for_a_long_sleep(asleep)
     await remote.wake()
-    keys = events(await remote.press(), "KEY_")
-    assert keys[:2] == [["KEY_UNKNOWN", "1"], ["KEY_UNKNOWN", "0"]]
+    await wait_for_wake_press(remote)
+    await remote.press()
     await remote.end_pod()
 
 
@@ -154,16 +155,14 @@ async def test_a_link_that_ends_three_times_within_a_minute_is_reported(remote: 
 
 
 async def test_the_block_of_a_class_applies_to_its_own_request_after_the_class_was_changed(
-    gamepad: Scenario, remote: Scenario, node_in_guest: Node
+    sleeping_gamepad: Scenario, remote: Scenario, node_in_guest: Node
 ) -> None:
     """One claim has both controllers, each through a class with `inputs` of its own. Before the kubelet
     prepares the claim, the class of the gamepad is edited, and that of the remote is deleted.
 
     The driver would refuse a gamepad with `inputs: [key]`, and a remote with `inputs: [joystick]`.
     """
-    api = remote.api
-    if not remote.controller.usable:
-        await remote.wake()
+    api, gamepad = remote.api, sleeping_gamepad
     claim = remote.claim_manifest()
     claim["spec"]["devices"]["requests"] = requests = []
     for scenario in (gamepad, remote):
@@ -198,12 +197,10 @@ async def test_the_block_of_a_class_applies_to_its_own_request_after_the_class_w
 
 
 async def test_a_remote_that_has_lost_its_keys_is_reported_until_it_is_paired_again(
-    gamepad: Scenario, remote: Scenario
+    remote: Scenario,
 ) -> None:
     """bluetoothd has the bond, and the remote refuses the key in each of its connections."""
-    for scenario in (gamepad, remote):
-        if scenario.controller.connected:
-            await scenario.sleep()
+    await remote.sleep()
     controller = remote.controller
     assert isinstance(controller, Remote)
     await controller.lose_keys()

@@ -1,7 +1,7 @@
 """What users are promised about devices, claims and taints, tried with pods on a real node.
 
-Each test is named after a sentence of the promise. They run in this order, with one installation, one
-gamepad and one remote. The remote is unpaired before the gamepad is used.
+Each test is named after a sentence of the promise. They share one installation, one gamepad and one
+remote, and are in the order that needs the fewest pairings.
 """
 
 from __future__ import annotations
@@ -9,11 +9,11 @@ from __future__ import annotations
 import asyncio
 import subprocess
 import time
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
-import evdev
 import inputid
 import pytest
 import pytest_asyncio
@@ -21,7 +21,6 @@ import yaml
 from bluetooth_operator.kinds.bond_secret import secret_manifest
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from bluezclient import Address
-from cluster.node import Node
 from draplugin.kube import (
     DEVICECLASSES,
     PODS,
@@ -32,19 +31,21 @@ from draplugin.kube import (
     ApiError,
     Object,
 )
-from e2e import load
-from e2e.installation import OPERATOR, PRODUCT, RELAY, Installation, container_statuses
-from e2e.plugin import Plugin
-from e2e.scenario import DOMAIN, DUALSENSE, ControllerModel, Scenario, condition
-from e2e.system import DEPLOY, NAMESPACE
-from e2e.waiting import until
-from lab.controllers import DualSense, Headphones
-from lab.radio import Dongle
 from uinputrelay import Snapshot
 
-from .steps import (
+from harness.bluetooth.controllers import DualSense, Headphones
+from harness.bluetooth.radio import Dongle
+from harness.cluster.node import Node
+from harness.scenario import load
+from harness.scenario.installation import OPERATOR, PRODUCT, RELAY, Installation, container_statuses
+from harness.scenario.plugin import Plugin
+from harness.scenario.scenario import DOMAIN, DUALSENSE, ControllerModel, Scenario, condition
+from harness.scenario.stage import Stage
+from harness.scenario.steps import (
     OF_SOUND_SERVER,
+    SHORTEST_SLEEP,
     SOUND_SERVER,
+    WAKE_PRESS,
     attributes,
     button_down,
     devices,
@@ -55,6 +56,7 @@ from .steps import (
     is_own,
     motion_arrives,
     reader,
+    return_with_other_numbers,
     same_descriptors,
     start_observer,
     start_reader,
@@ -63,15 +65,19 @@ from .steps import (
     taints,
     through_class,
     unplugged,
+    wait_for_a_long_sleep,
     wait_for_attributes,
     wait_for_devices,
     wait_for_event,
     wait_for_stick,
     wait_for_taint,
+    wait_for_wake_press,
     wait_until_connected,
     wait_until_unschedulable,
     with_admin_access,
 )
+from harness.scenario.system import DEPLOY, NAMESPACE
+from harness.scenario.waiting import until
 
 pytestmark = [
     pytest.mark.cluster,
@@ -91,20 +97,18 @@ DUALSENSE_BOND = {
     "input": True,
 }
 
-SHORTEST_SLEEP = 10.0  # seconds without a link, after which the return of a remote is a wake press
-
 
 # -- before anything is paired
 
 
 async def test_the_slice_exists_on_a_machine_with_a_radio_and_nothing_paired_to_it(
-    product: Installation, client: Api, adapter: str
+    nothing_paired: None, product: Installation, client: Api, adapter: str
 ) -> None:
     await wait_for_devices(client, product.logs, {f"{adapter}-media"})
 
 
 async def test_the_media_bus_is_one_device_per_adapter(
-    product: Installation, client: Api, adapter: str
+    nothing_paired: None, product: Installation, client: Api, adapter: str
 ) -> None:
     bus = f"{adapter}-media"
 
@@ -118,7 +122,7 @@ async def test_the_media_bus_is_one_device_per_adapter(
 
 
 async def test_the_slice_is_deleted_only_while_no_adapter_has_answered_and_nothing_is_paired(
-    product: Installation, client: Api, adapter: str, dongle: Dongle
+    nothing_paired: None, product: Installation, client: Api, adapter: str, dongle: Dongle
 ) -> None:
     """The operator forgets an unplugged radio when its Adapter is deleted."""
     bus = f"{adapter}-media"
@@ -132,7 +136,7 @@ async def test_the_slice_is_deleted_only_while_no_adapter_has_answered_and_nothi
 
 @pytest_asyncio.fixture(loop_scope="module")
 async def new_pad(
-    product: Installation, client: Api, room: str, adapter: str
+    nothing_paired: None, product: Installation, client: Api, room: str, adapter: str
 ) -> AsyncIterator[Scenario]:
     """A gamepad that has not connected since its bond was made."""
     controller = DualSense(product.logs)
@@ -189,7 +193,7 @@ async def test_a_controller_whose_descriptor_is_missing_is_refused(
 
 
 async def test_a_paired_speaker_publishes_as_its_bond_record(
-    product: Installation, client: Api, room: str, adapter: str
+    nothing_paired: None, product: Installation, client: Api, room: str, adapter: str
 ) -> None:
     """It creates no kernel device, so it has neither an input class nor a virtual node."""
     model = ControllerModel("headphones", button="", input_class="", input_nodes=0)
@@ -227,30 +231,27 @@ async def test_a_paired_speaker_publishes_as_its_bond_record(
         await headphones.unpair()
 
 
-async def test_unpairing_the_last_controller_empties_the_paired_set_and_not_the_slice(
-    product: Installation, client: Api, adapter: str
-) -> None:
-    """The tests before have unpaired every device."""
-    assert set(await devices(client)) == {f"{adapter}-media"}
-
-
 # -- the slice
 
 
 async def test_the_operator_writes_one_slice_per_node_with_two_kinds_of_device(
-    gamepad: Scenario, remote: Scenario, client: Api
+    sleeping_gamepad: Scenario, remote: Scenario, client: Api
 ) -> None:
     (published,) = [item for item in await client.list(RESOURCESLICES) if is_own(item)]
-    assert published["metadata"]["name"] == f"{gamepad.node}-{DOMAIN}"
-    assert published["spec"]["nodeName"] == gamepad.node
-    assert set(await devices(client)) == {gamepad.name, remote.name, f"{gamepad.adapter}-media"}
+    assert published["metadata"]["name"] == f"{sleeping_gamepad.node}-{DOMAIN}"
+    assert published["spec"]["nodeName"] == sleeping_gamepad.node
+    assert set(await devices(client)) == {
+        sleeping_gamepad.name,
+        remote.name,
+        f"{sleeping_gamepad.adapter}-media",
+    }
 
 
 async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact(
-    gamepad: Scenario, remote: Scenario
+    sleeping_gamepad: Scenario, remote: Scenario
 ) -> None:
     of_gamepad = {
-        "address": gamepad.address,
+        "address": sleeping_gamepad.address,
         "connected": False,  # it keeps its classes while it sleeps
         **DUALSENSE_BOND,
         "joystick": True,
@@ -270,15 +271,15 @@ async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact
         "key": True,
         "mouse": True,
     }
-    await wait_for_attributes(gamepad, of_gamepad)
+    await wait_for_attributes(sleeping_gamepad, of_gamepad)
     await wait_for_attributes(remote, of_remote)
 
 
 async def test_a_sleeping_controller_has_one_taint(
-    gamepad: Scenario, remote: Scenario, client: Api
+    sleeping_gamepad: Scenario, remote: Scenario, client: Api
 ) -> None:
     published = await devices(client)
-    assert taints(published[gamepad.name]) == {(f"{DOMAIN}/disconnected", "NoExecute")}
+    assert taints(published[sleeping_gamepad.name]) == {(f"{DOMAIN}/disconnected", "NoExecute")}
     assert not taints(published[remote.name])
 
 
@@ -295,11 +296,11 @@ async def test_a_controller_carries_the_classes_that_udevadm_info_prints_for_it(
 
 
 async def test_the_media_bus_carries_its_own_three_attributes(
-    gamepad: Scenario, client: Api
+    sleeping_gamepad: Scenario, client: Api
 ) -> None:
-    bus = (await devices(client))[f"{gamepad.adapter}-media"]
+    bus = (await devices(client))[f"{sleeping_gamepad.adapter}-media"]
     assert attributes(bus) == {
-        "address": gamepad.adapter.replace("-", ":").upper(),
+        "address": sleeping_gamepad.adapter.replace("-", ":").upper(),
         "kind": "mediaBus",
         "sound.liken.sh/supportsSound": True,
     }
@@ -307,12 +308,15 @@ async def test_the_media_bus_carries_its_own_three_attributes(
 
 
 async def test_each_secret_holds_the_files_of_bluez_byte_for_byte_and_names_the_radio(
-    gamepad: Scenario, client: Api, product: Installation, node_in_guest: Node
+    sleeping_gamepad: Scenario, client: Api, product: Installation, node_in_guest: Node
 ) -> None:
-    secret = await client.get(SECRETS, f"bluetooth-bond-{gamepad.name}", NAMESPACE)
-    assert secret["metadata"]["labels"][f"{DOMAIN}/adapter"] == gamepad.adapter
-    radio = gamepad.adapter.replace("-", ":").upper()
-    files = {"info": f"{gamepad.address}/info", "cache": f"cache/{gamepad.address}"}
+    secret = await client.get(SECRETS, f"bluetooth-bond-{sleeping_gamepad.name}", NAMESPACE)
+    assert secret["metadata"]["labels"][f"{DOMAIN}/adapter"] == sleeping_gamepad.adapter
+    radio = sleeping_gamepad.adapter.replace("-", ":").upper()
+    files = {
+        "info": f"{sleeping_gamepad.address}/info",
+        "cache": f"cache/{sleeping_gamepad.address}",
+    }
     paths = [f"/var/lib/bluetooth/{radio}/{path}" for path in files.values()]
     (pod,) = await product.pods(OPERATOR)
     read = ("exec", "-n", NAMESPACE, pod["metadata"]["name"], "-c", "bluetoothd", "--")
@@ -330,30 +334,15 @@ async def test_each_secret_holds_the_files_of_bluez_byte_for_byte_and_names_the_
     await until("no file differs", differing_files, lambda names: not names, logs=product.logs)
 
 
-async def return_with_other_numbers(scenario: Scenario) -> None:
-    """Let the controller sleep and return; its input nodes get other event numbers."""
-    before = set(scenario.input_nodes())
-    await scenario.sleep()
-    # The kernel reuses freed event numbers. Occupy them, so that the controller gets other numbers.
-    placeholders = [evdev.UInput(name=f"placeholder {path}") for path in before]
-    try:
-        assert {placeholder.device.path for placeholder in placeholders} & before
-        await scenario.wake()
-        assert not set(scenario.input_nodes()) & before
-    finally:
-        for placeholder in placeholders:
-            placeholder.close()
-
-
-async def wait_for_a_long_sleep(since: float) -> None:
-    """Wait until a wake press is due. Usually a pod was started meanwhile, which takes longer.
-
-    `since` may be a time of the API, which leaves out the fraction of the second.
-    """
-    await asyncio.sleep(max(0.0, since + 1 + SHORTEST_SLEEP + 1 - time.time()))
-
-
 # -- the remote
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def viewer(stage: Stage, the_remote: Scenario) -> Scenario:
+    """A pod claims the keys of the connected remote, and prints all events that it gets."""
+    await stage.connected(the_remote)
+    claim = the_remote.claim_manifest({"inputs": ["key"]})
+    return await stage.playing(the_remote, claim, reader(the_remote))
 
 
 async def test_a_pod_starts_while_the_remote_sleeps_and_reads_the_press_that_wakes_it(
@@ -366,11 +355,10 @@ async def test_a_pod_starts_while_the_remote_sleeps_and_reads_the_press_that_wak
     assert all(line.startswith("reading ") for line in remote.output())
     await wait_for_a_long_sleep(asleep)
     await remote.wake()
+    await wait_for_wake_press(remote)
     lines = await remote.press()
     assert events(lines, "MSC_SCAN"), "the scan codes arrive with their keys"
-    keys = events(lines, "KEY_")
-    assert keys[:2] == [["KEY_UNKNOWN", "1"], ["KEY_UNKNOWN", "0"]]
-    assert keys.count(["KEY_UNKNOWN", "1"]) == 1
+    assert events(lines, "KEY_UNKNOWN") == WAKE_PRESS
     before = await identity(remote)
     await return_with_other_numbers(remote)
     await remote.press()
@@ -378,58 +366,51 @@ async def test_a_pod_starts_while_the_remote_sleeps_and_reads_the_press_that_wak
 
 
 async def test_a_remote_that_lost_its_link_while_it_was_awake_gets_no_press(
-    remote: Scenario,
+    viewer: Scenario,
 ) -> None:
-    """It connects again within seconds. A slow machine may need several attempts."""
-    for _ in range(5):
-        before = events(remote.output(), "KEY_UNKNOWN")
-        await remote.controller.vanish()
-        lost = await wait_until_connected(remote, {"reason": "Asleep"})
-        await remote.wake()
-        returned = await wait_until_connected(remote, {"status": "True"})
-        presses = events(await remote.press(), "KEY_UNKNOWN")
-        if returned - lost < SHORTEST_SLEEP - 1:
-            assert presses == before
-            return
-    pytest.fail(f"the remote never connected again within {SHORTEST_SLEEP - 1:.0f} s")
+    """It connects again as soon as the operator has noticed the loss."""
+    before = events(await viewer.press(), "KEY_UNKNOWN")
+    await viewer.controller.vanish()
+    lost = await wait_until_connected(viewer, {"reason": "Asleep"})
+    await viewer.wake()
+    returned = await wait_until_connected(viewer, {"status": "True"})
+    assert returned - lost < SHORTEST_SLEEP, "the machine was too slow to show anything"
+    assert events(await viewer.press(), "KEY_UNKNOWN") == before
 
 
-async def test_the_press_arrives_only_if_the_link_timed_out(remote: Scenario) -> None:
-    """Here the remote ends its link itself. An observer is started meanwhile, for the next test."""
-    before = events(remote.output(), "KEY_UNKNOWN")
-    await remote.sleep()
-    slept = time.time()
-    await start_observer(remote, {"axes": {}})
-    await wait_for_a_long_sleep(slept)
-    await remote.wake()
-    assert events(await remote.press(), "KEY_UNKNOWN") == before
+async def test_the_press_arrives_only_if_the_link_timed_out(viewer: Scenario) -> None:
+    """Here the remote ends its link itself."""
+    before = events(viewer.output(), "KEY_UNKNOWN")
+    await viewer.sleep()
+    await wait_for_a_long_sleep(time.time())
+    await viewer.wake()
+    assert events(await viewer.press(), "KEY_UNKNOWN") == before
 
 
 async def test_two_claims_on_one_controller_each_receive_what_they_asked_for(
-    remote: Scenario,
+    viewer: Scenario,
 ) -> None:
-    """The remote is `key` and `mouse` at once. The player claims `inputs: [key]`, and the parameters of
+    """The remote is `key` and `mouse` at once. The viewer claims `inputs: [key]`, and the parameters of
     the observer have no `inputs`, so it receives every class.
     """
 
     async def move() -> bool:
-        return await motion_arrives(remote)
+        return await motion_arrives(viewer)
 
-    await until("keys and motion", move, bool, logs=remote.logs)
-    await remote.wait_for_output("the motion", lambda lines: events(lines, "REL_"), "observer")
-    await end_observer(remote)
-    await until("keys and no motion", move, lambda arrives: not arrives, logs=remote.logs)
+    await start_observer(viewer, {"axes": {}})
+    await until("keys and motion", move, bool, logs=viewer.logs)
+    await viewer.wait_for_output("the motion", lambda lines: events(lines, "REL_"), "observer")
+    await end_observer(viewer)
+    await until("keys and no motion", move, lambda arrives: not arrives, logs=viewer.logs)
 
 
 async def test_deleting_a_peripheral_ends_a_pod_that_tolerates_every_disconnection(
-    remote: Scenario, client: Api
+    viewer: Scenario, client: Api
 ) -> None:
-    """The pod of the test before still runs."""
-    await client.delete(PERIPHERALS, remote.name)
-    await remote.wait_until_gone("the pod is evicted", PODS, "player", remote.namespace)
-    await remote.wait_until_gone("the Peripheral is gone", PERIPHERALS, remote.name)
-    await remote.wait_for_device("the device is gone from the slice", lambda device: not device)
-    await client.delete(RESOURCECLAIMS, "pad", remote.namespace)
+    await client.delete(PERIPHERALS, viewer.name)
+    await viewer.wait_until_gone("the pod is evicted", PODS, "player", viewer.namespace)
+    await viewer.wait_until_gone("the Peripheral is gone", PERIPHERALS, viewer.name)
+    await viewer.wait_for_device("the device is gone from the slice", lambda device: not device)
 
 
 async def test_a_person_edits_a_peripherals_spec(gamepad: Scenario, client: Api) -> None:
@@ -438,28 +419,31 @@ async def test_a_person_edits_a_peripherals_spec(gamepad: Scenario, client: Api)
         await client.patch(PERIPHERALS, gamepad.name, {"spec": {"alias": alias}})
         await gamepad.wait_for_device(
             f"the name {name}",
-            lambda device, name=name: attributes(device)["name"] == name,  # type: ignore[misc]
+            lambda device, name=name: attributes(device)["name"] == name,
         )
 
 
 # -- a claim on a gamepad, through a class with `inputs` and with `axes` of its own
 
 
-@pytest_asyncio.fixture(scope="class", loop_scope="module")
-async def player(gamepad: Scenario, client: Api) -> AsyncIterator[Scenario]:
-    """A pod that prints all events that it gets."""
-    if not gamepad.controller.usable:
-        await gamepad.wake()
-    gamepad_class = yaml.safe_load((DEPLOY / "samples/gamepad/deviceclass.yaml").read_text())
-    (config,) = gamepad_class["spec"]["config"]
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def gamepad_class(client: Api) -> str:
+    """The name of a DeviceClass with `inputs: [joystick]`, and with a fuzz of 7 for one axis."""
+    manifest = yaml.safe_load((DEPLOY / "samples/gamepad/deviceclass.yaml").read_text())
+    (config,) = manifest["spec"]["config"]
     config["opaque"]["parameters"]["axes"] = {"ABS_RX": {"fuzz": 7}}
-    await client.apply(DEVICECLASSES, gamepad_class)
-    claim = gamepad.claim_manifest({"axes": {"ABS_RX": {"fuzz": 4, "flat": 9}}})
-    await start_reader(gamepad, through_class(claim, "gamepad"))
-    yield gamepad
-    await gamepad.end_pod()
-    # The operator restores the values of the device in its next pass after the unprepare.
-    await wait_for_stick(gamepad, 0, 0)
+    await client.apply(DEVICECLASSES, manifest)
+    return manifest["metadata"]["name"]
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def player(stage: Stage, the_gamepad: Scenario, gamepad_class: str) -> Scenario:
+    """A pod that prints all events that it gets."""
+    await stage.connected(the_gamepad)
+    claim = the_gamepad.claim_manifest({"axes": {"ABS_RX": {"fuzz": 4, "flat": 9}}})
+    return await stage.playing(
+        the_gamepad, through_class(claim, gamepad_class), reader(the_gamepad)
+    )
 
 
 class TestAPodWithAClaimThroughAClass:
@@ -495,12 +479,16 @@ class TestAPodWithAClaimThroughAClass:
         assert await identity(player) == before
 
     async def test_the_claims_own_block_wins_over_the_one_of_the_class(
-        self, player: Scenario
+        self, player: Scenario, gamepad_class: str
     ) -> None:
-        """`inputs` is from the class, which states a fuzz of 7 too."""
+        """The fuzz of the class is larger, and applies only while a claim without a block exists."""
         assert stick(player) == (4, 9)
+        claim = through_class(player.claim_manifest(name="observer"), gamepad_class)
+        await start_reader(player, with_admin_access(claim), "observer")
+        await wait_for_stick(player, 7, 9)
+        await end_observer(player)
+        await wait_for_stick(player, 4, 9)
 
-    @pytest.mark.long
     async def test_an_axis_takes_the_largest_fuzz_and_the_largest_flat_of_all_claims(
         self, player: Scenario
     ) -> None:
@@ -535,25 +523,40 @@ class TestAPodWithAClaimThroughAClass:
         await client.delete(PODS, "second", player.namespace)
         await client.delete(RESOURCECLAIMS, "second", player.namespace)
 
+    async def test_an_axis_returns_to_the_values_of_the_device_when_the_last_claim_ends(
+        self, player: Scenario
+    ) -> None:
+        assert stick(player) == (4, 9)
+        await player.end_pod()
+        await wait_for_stick(player, 0, 0)
+
 
 # -- refusals
 
 
+@contextmanager
+def without(node: Node, *objects: str) -> Iterator[None]:
+    """Delete objects of the installation while the block runs; they return even if it fails."""
+    node.kubectl("delete", *objects)
+    try:
+        yield
+    finally:
+        node.kubectl("apply", "--server-side", "-f", str(PRODUCT))
+
+
 async def test_the_virtual_devices_are_created_from_the_snapshot_before_anything_connects(
-    gamepad: Scenario, client: Api, node_in_guest: Node
+    gamepad: Scenario, gamepad_class: str, client: Api, node_in_guest: Node
 ) -> None:
     """Without them the claims are parked. The class gamepad has defaults for an axis and for `inputs`,
     and the claim states `inputs` too.
     """
-    kubectl = node_in_guest.kubectl
     await gamepad.sleep()
-    await asyncio.to_thread(kubectl, "delete", "daemonset", RELAY, "-n", NAMESPACE)
-    await gamepad.wait_until_tainted("no-input-node")
-    claim = gamepad.claim_manifest({"inputs": ["joystick", "accelerometer"]})
-    await client.create(RESOURCECLAIMS, through_class(claim, "gamepad"))
-    await client.create(PODS, reader(gamepad))
-    await wait_until_unschedulable(gamepad, "player")
-    await asyncio.to_thread(kubectl, "apply", "--server-side", "-f", str(PRODUCT))
+    with without(node_in_guest, "daemonset", RELAY, "-n", NAMESPACE):
+        await gamepad.wait_until_tainted("no-input-node")
+        claim = gamepad.claim_manifest({"inputs": ["joystick", "accelerometer"]})
+        await client.create(RESOURCECLAIMS, through_class(claim, gamepad_class))
+        await client.create(PODS, reader(gamepad))
+        await wait_until_unschedulable(gamepad, "player")
     await gamepad.wait_until_running()
     assert not gamepad.input_nodes()
     await gamepad.wake()
@@ -607,28 +610,32 @@ async def test_invalid_parameters_are_refused_when_the_claim_is_prepared(
     gamepad: Scenario, client: Api, node_in_guest: Node
 ) -> None:
     """The pods stay in ContainerCreating, with the refusals in their events."""
-    kubectl = node_in_guest.kubectl
     claims = {
         name: with_admin_access(gamepad.claim_manifest(parameters, name))
         for name, (parameters, _) in REFUSED.items()
     }
     with pytest.raises(ApiError, match="at least one"):
         await client.create(RESOURCECLAIMS, claims["no-class"])
-    # Without the policy the API server accepts the claims, and the driver has to refuse them.
-    await asyncio.to_thread(kubectl, "delete", "validatingadmissionpolicybinding", "--all")
 
     async def is_accepted() -> bool:
         try:
-            await client.create(RESOURCECLAIMS, claims["no-class"])
+            await client.create(RESOURCECLAIMS, claims["no-class"], dry_run=True)
         except ApiError:
             return False
         return True
 
-    await until("the policy is no longer in force", is_accepted, bool, logs=gamepad.logs)
-    for name, claim in claims.items():
-        if name != "no-class":
+    # Without the policy the API server accepts the claims, and the driver has to refuse them.
+    with without(node_in_guest, "validatingadmissionpolicybinding", "--all"):
+        await until("the policy is not in force", is_accepted, bool, logs=gamepad.logs)
+        for name, claim in claims.items():
             await client.create(RESOURCECLAIMS, claim)
-        await client.create(PODS, gamepad.pod_manifest(name, name))
+            await client.create(PODS, gamepad.pod_manifest(name, name))
+        await expect_refusals(gamepad, node_in_guest)
+
+
+async def expect_refusals(gamepad: Scenario, node_in_guest: Node) -> None:
+    """Wait for the refusal of each pod, and delete the pods and the claims."""
+    client = gamepad.api
     for name, (_, message) in REFUSED.items():
         await wait_for_event(gamepad, node_in_guest, name, message)
         # The kubelet sends events and statuses independently of each other.
@@ -641,7 +648,6 @@ async def test_invalid_parameters_are_refused_when_the_claim_is_prepared(
     for name in REFUSED:
         await gamepad.wait_until_gone(f"pod {name}", PODS, name, gamepad.namespace)
         await client.delete(RESOURCECLAIMS, name, gamepad.namespace)
-    await asyncio.to_thread(kubectl, "apply", "--server-side", "-f", str(PRODUCT))
 
 
 # -- the media bus and the radio
@@ -661,9 +667,11 @@ async def test_a_claim_on_the_media_bus_delivers_the_socket_and_one_variable(
 async def test_a_departed_adapter_taints_everything_until_it_returns(
     gamepad: Scenario, client: Api, dongle: Dongle
 ) -> None:
-    """The sound server of the test before runs on."""
+    """A sound server runs on meanwhile."""
+    await start_sound_server(gamepad)
     bus = f"{gamepad.adapter}-media"
-    known = attributes((await devices(client))[gamepad.name])
+    before = await devices(client)
+    known = attributes(before[gamepad.name])
     async with unplugged(dongle):
         await gamepad.controller.vanish()
         # bluetoothd removes the devices before their adapter (src/adapter.c, adapter_remove), so the
@@ -675,7 +683,7 @@ async def test_a_departed_adapter_taints_everything_until_it_returns(
             gamepad.adapter,
             lambda adapter: condition(adapter, "Ready")["reason"] == "AdapterRemoved",
         )
-    assert set(published) == {gamepad.name, bus}
+    assert set(published) == set(before) >= {gamepad.name, bus}
     assert attributes(published[gamepad.name]) == known | {"connected": False}
     assert taints(published[gamepad.name]) == {(f"{DOMAIN}/disconnected", "NoExecute")}
     assert taints(published[bus]) == {(f"{DOMAIN}/disconnected", "NoSchedule")}
@@ -689,7 +697,6 @@ async def test_a_departed_adapter_taints_everything_until_it_returns(
     await end_sound_server(gamepad)
 
 
-@pytest.mark.long
 async def test_the_status_has_the_battery_of_a_gamepad_that_only_the_kernel_knows(
     gamepad: Scenario,
 ) -> None:
@@ -701,7 +708,6 @@ async def test_the_status_has_the_battery_of_a_gamepad_that_only_the_kernel_know
     await gamepad.wait_for("the battery is known", PERIPHERALS, gamepad.name, has_battery)
 
 
-@pytest.mark.long
 async def test_a_claim_on_the_media_bus_names_the_same_directory_after_a_restart(
     gamepad: Scenario, product: Installation, node_in_guest: Node
 ) -> None:
@@ -711,17 +717,27 @@ async def test_a_claim_on_the_media_bus_names_the_same_directory_after_a_restart
     command = ("exec", "-n", gamepad.namespace, "sound", "--", *program)
     printed = await asyncio.to_thread(node_in_guest.kubectl, *command)
     assert printed.splitlines() == OF_SOUND_SERVER
-    await end_sound_server(gamepad)
+
+
+async def test_unpairing_the_last_controller_empties_the_paired_set_and_not_the_slice(
+    gamepad: Scenario, client: Api
+) -> None:
+    (before,) = filter(is_own, await client.list(RESOURCESLICES))
+    for peripheral in await client.list(PERIPHERALS):
+        await client.delete(PERIPHERALS, peripheral["metadata"]["name"])
+    await gamepad.wait_until_gone("the Peripheral is gone", PERIPHERALS, gamepad.name)
+    await wait_for_devices(client, gamepad.logs, {f"{gamepad.adapter}-media"})
+    (after,) = filter(is_own, await client.list(RESOURCESLICES))
+    assert after["metadata"]["uid"] == before["metadata"]["uid"]
 
 
 # -- the kubectl plugin
 
 
 async def test_one_command_pairs_a_gamepad_and_prints_a_claim_that_the_cluster_accepts(
-    gamepad: Scenario, plugin: Plugin, node_in_guest: Node
+    nothing_paired: None, the_gamepad: Scenario, plugin: Plugin, node_in_guest: Node
 ) -> None:
-    await gamepad.unpair()
-    claim = await plugin.pair(gamepad)
-    await gamepad.wait_until_published()
+    claim = await plugin.pair(the_gamepad)
+    await the_gamepad.wait_until_published()
     apply = ("apply", "--dry-run=server", "--filename=-")
     await asyncio.to_thread(node_in_guest.kubectl, *apply, stdin=claim)

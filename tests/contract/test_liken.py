@@ -7,16 +7,17 @@ from collections.abc import AsyncIterator
 
 import pytest
 import pytest_asyncio
-from cluster.node import Node
 from draplugin.kube import Api
-from e2e.installation import PRODUCT_FOR_LIKEN, install, uninstall
-from e2e.liken import radio_driver
-from e2e.scenario import Scenario
-from lab.radio import Dongle
+
+from harness.bluetooth.radio import Dongle
+from harness.cluster.node import Node
+from harness.scenario.installation import PRODUCT_FOR_LIKEN, install, uninstall
+from harness.scenario.liken import radio_driver
+from harness.scenario.scenario import Scenario
 
 pytestmark = [
     pytest.mark.cluster,
-    pytest.mark.long,
+    pytest.mark.long("operation"),
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(900),
 ]

@@ -9,14 +9,15 @@ import pytest_asyncio
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from bluezclient import Address
 from draplugin.kube import Api
-from e2e import load
-from e2e.installation import OPERATOR, Installation
-from e2e.waiting import until
-from lab.controllers import Crowd
+
+from harness.bluetooth.controllers import Crowd
+from harness.scenario import load
+from harness.scenario.installation import OPERATOR, Installation
+from harness.scenario.waiting import until
 
 pytestmark = [
     pytest.mark.cluster,
-    pytest.mark.long,
+    pytest.mark.long("operation"),
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
@@ -60,6 +61,10 @@ async def test_no_container_reaches_its_limit_with_sixteen_controllers_and_three
         await crowd.advertise()
         await until(f"{LISTED} devices", count_seen, LISTED.__eq__, logs=product.logs, seconds=600)
         peaks = await product.memory()
+        containers = await product.containers()
     for name, (peak, limit) in peaks.items():
         print(f"{name:12} {peak:6.1f} MiB of {limit:.0f}")
+    # A container that the kernel has killed for its memory starts again with a low peak.
+    assert [status["name"] for status in containers if status["restartCount"]] == []
+    assert set(peaks) == {"operator", "bluetoothd", "media-bus", "relay"}
     assert all(peak < limit for peak, limit in peaks.values())

@@ -11,22 +11,23 @@ from typing import Any
 from urllib.request import urlopen
 
 import pytest
-from cluster.node import Node
-from e2e.installation import (
+from prometheus_client.parser import text_string_to_metric_families
+
+from harness.cluster.node import Node
+from harness.scenario.installation import (
     OPERATOR,
     RELAY,
     Installation,
     container_statuses,
     wait_until_rolled_out,
 )
-from e2e.scenario import Scenario
-from e2e.system import DEPLOY, NAMESPACE
-from e2e.waiting import until
-from prometheus_client.parser import text_string_to_metric_families
+from harness.scenario.scenario import Scenario
+from harness.scenario.system import DEPLOY, NAMESPACE
+from harness.scenario.waiting import until
 
 pytestmark = [
     pytest.mark.cluster,
-    pytest.mark.long,
+    pytest.mark.long("operation"),
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]

@@ -4,53 +4,50 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import AsyncIterator
+from collections.abc import Iterator
 
 import pytest
-import pytest_asyncio
 from bluetooth_operator.kinds.resources import ADAPTERS
-from cluster.node import Node
-from draplugin.kube import NAMESPACES, NODES, PODS, SECRETS, NotFound, Object
+from draplugin.kube import NODES, PODS, Object
 from draplugin.kube.resources import uid_of
-from e2e import permissions
-from e2e.installation import (
+
+from harness.cluster.node import Node
+from harness.scenario import permissions
+from harness.scenario.installation import (
     OPERATOR,
     RELAY,
     Installation,
     container_statuses,
-    delete_everything,
     install,
     is_ready,
-    uninstall,
     wait_until_rolled_out,
 )
-from e2e.scenario import Scenario, condition
-from e2e.system import NAMESPACE
-from e2e.waiting import until
-
-from .steps import button_down, identity, same_descriptors
+from harness.scenario.scenario import Scenario, condition
+from harness.scenario.steps import button_down, identity, same_descriptors, turn_on
+from harness.scenario.system import NAMESPACE
+from harness.scenario.waiting import until
 
 pytestmark = [
     pytest.mark.cluster,
-    pytest.mark.long,
+    pytest.mark.long("restarts"),
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
 
 
-@pytest_asyncio.fixture(loop_scope="module")
-async def player(gamepad: Scenario) -> AsyncIterator[Scenario]:
-    """A pod that reads the gamepad."""
-    await gamepad.start_pod()
-    await gamepad.press()
-    yield gamepad
-    await gamepad.end_pod()
+# A status that the operator expects -> when.
+EXPECTED_ERRORS = {
+    404: "it looks for an object that does not exist yet, or was deleted",
+    409: "another client has changed the object, and the operator tries again",
+}
 
 
-async def turn_on(player: Scenario) -> None:
-    """Press the gamepad's PS button, after the gamepad has lost its connection and turned off."""
-    await player.controller.wait_connected(False)
-    await player.wake()
+@pytest.fixture(autouse=True)
+def no_request_is_refused(product: Installation) -> Iterator[None]:
+    """Each test fails if the API server refuses a request of the operator during it."""
+    earlier = len(permissions.requests())
+    yield
+    assert not permissions.refused(permissions.requests()[earlier:], EXPECTED_ERRORS)
 
 
 async def start_again(player: Scenario) -> None:
@@ -199,7 +196,7 @@ async def test_a_node_that_was_deleted_and_has_joined_again_finds_its_controller
     await start_again(player)
 
 
-# Permission -> when the operator needs it, which may not be in the tests above.
+# Permission -> when the operator needs it, which is not in the test below.
 RARE = {
     ("", "secrets", "delete"): "a Peripheral is deleted",
     ("", "namespaces", "get"): "an Adapter or a Peripheral is deleted",
@@ -209,40 +206,13 @@ RARE = {
     ("resource.k8s.io", "resourceslices", "get"): "another program has created its slice",
     ("resource.k8s.io", "resourceslices", "delete"): "the node has lost its last radio",
 }
-# A status that the operator expects -> when.
-EXPECTED_ERRORS = {
-    404: "it looks for an object that does not exist yet, or was deleted",
-    409: "another client has changed the object, and the operator tries again",
-}
 
 
-async def test_no_request_was_refused_and_no_permission_was_unused(gamepad: Scenario) -> None:
-    """This looks at the requests of all tests above."""
-    made = permissions.requests()
-    assert not permissions.refused(made, EXPECTED_ERRORS)
-    assert permissions.granted() - permissions.used(made) <= set(RARE)
-
-
-async def test_uninstalling_keeps_the_bonds_for_the_next_installation(
-    gamepad: Scenario, node_in_guest: Node
+async def test_no_request_is_refused_and_no_permission_is_unused(
+    player: Scenario, product: Installation
 ) -> None:
-    await gamepad.sleep()
-    await asyncio.to_thread(uninstall, node_in_guest)
-    secret = await gamepad.api.get(SECRETS, f"bluetooth-bond-{gamepad.name}", NAMESPACE)
-    assert secret["data"]["info"]
-    await asyncio.to_thread(install, node_in_guest)
-    await gamepad.wake()
-    await gamepad.start_pod()
-    await gamepad.press()
-    await gamepad.end_pod()
-
-
-async def test_a_gamepad_is_paired_anew_after_everything_was_deleted(
-    gamepad: Scenario, node_in_guest: Node
-) -> None:
-    await asyncio.to_thread(delete_everything, node_in_guest)
-    with pytest.raises(NotFound):
-        await gamepad.api.get(NAMESPACES, NAMESPACE)
-    await asyncio.to_thread(install, node_in_guest)
-    await gamepad.pair("anew")
-    await gamepad.wait_until_stored()
+    """The requests are those of a pairing, a claim, a sleep and a new pod of the operator."""
+    await player.sleep()
+    await product.replace_pod(OPERATOR)
+    await player.wake()
+    assert permissions.granted() - permissions.used(permissions.requests()) <= set(RARE)

@@ -10,12 +10,12 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 import pytest
-from cluster import controlplane
-from cluster.controlplane import ControlPlane
 
-from deploy import manifests
-from deploy.client import DRY_RUN, ApiClient, Object
-from deploy.manifests import CRDS, INSTALL, INSTALL_LIKEN
+from harness.cluster import controlplane
+from harness.cluster.client import DRY_RUN, ApiClient, Object
+from harness.cluster.controlplane import ControlPlane
+from tools import manifests
+from tools.manifests import CRDS, INSTALL, INSTALL_LIKEN
 
 # The older versions are off by default since 1.34, but a cluster can enable them, and the policies have
 # to apply there too.

@@ -10,10 +10,10 @@ import json
 from collections.abc import Iterator
 
 import pytest
-from cluster.controlplane import ControlPlane
 
-from deploy.client import DRY_RUN, ApiClient, Object
-from deploy.manifests import SAMPLES
+from harness.cluster.client import DRY_RUN, ApiClient, Object
+from harness.cluster.controlplane import ControlPlane
+from tools.manifests import SAMPLES
 
 pytestmark = pytest.mark.api
 

@@ -7,22 +7,23 @@ from pathlib import Path
 
 import pytest
 import yaml
-from cluster.controlplane import ControlPlane
 
-from deploy import generate, manifests
-from deploy.conftest import APPLY
-from deploy.manifests import CRDS, DEPLOY, INSTALL, INSTALL_LIKEN, SAMPLES
+from harness.cluster.controlplane import ControlPlane
+from tools import manifests, render_manifests
+from tools.manifests import CRDS, DEPLOY, INSTALL, INSTALL_LIKEN, SAMPLES
 
-pytestmark = pytest.mark.api
+from .conftest import APPLY
+
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 DRY_RUN = (*APPLY, "--dry-run=server", "--force-conflicts")
 
 
-@pytest.mark.parametrize(("name", "folder"), generate.SOURCES.items())
+@pytest.mark.parametrize(("name", "folder"), render_manifests.SOURCES.items())
 def test_a_generated_file_is_up_to_date(
     control_plane: ControlPlane, name: str, folder: str
 ) -> None:
-    expected = generate.render(control_plane.kubectl.program, folder)
+    expected = render_manifests.render(control_plane.kubectl.program, folder)
     assert (DEPLOY / name).read_text() == expected, "run ./dev nox -s manifests"
 
 

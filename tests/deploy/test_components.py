@@ -9,11 +9,12 @@ from pathlib import Path
 
 import pytest
 import yaml
-from cluster.controlplane import ControlPlane
 
-from deploy import manifests
-from deploy.conftest import APPLY
-from deploy.manifests import DEPLOY, Manifest
+from harness.cluster.controlplane import ControlPlane
+from tools import manifests
+from tools.manifests import DEPLOY, Manifest
+
+from .conftest import APPLY
 
 pytestmark = pytest.mark.api
 

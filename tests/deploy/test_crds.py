@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from cluster.controlplane import ControlPlane
 
-from deploy.client import DRY_RUN, ApiClient, check_error
+from harness.cluster.client import DRY_RUN, ApiClient, check_error
+from harness.cluster.controlplane import ControlPlane
 
 pytestmark = pytest.mark.api
 

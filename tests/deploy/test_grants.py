@@ -17,8 +17,8 @@ from bluetooth_operator.kinds import resources
 from draplugin import kube
 from draplugin.kube import Resource
 
-from deploy import manifests
-from deploy.manifests import INSTALL
+from tools import manifests
+from tools.manifests import INSTALL
 
 # The function or class that is called with a resource, and the verbs that the API server checks for
 # it. Server-side apply needs both verbs, because it creates missing objects.

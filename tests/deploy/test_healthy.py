@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from uinputrelay.health import Health
 
-from deploy.manifests import DEPLOY
+from tools.manifests import DEPLOY
 
 HEALTHY = DEPLOY / "images" / "healthy"
 SHELLS = {"dash": ("dash",), "busybox": ("busybox", "sh")}

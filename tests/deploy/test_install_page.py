@@ -10,10 +10,10 @@ import shlex
 from collections.abc import Iterator
 
 import pytest
-from cluster import controlplane
-from cluster.kubectl import Kubectl
 
-from deploy.manifests import INSTALL_PAGE
+from harness.cluster import controlplane
+from harness.cluster.kubectl import Kubectl
+from tools.manifests import INSTALL_PAGE
 
 pytestmark = pytest.mark.api
 

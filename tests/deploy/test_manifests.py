@@ -15,8 +15,8 @@ from bluetooth_operator.claims import parameters
 from draplugin.parameters import combine
 from inputid import AXES, CLASSES
 
-from deploy import manifests
-from deploy.manifests import (
+from tools import manifests
+from tools.manifests import (
     CRDS,
     DEPLOY,
     INSTALL,

@@ -14,8 +14,8 @@ import pytest
 from bluetooth_operator.metrics.collector import METRICS
 from bluetooth_operator.metrics.exporter import Metrics
 
-from deploy import manifests
-from deploy.manifests import DEPLOY
+from tools import manifests
+from tools.manifests import DEPLOY
 
 FOLDER = DEPLOY / "monitoring"
 DOCS = DEPLOY.parent / "docs"

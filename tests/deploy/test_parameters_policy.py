@@ -11,10 +11,11 @@ import pytest
 from bluetooth_operator.claims.parameters import Parameters
 from draplugin.parameters import ParameterError, combine
 
-from deploy import manifests
-from deploy.client import DRY_RUN, STRICT, ApiClient, check_error
-from deploy.conftest import VERSIONS
-from deploy.manifests import INSTALL, SAMPLES
+from harness.cluster.client import DRY_RUN, STRICT, ApiClient, check_error
+from tools import manifests
+from tools.manifests import INSTALL, SAMPLES
+
+from .conftest import VERSIONS
 
 pytestmark = pytest.mark.api
 

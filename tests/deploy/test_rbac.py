@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 
 import pytest
-from cluster.controlplane import ControlPlane
-from cluster.kubectl import KubectlError
 
-from deploy.client import ApiClient
+from harness.cluster.client import ApiClient
+from harness.cluster.controlplane import ControlPlane
+from harness.cluster.kubectl import KubectlError
 
 pytestmark = pytest.mark.api
 

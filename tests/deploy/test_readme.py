@@ -6,9 +6,10 @@ import re
 from pathlib import Path
 
 import pytest
-from cluster.controlplane import ControlPlane
 
-from deploy.test_apply import DRY_RUN
+from harness.cluster.controlplane import ControlPlane
+
+from .test_apply import DRY_RUN
 
 pytestmark = pytest.mark.api
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from deploy import reference
+from tools import reference
 
 
 def test_the_reference_pages_are_generated_from_the_current_schemas() -> None:

@@ -6,13 +6,11 @@ import json
 from collections.abc import Iterator
 
 import pytest
-from cluster.controlplane import ControlPlane
 
-from deploy import scheduling as nodes
-from deploy.client import ApiClient
-from deploy.conftest import APPLY
-from deploy.manifests import INSTALL, INSTALL_LIKEN, SAMPLES
-from deploy.scheduling import (
+from harness.cluster import scheduling as nodes
+from harness.cluster.client import ApiClient
+from harness.cluster.controlplane import ControlPlane
+from harness.cluster.scheduling import (
     DISCONNECTED,
     FORCE,
     NO_AFFINITY_MATCH,
@@ -28,6 +26,9 @@ from deploy.scheduling import (
     pad,
     remote,
 )
+from tools.manifests import INSTALL, INSTALL_LIKEN, SAMPLES
+
+from .conftest import APPLY
 
 pytestmark = pytest.mark.api
 

@@ -6,8 +6,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from deploy.client import DRY_RUN, ApiClient, Object, check_error
-from deploy.conftest import VERSIONS
+from harness.cluster.client import DRY_RUN, ApiClient, Object, check_error
+
+from .conftest import VERSIONS
 
 pytestmark = pytest.mark.api
 

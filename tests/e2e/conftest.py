@@ -9,13 +9,13 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from cluster.kubectl import Kubectl
-from cluster.node import Folders, Node
 from draplugin.kube import Api
-from lab.radio import Bluetoothd
 
-from e2e import system as processes
-from e2e.system import SystemUnderTest
+from harness.bluetooth.radio import Bluetoothd
+from harness.cluster.kubectl import Kubectl
+from harness.cluster.node import Folders, Node
+from harness.scenario import system as processes
+from harness.scenario.system import SystemUnderTest
 
 
 @pytest.fixture

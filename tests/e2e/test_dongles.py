@@ -9,17 +9,17 @@ from pathlib import Path
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS
 from draplugin.kube import Api, Object
-from lab.controllers import DualSense, forkserver
-from lab.fixtures import on_nodes
-from lab.radio import Bluetoothd, Dongle, VirtualRadios
 
-from e2e.scenario import DUALSENSE, Scenario, condition
-from e2e.system import SystemUnderTest
-from e2e.waiting import until
+from harness.bluetooth.controllers import DualSense, forkserver
+from harness.bluetooth.fixtures import on_nodes
+from harness.bluetooth.radio import Bluetoothd, Dongle, VirtualRadios
+from harness.scenario.scenario import DUALSENSE, Scenario, condition
+from harness.scenario.system import SystemUnderTest
+from harness.scenario.waiting import until
 
 from .test_two_nodes import adapter_of
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.cluster, pytest.mark.long("nodes"), pytest.mark.timeout(1200)]
 
 
 @pytest.fixture

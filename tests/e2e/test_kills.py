@@ -11,12 +11,12 @@ import random
 import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
 from draplugin.kube import Api
-from lab.controllers import DualSense
 
-from e2e.scenario import DUALSENSE, Scenario
-from e2e.system import SystemUnderTest
+from harness.bluetooth.controllers import DualSense
+from harness.scenario.scenario import DUALSENSE, Scenario
+from harness.scenario.system import SystemUnderTest
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.cluster, pytest.mark.long("nodes"), pytest.mark.timeout(1800)]
 
 ROUNDS = 5
 SECONDS = 12.0  # how long a pairing or an unpairing takes in the guest

@@ -12,13 +12,13 @@ import pytest
 from dbus_fast import Message, MessageType, Variant
 from dbus_fast.aio import MessageBus
 from dbus_fast.auth import AuthExternal
-from images.sandbox import Pod
-from lab.bluez import Bluetoothctl
-from lab.controllers import Headphones
-from lab.daemon import Daemon, DaemonError
-from lab.radio import Bluetoothd, VirtualRadios
 
-from e2e import media_bus
+from harness.bluetooth.bluez import Bluetoothctl
+from harness.bluetooth.controllers import Headphones
+from harness.bluetooth.radio import Bluetoothd, VirtualRadios
+from harness.containers.sandbox import Pod
+from harness.scenario import media_bus
+from harness.vm.daemon import Daemon, DaemonError
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 

@@ -10,15 +10,15 @@ from pathlib import Path
 import evdev
 import pytest
 from evdev import ecodes
-from lab import inputs
-from lab.bluez import Bluetoothctl
-from lab.controllers import DualSense
-from lab.radio import FIRST_RADIO
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState, NodeState, Observed
 from uinputrelay.client import Client
 
-from e2e.relay import running_relay
-from e2e.waiting import until
+from harness.bluetooth import inputs
+from harness.bluetooth.bluez import Bluetoothctl
+from harness.bluetooth.controllers import DualSense
+from harness.bluetooth.radio import FIRST_RADIO
+from harness.scenario.relay import running_relay
+from harness.scenario.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(400)]
 

@@ -10,14 +10,14 @@ import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
 from bluetooth_operator.names import ADAPTER_LABEL
 from draplugin.kube import SECRETS, Api, Object
-from lab.controllers import DualSense
-from lab.radio import Bluetoothd
 
-from e2e.scenario import DUALSENSE, Scenario, condition
-from e2e.system import NAMESPACE, SystemUnderTest
-from e2e.waiting import until
+from harness.bluetooth.controllers import DualSense
+from harness.bluetooth.radio import Bluetoothd
+from harness.scenario.scenario import DUALSENSE, Scenario, condition
+from harness.scenario.system import NAMESPACE, SystemUnderTest
+from harness.scenario.waiting import until
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.cluster, pytest.mark.long("nodes"), pytest.mark.timeout(1200)]
 
 QUIET_SECONDS = 10.0
 

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import RESOURCESLICES, SECRETS, Api
-from lab.controllers import DualSense, Intruder, SlowPad
-from lab.radio import FIRST_RADIO
-from lab.virtualnode import BONDS
 
-from e2e.scenario import DUALSENSE, Scenario, dashes
-from e2e.system import NAMESPACE, SystemUnderTest
+from harness.bluetooth.controllers import DualSense, Intruder, SlowPad
+from harness.bluetooth.radio import FIRST_RADIO
+from harness.bluetooth.virtualnode import BONDS
+from harness.scenario.scenario import DUALSENSE, Scenario, dashes
+from harness.scenario.system import NAMESPACE, SystemUnderTest
 
 pytestmark = [pytest.mark.cluster, pytest.mark.timeout(900)]
 

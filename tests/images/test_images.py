@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from images import build, buildah, container, sizes
-from images.container import Container
+from tools.images import build, buildah, container, sizes
+from tools.images.container import Container
 
 # The first test builds the images.
 pytestmark = [pytest.mark.images, pytest.mark.timeout(3600)]
@@ -44,7 +44,6 @@ BUILD_TOOLS = ("apt-key", "cc", "gcc", "pip", "pip3", "uv")
 @pytest.fixture(scope="module", params=build.names())
 def image(request: pytest.FixtureRequest) -> Iterator[Container]:
     """A container of each image."""
-    build.archive(request.param)
     with container.create(request.param) as created:
         yield created
 
@@ -66,15 +65,16 @@ def arm64_image(request: pytest.FixtureRequest) -> Iterator[Container]:
         buildah.check_host("arm64")
     except buildah.BuildError as error:
         pytest.skip(str(error))
-    build.archive(request.param, "arm64")
     with container.create(request.param, "arm64") as created:
         yield created
 
 
+@pytest.mark.long("arm64")
 def test_every_program_starts_on_arm64(arm64_image: Container) -> None:
     start_programs(arm64_image)
 
 
+@pytest.mark.long("arm64")
 @pytest.mark.parametrize("arm64_image", UNIT_TESTS, indirect=True)
 def test_the_unit_tests_pass_on_arm64(arm64_image: Container, tmp_path: Path) -> None:
     """They use the Python packages of the image, and `kubernetes` for a kubeconfig."""
@@ -135,12 +135,13 @@ def test_bytecode_is_used_whatever_the_times_of_the_files_are(image: Container) 
 
 
 def test_the_images_are_small_together() -> None:
-    archives = [build.archive(name) for name in build.names()]
+    archives = build.archives()
     assert sizes.total(archives) / sizes.MEGABYTE <= LARGEST_TOTAL, "\n".join(
         sizes.report(archives)
     )
 
 
+@pytest.mark.long("rebuild")
 @pytest.mark.parametrize("name", build.names())
 def test_a_build_without_cached_layers_gives_the_same_image(name: str) -> None:
     build.archive(name)

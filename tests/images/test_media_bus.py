@@ -19,13 +19,22 @@ import pytest
 from dbus_fast import Message, MessageType
 from dbus_fast.aio import MessageBus
 from dbus_fast.auth import AuthExternal
-from lab import setpriv
-from lab.daemon import Daemon
-from lab.radio import listens
 
-from images import media_calls
-from images.media_calls import ADAPTER, ALLOWED, BLUEZ, BUS, DEVICE, REFUSED, TRANSPORT, Call
-from images.sandbox import BLUETOOTHD_CAPABILITIES, BUS_SOCKET, Pod, missing
+from harness.bluetooth import media_calls
+from harness.bluetooth.media_calls import (
+    ADAPTER,
+    ALLOWED,
+    BLUEZ,
+    BUS,
+    DEVICE,
+    REFUSED,
+    TRANSPORT,
+    Call,
+)
+from harness.bluetooth.radio import listens
+from harness.containers.sandbox import BLUETOOTHD_CAPABILITIES, BUS_SOCKET, Pod, missing
+from harness.vm import setpriv
+from harness.vm.daemon import Daemon
 
 REASON = missing("unshare", "setpriv", "gcc", "dbus-daemon", "dbus-send", "xdg-dbus-proxy")
 pytestmark = pytest.mark.skipif(bool(REASON), reason=REASON)

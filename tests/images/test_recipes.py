@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from images import build, host
+from tools.images import build, host
 
 PYTHON_IMAGES = ("bluetooth-operator", "uinputrelay")
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from images.sandbox import Pod, missing
+from harness.containers.sandbox import Pod, missing
 
 REASON = missing("unshare", "setpriv", "gcc")
 pytestmark = pytest.mark.skipif(bool(REASON), reason=REASON)

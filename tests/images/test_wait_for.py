@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from images.sandbox import IMAGE
+from harness.containers.sandbox import IMAGE
 
 
 @pytest.fixture

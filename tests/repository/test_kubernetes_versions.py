@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 
 import pytest
-from cluster.follow import PINS, ROOT, moved
 from draplugin.cel import NEWEST, OLDEST
 from draplugin.driver.wire import DRA_SERVICES
 from draplugin.validation import SERVED
+
+from harness.cluster.follow import PINS, ROOT, moved
 
 PAGE = ROOT / "docs" / "kubernetes-versions.md"
 ROWS = [

@@ -23,10 +23,10 @@ import kubectl_bluetooth.__main__
 import pytest
 import uinputrelay.cli
 import yaml
-from deploy.manifests import CRDS, SAMPLES, documents, objects
 from draplugin.explain.lint import Context, is_checked, lint
 
-from deploy import manual
+from tools import manual
+from tools.manifests import CRDS, SAMPLES, documents, objects
 
 ROOT = Path(__file__).parents[2]
 Object = dict[str, Any]

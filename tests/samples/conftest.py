@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
-from lab.hooks import GuestPreparation
 
-from samples import images
-from samples.container import ROOTS
+from harness.containers import sample_images
+from harness.containers.sample import ROOTS
+from harness.vm.hooks import GuestPreparation
 
 # The samples that have an image.
 SAMPLES = ("game", "kiosk", "speaker", "two-players")
@@ -19,5 +19,5 @@ def pytest_lab_prepare(items: Sequence[pytest.Item]) -> GuestPreparation | None:
     """Host: build the images if a test of this folder will run."""
     if not any(Path(__file__).parent in item.path.parents for item in items):
         return None
-    folders = {str(ROOTS / sample): images.build(sample) for sample in SAMPLES}
+    folders = {str(ROOTS / sample): sample_images.build(sample) for sample in SAMPLES}
     return GuestPreparation(folders=folders)

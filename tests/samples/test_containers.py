@@ -12,14 +12,14 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
-from lab import inputs
-from lab.bluez import Bluetoothctl
-from lab.controllers import DualSense, Remote
-from lab.daemon import Daemon
 
-from samples import container
+from harness.bluetooth import inputs
+from harness.bluetooth.bluez import Bluetoothctl
+from harness.bluetooth.controllers import DualSense, Remote
+from harness.containers import sample
+from harness.vm.daemon import Daemon
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.long("samples"), pytest.mark.timeout(900)]
 
 # The title of the page is the last key that the browser received.
 PAGE = (
@@ -67,11 +67,11 @@ def has_window(title: str) -> bool:
 async def test_the_game_reads_a_gamepad(
     bluetoothctl: Bluetoothctl, dualsense: DualSense, logs: Path
 ) -> None:
-    command = container.image_command("game")
+    command = sample.image_command("game")
     # Trace level 1024 logs each button.
     command[command.index("-t") + 1] = "1024"
     nodes = await pair(bluetoothctl, dualsense, 3)
-    with mirrored(nodes) as mirrors, container.run("game", command, mirrors, logs) as game:
+    with mirrored(nodes) as mirrors, sample.run("game", command, mirrors, logs) as game:
         await log_has(game, "DualSense")
         await dualsense.tap("BTN_SOUTH")
         await log_has(game, "SDL_CONTROLLER_BUTTON_A")
@@ -81,10 +81,10 @@ async def test_the_browser_of_the_kiosk_receives_the_keys_of_a_remote(
     bluetoothctl: Bluetoothctl, remote: Remote, logs: Path
 ) -> None:
     (logs / "page.html").write_text(PAGE)
-    url = {"URL": f"file://{container.LOGS}/page.html"}
-    command = container.image_command("kiosk")
+    url = {"URL": f"file://{sample.LOGS}/page.html"}
+    command = sample.image_command("kiosk")
     nodes = await pair(bluetoothctl, remote, 1)
-    with mirrored(nodes) as mirrors, container.run("kiosk", command, mirrors, logs, url) as kiosk:
+    with mirrored(nodes) as mirrors, sample.run("kiosk", command, mirrors, logs, url) as kiosk:
         await asyncio.to_thread(kiosk.wait_until, lambda: has_window("waiting"), "page", 300)
         await remote.tap("KEY_ENTER")
         await asyncio.to_thread(kiosk.wait_until, lambda: has_window("got Enter"), "key", 60)

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from cluster.controlplane import ControlPlane
-from cluster.kubectl import Kubectl
-from deploy.client import DRY_RUN, ApiClient, Object
-from deploy.manifests import SAMPLES
+
+from harness.cluster.client import DRY_RUN, ApiClient, Object
+from harness.cluster.controlplane import ControlPlane
+from harness.cluster.kubectl import Kubectl
+from tools.manifests import SAMPLES
 
 pytestmark = pytest.mark.api
 

@@ -8,16 +8,16 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from e2e import media_bus
-from images.sandbox import Pod
-from lab.bluez import Bluetoothctl
-from lab.controllers import Headphones
-from lab.radio import VirtualRadios
 
-from samples import container
-from samples.images import SAMPLES
+from harness.bluetooth.bluez import Bluetoothctl
+from harness.bluetooth.controllers import Headphones
+from harness.bluetooth.radio import VirtualRadios
+from harness.containers import sample
+from harness.containers.sample_images import SAMPLES
+from harness.containers.sandbox import Pod
+from harness.scenario import media_bus
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.long("samples"), pytest.mark.timeout(900)]
 
 FOLDER = "/var/run/bluetooth.liken.sh/dbus"
 VARIABLE = {"DBUS_SYSTEM_BUS_ADDRESS": f"unix:path={FOLDER}/system_bus_socket"}
@@ -42,11 +42,11 @@ async def test_pipewire_plays_on_headphones(
     tmp_path: Path, virtual_radios: VirtualRadios, logs: Path
 ) -> None:
     pod = Pod.create(tmp_path)
-    command = container.image_command("speaker")
+    command = sample.image_command("speaker")
     with (
         media_bus.bluetoothd(pod, logs) as bluetoothd,
         media_bus.proxy(pod, logs) as socket,
-        container.run("speaker", command, (), logs, VARIABLE, {FOLDER: socket.parent}) as speaker,
+        sample.run("speaker", command, (), logs, VARIABLE, {FOLDER: socket.parent}) as speaker,
     ):
         async with Bluetoothctl(node=bluetoothd.node) as operator, Headphones(logs) as headphones:
             await headphones.advertise()

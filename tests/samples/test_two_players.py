@@ -6,18 +6,19 @@ from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 
 import pytest
-from e2e.relay import running_relay
-from e2e.waiting import until
-from lab.bluez import Bluetoothctl
-from lab.controllers import DualSense, forkserver
-from lab.radio import VirtualRadios
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState, Observed
 from uinputrelay.client import Client
 
-from samples import container
-from samples.test_containers import log_has, pair
+from harness.bluetooth.bluez import Bluetoothctl
+from harness.bluetooth.controllers import DualSense, forkserver
+from harness.bluetooth.radio import VirtualRadios
+from harness.containers import sample
+from harness.scenario.relay import running_relay
+from harness.scenario.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+from .test_containers import log_has, pair
+
+pytestmark = [pytest.mark.lab, pytest.mark.long("samples"), pytest.mark.timeout(900)]
 
 # A DualSense has one input node each for the buttons, the motion sensors and the touchpad.
 INPUT_NODES = 3
@@ -74,7 +75,7 @@ async def forward_events(relay: Client, logs: Path) -> list[str]:
 async def test_player_1_has_the_gamepad_with_the_lower_address(
     relay: Client, bluetoothctl: Bluetoothctl, dualsense: DualSense, logs: Path
 ) -> None:
-    command = container.image_command("two-players")
+    command = sample.image_command("two-players")
     async with DualSense(logs) as other:
         first, second = sorted((dualsense, other), key=lambda gamepad: gamepad.address)
         relay.apply(DesiredState(tuple(DesiredPeripheral(pad.address) for pad in (first, second))))
@@ -83,7 +84,7 @@ async def test_player_1_has_the_gamepad_with_the_lower_address(
         async with Bluetoothctl("hci1") as second_radio:
             await pair(second_radio, first, INPUT_NODES)
             mirrors = await forward_events(relay, logs)
-            with container.run("two-players", command, mirrors, logs) as game:
+            with sample.run("two-players", command, mirrors, logs) as game:
                 await log_has(game, "player 2: ")
                 await first.tap("BTN_SOUTH")
                 await log_has(game, "player 1: button a")

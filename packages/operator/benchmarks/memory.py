@@ -1,6 +1,6 @@
 """Measure the memory of the operator with 16 controllers and a pairing window among 3,000 devices.
 
-    PYTHONPATH=tests python packages/operator/benchmarks/memory.py [--kubeconfig]
+    python packages/operator/benchmarks/memory.py [--kubeconfig]
 
 The operator is a process of its own with the service account of its pod. The API server is real;
 bluetoothd, the relay and the kubelet are fakes on real sockets. With --kubeconfig, the operator
@@ -27,14 +27,15 @@ from bluetooth_operator import names
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from bluezclient import Address
 from bluezclient.testing import FakeBluez, Peer, private_bus
-from cluster.controlplane import ControlPlane, start
 from draplugin.kube import NODES, Api
 from draplugin.testing import FakeKubelet
-from e2e import load
-from e2e.system import NAMESPACE, account_token, install
 from tests.api.conftest import FakeRelay, until
 from uinputrelay import DesiredState, NodeState, Observed, PeripheralState
 from uinputrelay.daemon import Daemon
+
+from harness.cluster.controlplane import ControlPlane, start
+from harness.scenario import load
+from harness.scenario.system import NAMESPACE, account_token, install
 
 NODE, RADIO = "desk", Address("04:4A:69:66:92:27")
 DISCOVERY = 20.0  # seconds in which the fake bluetoothd finds the advertisers

@@ -14,8 +14,8 @@ from dbus_fast.aio import MessageBus
 from dbus_fast.unpack import unpack_variants
 
 if TYPE_CHECKING:
-    from lab.controllers import Keyboard
-    from lab.radio import Dongle, VirtualRadios
+    from harness.bluetooth.controllers import Keyboard
+    from harness.bluetooth.radio import Dongle, VirtualRadios
 
 SYSTEM_BUS = "unix:path=/run/dbus/system_bus_socket"
 STORAGE = Path("/var/lib/bluetooth")
@@ -30,7 +30,7 @@ FIXED_EMULATOR = (5, 87)
 @pytest.fixture(scope="session")
 def old_emulator() -> bool:
     """Whether btvirt is older than `FIXED_EMULATOR`."""
-    from lab.radio import bluez_version
+    from harness.bluetooth.radio import bluez_version
 
     return bluez_version() < FIXED_EMULATOR
 
@@ -55,8 +55,8 @@ def reported_reason(old_emulator: bool) -> Callable[[Reason], Reason]:
 @pytest.fixture
 def radios(logs: Path, on_dongle: bool) -> Iterator[tuple[VirtualRadios, Dongle | None]]:
     """The virtual radios of one test, and the adapter if that is a `Dongle`."""
-    from lab.controllers import forkserver
-    from lab.radio import Dongle, VirtualRadios
+    from harness.bluetooth.controllers import forkserver
+    from harness.bluetooth.radio import Dongle, VirtualRadios
 
     forkserver.start()  # loads while the daemons start
     with VirtualRadios(logs, count=0 if on_dongle else 1) as virtual_radios:
@@ -69,7 +69,7 @@ def radios(logs: Path, on_dongle: bool) -> Iterator[tuple[VirtualRadios, Dongle 
 
 @pytest.fixture
 def virtual_radios(radios: tuple[VirtualRadios, Dongle | None]) -> VirtualRadios:
-    """The virtual radios, which the fixtures of lab.fixtures use."""
+    """The virtual radios, which the fixtures of harness.bluetooth.fixtures use."""
     return radios[0]
 
 
@@ -97,7 +97,7 @@ def adapter(client: Client) -> Adapter:
 @pytest.fixture
 async def private(logs: Path, virtual_radios: object) -> AsyncIterator[Keyboard]:
     """An LE keyboard that advertises a resolvable private address."""
-    from lab.controllers import Keyboard
+    from harness.bluetooth.controllers import Keyboard
 
     async with Keyboard(logs, private=True) as made:
         yield made

@@ -13,8 +13,8 @@ from .conftest import STORAGE
 from .test_pairing import TIMEOUT, complete_bond, until_reason
 
 if TYPE_CHECKING:
-    from lab.controllers import Controller, DualSense
-    from lab.radio import Bluetoothd
+    from harness.bluetooth.controllers import Controller, DualSense
+    from harness.bluetooth.radio import Bluetoothd
 
 pytestmark = pytest.mark.lab
 

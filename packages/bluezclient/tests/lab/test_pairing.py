@@ -29,8 +29,8 @@ from bluezclient.storage import Bond, BondSnapshot, read_bond, watch_bonds
 from .conftest import STORAGE, SYSTEM_BUS, BusMonitor, recorded_reasons
 
 if TYPE_CHECKING:
-    from lab.controllers import DualSense, Remote, SlowPad
-    from lab.radio import Bluetoothd
+    from harness.bluetooth.controllers import DualSense, Remote, SlowPad
+    from harness.bluetooth.radio import Bluetoothd
 
 pytestmark = pytest.mark.lab
 
@@ -94,7 +94,7 @@ async def test_pair_use_and_unpair_a_gamepad(
     reported_reason: Callable[[Reason], Reason],
 ) -> None:
     """The second connection has event nodes like the first one (bluez #771, #777)."""
-    from lab import inputs
+    from harness.bluetooth import inputs
 
     pad = Address(dualsense.address)
     await dualsense.advertise()
@@ -244,7 +244,7 @@ async def slow(
     request: pytest.FixtureRequest, logs: Path, virtual_radios: object
 ) -> AsyncIterator[SlowPad]:
     """A gamepad that stops answering at the step given by the parameter."""
-    from lab.controllers import SlowPad
+    from harness.bluetooth.controllers import SlowPad
 
     async with SlowPad(logs, request.param) as pad:
         yield pad

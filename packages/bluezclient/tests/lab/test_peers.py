@@ -16,8 +16,8 @@ from .conftest import STORAGE
 from .test_pairing import TIMEOUT, bluez_version, complete_bond, until_reason
 
 if TYPE_CHECKING:
-    from lab.controllers import Intruder, Keyboard, OldKeyboard, Remote
-    from lab.radio import Bluetoothd
+    from harness.bluetooth.controllers import Intruder, Keyboard, OldKeyboard, Remote
+    from harness.bluetooth.radio import Bluetoothd
 
 pytestmark = pytest.mark.lab
 
@@ -30,7 +30,7 @@ async def keyboard(
     request: pytest.FixtureRequest, logs: Path, virtual_radios: object
 ) -> AsyncIterator[Keyboard]:
     """A keyboard with the settings given by the parameter."""
-    from lab.controllers import Keyboard
+    from harness.bluetooth.controllers import Keyboard
 
     async with Keyboard(logs, **request.param) as made:
         yield made
@@ -39,7 +39,7 @@ async def keyboard(
 @pytest.fixture
 async def intruder(logs: Path, virtual_radios: object) -> AsyncIterator[Intruder]:
     """A gamepad that connects without a bond."""
-    from lab.controllers import Intruder
+    from harness.bluetooth.controllers import Intruder
 
     async with Intruder(logs) as made:
         yield made
@@ -109,7 +109,7 @@ async def test_pair_a_device_that_shows_the_same_number(
 @pytest.fixture
 async def old_keyboard(logs: Path, virtual_radios: object) -> AsyncIterator[OldKeyboard]:
     """A BR/EDR keyboard without Secure Simple Pairing."""
-    from lab.controllers import OldKeyboard
+    from harness.bluetooth.controllers import OldKeyboard
 
     async with OldKeyboard(logs) as made:
         yield made
@@ -119,7 +119,7 @@ async def test_pair_an_old_keyboard_with_a_pin(
     client: Client, adapter: Adapter, old_keyboard: OldKeyboard
 ) -> None:
     """bluetoothd makes up the PIN for a keyboard (BlueZ `plugins/autopair.c`)."""
-    from lab import inputs
+    from harness.bluetooth import inputs
 
     prompts: list[Prompt] = []
 
@@ -158,8 +158,8 @@ async def test_an_unbonded_gamepad_connects_only_without_classic_bonded_only(
     bonded_only: str, client: Client, adapter: Adapter, intruder: Intruder, bluetoothd: Bluetoothd
 ) -> None:
     """CVE-2023-45866, on a desktop whose agent accepts every device."""
-    from lab import inputs
-    from lab.bluez import Bluetoothctl
+    from harness.bluetooth import inputs
+    from harness.bluetooth.bluez import Bluetoothctl
 
     address = Address(intruder.address)
     async with Bluetoothctl() as desktop:
@@ -197,7 +197,7 @@ async def test_without_uhid_a_device_has_no_event_node(
     no_uhid: None, client: Client, adapter: Adapter, remote: Remote
 ) -> None:
     """bluez #606: only `host_problems` reports the cause; D-Bus does not."""
-    from lab import inputs
+    from harness.bluetooth import inputs
 
     problems = host_problems(bluez_version(adapter))
     assert "NoUserspaceHID" in [problem.reason for problem in problems]

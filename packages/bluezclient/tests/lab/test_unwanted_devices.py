@@ -14,7 +14,7 @@ from .conftest import STORAGE
 from .test_pairing import TIMEOUT
 
 if TYPE_CHECKING:
-    from lab.controllers import DualSense, Intruder
+    from harness.bluetooth.controllers import DualSense, Intruder
 
 pytestmark = pytest.mark.lab
 
@@ -22,7 +22,7 @@ pytestmark = pytest.mark.lab
 @pytest.fixture
 async def intruder(logs: Path, virtual_radios: object) -> AsyncIterator[Intruder]:
     """A gamepad that pairs by itself."""
-    from lab.controllers import Intruder
+    from harness.bluetooth.controllers import Intruder
 
     async with Intruder(logs) as made:
         yield made

@@ -19,7 +19,7 @@ from draplugin.conformance.harness import DriverFactory, start_harness
 from .broken import BROKEN, driver
 
 if TYPE_CHECKING:
-    from cluster.controlplane import ControlPlane
+    from harness.cluster.controlplane import ControlPlane
 
 pytestmark = pytest.mark.api
 # All tests share one event loop, because grpc keeps references to a loop after it is closed.

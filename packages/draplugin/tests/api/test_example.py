@@ -15,7 +15,7 @@ from draplugin.kube import EVENTS, RESOURCESLICES, Api
 from draplugin.testing import PrepareFailed
 
 if TYPE_CHECKING:
-    from cluster.kubectl import Kubectl
+    from harness.cluster.kubectl import Kubectl
 
 pytestmark = pytest.mark.api
 EXAMPLE = Path(__file__).parents[2] / "examples" / "fortune-driver"

@@ -22,7 +22,7 @@ from draplugin.kube import (
     reference,
 )
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 WIDGETS = Resource("test.example.com", "v1", "widgets", "Widget")
 

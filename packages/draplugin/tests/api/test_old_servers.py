@@ -15,7 +15,7 @@ from draplugin.kube import DEVICECLASSES, NODES, RESOURCECLAIMS, RESOURCESLICES,
 from draplugin.testing.apiserver import LocalApiServer
 
 if TYPE_CHECKING:
-    from cluster.controlplane import ControlPlane
+    from harness.cluster.controlplane import ControlPlane
 
 pytestmark = pytest.mark.api
 GROUP = "resource.k8s.io"

@@ -13,7 +13,7 @@ from draplugin.conformance.harness import eventually
 from draplugin.kube import Api, Resource, Unauthorized, serviceaccount
 
 if TYPE_CHECKING:
-    from cluster.kubectl import Kubectl
+    from harness.cluster.kubectl import Kubectl
 
 pytestmark = pytest.mark.api
 REVIEWS = Resource(

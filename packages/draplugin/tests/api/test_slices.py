@@ -10,7 +10,7 @@ from draplugin.kube import RESOURCESLICES, Api, NotFound
 
 from .slices import slices_of, until
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 
 async def test_published_devices_are_in_a_slice_owned_by_the_node(

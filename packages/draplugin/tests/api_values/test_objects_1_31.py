@@ -17,7 +17,7 @@ from .rows import ROWS, Row
 from .server import ApiClient
 from .test_objects_oracle import _stored, differences
 
-pytestmark = [pytest.mark.oracles, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.oracles, pytest.mark.long("oracles"), pytest.mark.timeout(1800)]
 _SEED = 20_260_803
 _COUNT = 400
 
@@ -25,7 +25,7 @@ _COUNT = 400
 @pytest.fixture(scope="module")
 def server() -> Iterator[ApiClient]:
     """Start an API server of 1.31; the first build takes some minutes."""
-    from cluster import oracles
+    from harness.cluster import oracles
 
     with oracles.start_old() as running, ApiClient(running.kubeconfig) as client:
         yield client

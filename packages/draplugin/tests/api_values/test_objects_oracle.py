@@ -31,7 +31,7 @@ Verdict = tuple[bool, frozenset[tuple[str, str]]]
 @pytest.fixture(scope="module")
 def server() -> Iterator[ApiClient]:
     """Start a separate server, because the shared one does not serve the beta versions."""
-    from cluster import oracles
+    from harness.cluster import oracles
 
     with oracles.start_new() as running, ApiClient(running.kubeconfig) as client:
         yield client

@@ -35,7 +35,7 @@ Evaluate = Callable[[list[tuple[str, dict[str, Any]]]], list[dict[str, Any]]]
 @pytest.fixture(scope="module")
 def evaluate() -> Evaluate:
     """Return the function that calls Kubernetes' library; its program is built on first use."""
-    from cluster.oracles import ask_cel
+    from harness.cluster.oracles import ask_cel
 
     return ask_cel
 

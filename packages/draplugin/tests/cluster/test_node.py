@@ -13,9 +13,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cluster import images
-from cluster.kubectl import Kubectl
-from cluster.node import Node
 from draplugin.kube import (
     DEVICECLASSES,
     PODS,
@@ -25,6 +22,10 @@ from draplugin.kube import (
     Api,
     Object,
 )
+
+from harness.cluster import images
+from harness.cluster.kubectl import Kubectl
+from harness.cluster.node import Node
 
 pytestmark = [pytest.mark.cluster, pytest.mark.timeout(1800)]
 

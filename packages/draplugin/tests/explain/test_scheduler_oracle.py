@@ -51,7 +51,7 @@ Print = Callable[[str], None]
 @pytest.fixture(scope="module")
 def server() -> Iterator[ApiClient]:
     """Start a separate cluster: nodes without a kubelet would disturb other tests."""
-    from cluster import controlplane
+    from harness.cluster import controlplane
 
     with controlplane.start() as running, ApiClient(running.kubeconfig) as client:
         for name in NODES:

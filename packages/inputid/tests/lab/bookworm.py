@@ -24,25 +24,25 @@ FORMAT = 1
 
 def root() -> Path:
     """Return the unpacked root directory, and build it if it is not in the cache."""
-    from lab import host
-    from lab.progress import print_progress
-    from lab.root import BuildError, cache
+    from harness.vm.root import BuildError, cache
+    from tools import mirrors
+    from tools.progress import print_progress
 
     key = hashlib.sha256(repr((SUITE, PACKAGES, MOUNT_POINTS, FORMAT)).encode()).hexdigest()[:16]
     place = cache() / f"udev-{SUITE}-{key}"
     if place.exists():
         return place
-    if lacking := host.missing_packages(["mmdebstrap"]):
+    if lacking := mirrors.missing_packages(["mmdebstrap"]):
         raise BuildError(f"missing on this machine: apt-get install {' '.join(lacking)}")
     print_progress(f"unpacking the udevadm of Debian {SUITE} (once)")
     cache().mkdir(parents=True, exist_ok=True)
     work = place.with_name(f"building-{place.name}")
     shutil.rmtree(work, ignore_errors=True)
-    options = [f"--aptopt={line}" for line in host.apt_options()]
+    options = [f"--aptopt={line}" for line in mirrors.apt_options()]
     command = ["mmdebstrap", "--mode=root", "--variant=extract", *options]
     command += ['--aptopt=Apt::Install-Recommends "false"', f"--include={PACKAGES}"]
     done = subprocess.run(
-        [*command, SUITE, str(work), host.debian_mirror()],
+        [*command, SUITE, str(work), mirrors.debian_mirror()],
         capture_output=True,
         text=True,
         check=False,

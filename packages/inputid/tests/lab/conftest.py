@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 if TYPE_CHECKING:
-    from lab.hooks import GuestPreparation
+    from harness.vm.hooks import GuestPreparation
 
 from . import bookworm
 
@@ -35,7 +35,7 @@ def rfkill_input_disabled() -> Iterator[None]:
 @pytest.hookimpl(optionalhook=True)
 def pytest_lab_prepare(items: Sequence[pytest.Item]) -> GuestPreparation | None:
     """Give the VM the udevadm of systemd 252 and a seed if it will run tests of this folder."""
-    from lab.hooks import GuestPreparation
+    from harness.vm.hooks import GuestPreparation
 
     if not any(HERE in item.path.parents for item in items):
         return None

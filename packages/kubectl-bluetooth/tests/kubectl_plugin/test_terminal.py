@@ -21,7 +21,7 @@ from .conftest import objects
 if sys.platform == "win32":
     pytest.skip("Windows has no pseudo-terminals of this kind", allow_module_level=True)
 
-from lab.terminal import Terminal
+from harness.vm.terminal import Terminal
 
 REQUESTS, PERIPHERALS = objects("PairingRequest"), objects("Peripheral")
 PAIRED = REQUESTS["Paired Paired"]

@@ -19,13 +19,14 @@ from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPH
 from bluetooth_operator.run import run
 from bluezclient import Address
 from bluezclient.testing import FakeBluez, Peer
-from cluster.kubectl import Kubectl
 from dbus_fast.aio import MessageBus
 from draplugin.kube import NODES, RESOURCESLICES, SECRETS, Api, NotFound, Object, Resource
 from draplugin.testing.kubelet import FakeKubelet
-from e2e.system import NAMESPACE, install
 from uinputrelay import AbsInfo, DesiredState, NodeState, Observed, PeripheralState, Snapshot
 from uinputrelay.daemon import Daemon
+
+from harness.cluster.kubectl import Kubectl
+from harness.scenario.system import NAMESPACE, install
 
 NODE = "desk"
 RADIO, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")

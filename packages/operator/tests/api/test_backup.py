@@ -7,8 +7,9 @@ import shutil
 
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
-from cluster.kubectl import Kubectl, KubectlError
 from draplugin.kube import SECRETS
+
+from harness.cluster.kubectl import Kubectl, KubectlError
 
 from .conftest import PAD, RADIO, System, clean
 from .test_operator import DEVICE, HCI0, pair, reason

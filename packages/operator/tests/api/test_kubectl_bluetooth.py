@@ -11,7 +11,8 @@ from pathlib import Path
 
 import pytest
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from cluster.kubectl import Kubectl
+
+from harness.cluster.kubectl import Kubectl
 
 from .conftest import PAD, System
 from .test_operator import DEVICE

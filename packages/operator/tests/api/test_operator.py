@@ -12,14 +12,15 @@ from bluetooth_operator import names
 from bluetooth_operator.act import node_events
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from cluster.kubectl import Kubectl
 from draplugin import ClaimRef
 from draplugin.kube import PODS, RESOURCECLAIMS, RESOURCESLICES, SECRETS, Object
 from draplugin.testing.kubelet import PrepareFailed
 
+from harness.cluster.kubectl import Kubectl
+
 from .conftest import NODE, PAD, RADIO, System, until
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 HCI0 = "/org/bluez/hci0"
 DEVICE = f"{HCI0}/{PAD.path_segment}"

@@ -19,7 +19,7 @@ from draplugin.kube import SECRETS
 from .conftest import PAD, RADIO, TIMEOUT, System
 from .test_operator import pair
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 
 def files(root: Path) -> Mapping[str, bytes]:

@@ -19,7 +19,7 @@ from draplugin.kube import RESOURCESLICES, SECRETS, Object
 from .conftest import NODE, RADIO, System
 from .test_operator import HCI0, pair, prepare, reason, taints, taints_of
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 SLICE = f"{NODE}-{names.DRIVER}"
 BUS = f"{RADIO.dashes}-media"

@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from cluster.kubectl import Kubectl
 from draplugin.kube import SECRETS
-from e2e.system import install
+
+from harness.cluster.kubectl import Kubectl
+from harness.scenario.system import install
 
 from .conftest import PAD, RADIO, System
 from .test_operator import ALL, DEVICE, delivered, pair, prepare, reason, taints

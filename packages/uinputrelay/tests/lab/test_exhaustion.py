@@ -8,9 +8,10 @@ import time
 from pathlib import Path
 
 import pytest
-from lab import inputs
 from uinputrelay import DesiredNode, DesiredPeripheral, engine, kernel
 from uinputrelay.model import MAX_NODES
+
+from harness.bluetooth import inputs
 
 from .devices import (
     ADDRESS,
@@ -78,7 +79,8 @@ def test_a_client_that_never_lists_them_gets_a_limited_number_of_mirrors(
 
 
 @pytest.mark.parametrize(
-    "reconnects", [60, pytest.param(2000, marks=(pytest.mark.long, pytest.mark.timeout(1800)))]
+    "reconnects",
+    [60, pytest.param(2000, marks=(pytest.mark.long("operation"), pytest.mark.timeout(1800)))],
 )
 def test_many_reconnects_leave_no_open_file_and_no_thread(
     bench: Bench, plug: Plug, reconnects: int

@@ -7,12 +7,13 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from lab import inputs
-from lab.bluez import Bluetoothctl
-from lab.controllers import DualSense
-from lab.radio import Bluetoothd
 from uinputrelay import DesiredPeripheral
 from uinputrelay.hidparents import select_by_address
+
+from harness.bluetooth import inputs
+from harness.bluetooth.bluez import Bluetoothctl
+from harness.bluetooth.controllers import DualSense
+from harness.bluetooth.radio import Bluetoothd
 
 from .devices import SYN, Bench, Event, Read, desired, key
 

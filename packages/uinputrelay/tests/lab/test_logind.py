@@ -17,8 +17,8 @@ from uinputrelay.udevrule import UdevRule
 from .devices import OTHER, SYN, Bench, Event, Plug, Read, desired, key
 
 if TYPE_CHECKING:
-    from lab.daemon import Daemon
-    from lab.radio import Bus
+    from harness.bluetooth.radio import Bus
+    from harness.vm.daemon import Daemon
 
 pytestmark = pytest.mark.lab
 # The kernel's names of the keys, and those that logind logs (src/login/logind-button.c).
@@ -30,7 +30,7 @@ BUTTON = Snapshot("Button of the host", 3, 1, 2, 3, types={codes.EV_KEY: (codes.
 @pytest.fixture
 def logind(logs: Path, system_bus: Bus) -> Iterator[Daemon]:
     """The real logind. It cannot turn the guest off, because process 1 is not systemd."""
-    from lab.daemon import Daemon
+    from harness.vm.daemon import Daemon
 
     Path("/run/systemd").mkdir(exist_ok=True)
     daemon = Daemon("logind", ["/usr/lib/systemd/systemd-logind"], logs)

@@ -16,12 +16,13 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from inputid import codes
-from lab import inputs
-from lab.radio import VirtualRadios
 from uinputrelay import AbsInfo, DesiredNode, DesiredPeripheral, Snapshot, kernel
 from uinputrelay.hidmirror import create_mirror
 from uinputrelay.mirror import Mirror
 from uinputrelay.mirrorspec import mirror_spec
+
+from harness.bluetooth import inputs
+from harness.bluetooth.radio import VirtualRadios
 
 from .devices import (
     ADDRESS,
@@ -57,6 +58,7 @@ RUMBLING = replace(gamepad(), types={**gamepad().types, codes.EV_FF: (80, 81, 96
 @pytest.mark.parametrize(
     "snapshot", [gamepad(), RUMBLING, keyboard_and_mouse("Fernbedienung ü", repeats=True)]
 )
+@pytest.mark.quick
 def test_a_mirror_has_the_same_snapshot(bench: Bench, read: Read, snapshot: Snapshot) -> None:
     bench.apply(desired(snapshot))
     mirrored = read(bench.nodes()[0].path or "").snapshot()

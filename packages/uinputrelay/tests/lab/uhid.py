@@ -15,7 +15,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from lab import inputs
+from harness.bluetooth import inputs
 
 # include/uapi/linux/uhid.h: type, name, phys, uniq, rd_size, bus, vendor, product, version, country
 _CREATE2 = struct.Struct("<L128s64s64sHHLLLL4096s")

@@ -1,0 +1,1 @@
+"""`./dev demo`: the product on real components, step by step."""

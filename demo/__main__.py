@@ -1,0 +1,144 @@
+"""`./dev demo`: the end-to-end scenario with real components, printed step by step.
+
+This program runs on the host. It starts a Kubernetes control plane and the lab's virtual machine,
+and installs the product with kubectl. Then it runs `demo.guest` in the machine, and prints its
+output as it arrives.
+"""
+
+from __future__ import annotations
+
+import argparse
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from demo import keep
+from demo.printer import END_OF_STORY, StepPrinter
+from harness import builds
+from harness.cluster import build, controlplane, node
+from harness.cluster.controlplane import ControlPlane
+from harness.cluster.kubectl import KubectlError
+from harness.cluster.plugin import prepare_guest
+from harness.cluster.processes import ComponentDiedError
+from harness.vm import guest_pytest, qemu, results, root
+from tools import program
+
+ERRORS = (*builds.ERRORS, ComponentDiedError, KubectlError, qemu.GuestDiedError)
+NAMESPACE = "living-room"
+LONGEST = 30 * 60.0
+# What docs/install.md tells an administrator to apply.
+MANIFESTS = ("crds.yaml", "install.yaml", "samples/bluetooth-input/deviceclass.yaml")
+
+
+def main() -> int:
+    """Run the demo and return its exit status: 0 if every step succeeded."""
+    parser = argparse.ArgumentParser(
+        prog="./dev demo --",
+        description="Pair an emulated controller, read it in a pod, and print each step.",
+    )
+    parser.add_argument(
+        "--controller",
+        choices=("dualsense", "remote"),
+        default="dualsense",
+        help="controller to pair (default: dualsense)",
+    )
+    parser.add_argument(
+        "--results", type=Path, metavar="FOLDER", help="folder for logs (default: a new one)"
+    )
+    parser.add_argument(
+        "--keep",
+        action="store_true",
+        help="stay up afterwards: print the KUBECONFIG, and operate emulated controllers with keys",
+    )
+    options = parser.parse_args()
+    try:
+        return play(options.controller, results.folder(options.results), options.keep)
+    except ERRORS as error:
+        print(f"\ndemo: {error}", file=sys.stderr)
+        return 1
+
+
+def play(controller: str, folder: Path, stay_up: bool) -> int:
+    """Start the cluster and run the scenario. The control plane starts while the machine boots."""
+    binaries = builds.for_node(build.soonest_binaries)
+    steps = StepPrinter(time.time())
+    tree = root.build().tree
+    with ThreadPoolExecutor() as pool, controlplane.create(binaries=binaries) as cluster:
+        installation = pool.submit(_install, cluster, steps)
+        compilation = pool.submit(guest_pytest.compile_repository, tree)
+        prepared = prepare_guest(cluster, tree, qemu.RESULTS)
+        with qemu.boot(shares=prepared.shares(), disks=prepared.disks, results=folder) as machine:
+            installation.result()
+            compilation.result()
+            environment = prepared.environment
+            running_node = machine.begin(["python", "-m", "harness.cluster.node"], env=environment)
+            arguments = [controller, NAMESPACE, str(steps.begin), str(machine.results)]
+            # The node starts first, because everything else waits for it.
+            command = ["nice", "-n", "5", "python", "-u", "-m", "demo.guest", *arguments]
+            output = GuestOutput()
+            guest = machine.begin(command, env=environment, sink=output)
+            _add_node(cluster, steps)
+            if not output.wait_for_story(guest, LONGEST):
+                return 1
+            _finish(cluster, steps)
+            if stay_up:
+                keep.stay_up(keep.Demo(cluster, machine, tree, environment, running_node, guest))
+            else:
+                guest.write(b"")
+                guest.wait(LONGEST)  # it saves the logs of the product
+    return 0
+
+
+class GuestOutput:
+    """Prints the output of `demo.guest`, and notices the end of its story."""
+
+    def __init__(self) -> None:
+        self._told = threading.Event()
+
+    def __call__(self, stream: str, data: bytes) -> None:
+        qemu.print_now(stream, data.replace(END_OF_STORY, b""))
+        if END_OF_STORY in data:
+            self._told.set()
+
+    def wait_for_story(self, guest: qemu.Program, seconds: float) -> bool:
+        """Return whether the story has succeeded. The program ends if it has not."""
+        deadline = time.monotonic() + seconds
+        while not guest.ended(0.2) and time.monotonic() < deadline:
+            if self._told.is_set():
+                return True
+        return False
+
+
+def _install(cluster: ControlPlane, steps: StepPrinter) -> None:
+    cluster.launch()
+    release = ".".join(map(str, controlplane.version(cluster.binaries)))
+    steps.step(f"An administrator installs the product on Kubernetes {release}")
+    for path in MANIFESTS:
+        steps.note(f"kubectl apply --server-side -f deploy/{path}")
+        cluster.kubectl("apply", "--server-side", "-f", f"deploy/{path}")
+    cluster.kubectl("create", "namespace", NAMESPACE)
+
+
+def _add_node(cluster: ControlPlane, steps: StepPrinter) -> None:
+    # An emulated node needs half a minute until it has registered.
+    cluster.kubectl("wait", "--for=create", f"node/{node.NAME}", "--timeout=5m", timeout=310)
+    steps.step("A node with a Bluetooth radio joins the cluster, and the administrator labels it")
+    label = ("label", "node", node.NAME, "bluetooth.liken.sh/radio=true")
+    steps.note(f"kubectl {' '.join(label)}")
+    cluster.kubectl(*label)
+
+
+def _finish(cluster: ControlPlane, steps: StepPrinter) -> None:
+    for command in ("get pods --all-namespaces", f"logs player --namespace={NAMESPACE}"):
+        steps.step(f"kubectl {command}")
+        steps.note(cluster.kubectl(*command.split()))
+    print(
+        "\nSuccess: a controller was paired with kubectl and stayed usable in its pod after a sleep"
+        f" ({time.time() - steps.begin:.0f} s)"
+    )
+
+
+if __name__ == "__main__":
+    program.run(main)

@@ -1,0 +1,110 @@
+"""`./dev demo -- --keep` on the host: pass the user's keys to the guest, or run tests in it."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import signal
+import sys
+import termios
+import tty
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from demo import keys
+from harness.cluster.controlplane import ControlPlane
+from harness.vm import guest_pytest, qemu
+
+_END_SECONDS = 120.0
+_CTRL_D = "\x04"
+
+
+@dataclass(frozen=True)
+class Demo:
+    """The running demo. `node` and `controllers` are the two programs in its machine."""
+
+    cluster: ControlPlane
+    machine: qemu.Machine
+    tree: Path
+    environment: Mapping[str, str]
+    node: qemu.Program
+    controllers: qemu.Program
+
+
+def stay_up(demo: Demo) -> None:
+    """Return when the user quits."""
+    path = shlex.quote(f"{demo.cluster.binaries}:{Path(sys.executable).parent}")
+    print("\nThe cluster stays up. To use kubectl and kubectl bluetooth, run in another shell:\n")
+    print(f"export KUBECONFIG={demo.cluster.kubeconfig} PATH={path}:$PATH")
+    print(f"\nKeys:\n{keys.HELP}\n", flush=True)
+    with _single_keys():
+        while (key := _read_key()) not in (keys.TESTS, keys.QUIT, _CTRL_D):
+            demo.cluster.check()
+            demo.controllers.write(key.encode())
+    if key == keys.TESTS:
+        _remove_product(demo)
+        _run_tests(demo)
+
+
+def _read_key() -> str:
+    key = os.read(sys.stdin.fileno(), 1)
+    if not key:
+        print("The standard input has ended. The cluster stays up until Ctrl-C.", flush=True)
+        signal.pause()
+    return key.decode(errors="replace")
+
+
+@contextmanager
+def _single_keys() -> Iterator[None]:
+    if not sys.stdin.isatty():
+        yield
+        return
+    before = termios.tcgetattr(sys.stdin)
+    tty.setcbreak(sys.stdin)
+    try:
+        yield
+    finally:
+        termios.tcsetattr(sys.stdin, termios.TCSADRAIN, before)
+
+
+def _remove_product(demo: Demo) -> None:
+    """Leave the machine as after its boot, because tests start their own radios and node."""
+    print("Removing the product and the node ...", flush=True)
+    kubectl = demo.cluster.kubectl
+    everywhere = ("--all", "--all-namespaces")
+    for objects in (
+        ("peripherals,pairingrequests", *everywhere),
+        ("--filename=deploy/install.yaml",),
+        ("pods", *everywhere),
+    ):
+        kubectl("delete", *objects, "--ignore-not-found", timeout=_END_SECONDS)
+    demo.controllers.write(b"")
+    demo.node.signal(signal.SIGTERM)
+    for program in (demo.controllers, demo.node):
+        program.wait(_END_SECONDS)
+
+
+def _run_tests(demo: Demo) -> None:
+    print("Type a test file with the marker lab or cluster, and options of pytest. Ctrl-D quits.")
+    for arguments in _prompts():
+        files = [name for word in arguments if Path(name := word.partition("::")[0]).exists()]
+        if not files:
+            print("Name a file or folder that exists, such as tests/contract/test_smoke.py.")
+            continue
+        guest_pytest.compile_repository(demo.tree, files)
+        # The guest caches the host's files, and would not see an edit.
+        demo.machine.run(["sh", "-c", "echo 3 > /proc/sys/vm/drop_caches"]).check()
+        command = guest_pytest.command("-v", "-m", "lab or cluster", *arguments)
+        demo.machine.run(command, env=demo.environment, timeout=None)
+
+
+def _prompts() -> Iterator[list[str]]:
+    while True:
+        try:
+            yield shlex.split(input("pytest "))
+        except ValueError as error:
+            print(f"{error}.")
+        except EOFError:
+            return

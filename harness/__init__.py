@@ -1,0 +1,1 @@
+"""What the tests and the demo run on: a virtual machine, Bluetooth, a cluster and the scenario."""

@@ -1,0 +1,1 @@
+"""The real bluetoothd with emulated radios and controllers, in the virtual machine."""

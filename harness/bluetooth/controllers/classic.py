@@ -1,0 +1,279 @@
+"""The base class of the emulated BR/EDR input devices: SDP records, HID channels, reconnections.
+
+The values of the SDP records are from the HID profile 1.1, section 5.3, and the Device ID profile 1.3.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable
+from typing import Any, ClassVar
+
+from bumble.core import (
+    BT_HIDP_PROTOCOL_ID,
+    BT_HUMAN_INTERFACE_DEVICE_SERVICE,
+    BT_L2CAP_PROTOCOL_ID,
+    UUID,
+    ConnectionError,  # noqa: A004 - bumble's own
+    PhysicalTransport,
+)
+from bumble.device import Connection, Device, DeviceConfiguration
+from bumble.hci import HCI_PAGE_TIMEOUT_ERROR, Address
+from bumble.hid import HID_CONTROL_PSM, HID_INTERRUPT_PSM
+from bumble.hid import Device as HidDevice
+from bumble.sdp import SDP_PUBLIC_BROWSE_ROOT, DataElement, ServiceAttribute
+
+from harness.bluetooth.controllers.peer import Peer, RefusedError, log
+
+# The MTU of a peer that sends no MTU option (Core 5.4, Vol 3 Part A 5.1).
+DEFAULT_MTU = 672
+# After a pairing bluetoothd reads the SDP records and drops the connection. The device then
+# reconnects after this time, at most this often.
+_RECONNECT_SECONDS = 1.0
+_RECONNECTS = 5
+# The host accepts connections again about 25 ms after a disconnection. A real page lasts 5.12 s and
+# bridges that time; btvirt's does not.
+_PAGE_SCAN_SECONDS = 0.3
+# Over a real radio the host has read the remote features long before the authentication. When the
+# device authenticated at once through a `Dongle`, Linux 7.2 sometimes did not report the connection.
+_FEATURES_SECONDS = 0.5
+
+
+class Hid(HidDevice):  # type: ignore[misc]
+    """bumble's HID device, with the default MTU if the host sends none."""
+
+    def __init__(self, device: Any, usable: Callable[[], None]) -> None:
+        super().__init__(device)
+        self._usable = usable
+
+    def on_l2cap_channel_open(self, l2cap_channel: Any) -> None:
+        super().on_l2cap_channel_open(l2cap_channel)
+        self.settle()
+
+    async def open(self, link: Any) -> None:
+        """Open both HID channels to the host."""
+        self.connection = link
+        self.remote_device_bd_address = link.peer_address
+        await self.connect_control_channel()
+        self.settle()
+        await self.connect_interrupt_channel()
+        self.settle()
+
+    def settle(self) -> None:
+        """Correct the MTU, and call `usable` when both channels are open."""
+        for channel in (self.l2cap_ctrl_channel, self.l2cap_intr_channel):
+            if channel:
+                channel.peer_mtu = max(DEFAULT_MTU, channel.peer_mtu)
+        if self.l2cap_ctrl_channel and self.l2cap_intr_channel:
+            self._usable()
+
+
+class ClassicHidPeer(Peer):
+    """An input device. Subclasses send the reports."""
+
+    name: ClassVar[str]
+    service: ClassVar[str]
+    class_of_device: ClassVar[int]
+    vendor_product_version: tuple[int, int, int]
+    # Secure Simple Pairing, which devices before Bluetooth 2.1 do not have.
+    simple_pairing: ClassVar[bool] = True
+
+    def make(self, source: Any, sink: Any) -> Any:
+        keys = self.settings.get("keys")
+        configuration = DeviceConfiguration(
+            name=self.name,
+            class_of_device=self.class_of_device,
+            classic_enabled=True,
+            classic_ssp_enabled=self.simple_pairing,
+            le_enabled=False,
+            keystore=f"JsonKeyStore:{keys}" if keys else None,
+        )
+        device = Device.from_config_with_hci(configuration, source, sink)
+        self.host: Any = None
+        self.tasks: set[asyncio.Task[None]] = set()
+        self.awake = True
+        self.reconnects = 0
+        self.authenticated = False
+        device.sdp_service_records = self._records()
+        self.hid = Hid(device, lambda: self.emit(event="usable", usable=True))
+        self.hid.register_get_report_cb(self._get_report)
+        self.hid.register_set_report_cb(self._set_report)
+        return device
+
+    def address(self) -> str:
+        return str(self.device.public_address).split("/")[0].upper()
+
+    def descriptor(self) -> bytes:
+        """Return the HID report descriptor."""
+        raise NotImplementedError
+
+    def report(self) -> None:
+        """Send the current state; called when the HID channels have been opened."""
+        raise NotImplementedError
+
+    # -- commands
+
+    async def advertise(self) -> None:
+        if self.authenticated and self.link is None:
+            await self._reset()
+        self.awake = True
+        self.reconnects = _RECONNECTS
+        await self.device.set_discoverable(True)
+        await self.device.set_connectable(True)
+
+    async def hide(self) -> None:
+        self.awake = False
+        await self.device.set_discoverable(False)
+        await self.device.set_connectable(False)
+
+    async def close_hid(self) -> None:
+        if self.hid.l2cap_intr_channel is None:
+            raise RefusedError("the host has not opened HID")
+        await self.hid.disconnect_interrupt_channel()
+        await self.hid.disconnect_control_channel()
+        self.emit(event="usable", usable=False)
+
+    async def wake(self) -> None:
+        if self.host is None:
+            bonds = await self.device.keystore.get_all()
+            if not bonds:
+                raise RefusedError("cannot reconnect: the controller was never paired")
+            self.host = bonds[-1][0]
+        self.awake = True
+        await self.device.set_connectable(True)
+        await self._open()
+
+    # -- the connection
+
+    def on_connected(self) -> None:
+        self.host = self.link.peer_address
+
+    def on_disconnected(self) -> None:
+        paired_only = self.hid.l2cap_intr_channel is None
+        self.hid.l2cap_intr_channel = self.hid.l2cap_ctrl_channel = None
+        if paired_only and self.awake and self.reconnects:
+            self.reconnects -= 1
+            self._spawn(self._reconnect())
+
+    async def _reconnect(self) -> None:
+        """Reconnect and open HID after the host has dropped the connection of the pairing."""
+        await asyncio.sleep(_RECONNECT_SECONDS)
+        if self.link is None and self.awake:
+            log("reconnecting after the pairing")
+            with contextlib.suppress(Exception):
+                await self._open()
+
+    async def _open(self) -> None:
+        address = Address(str(self.host).split("/")[0], Address.PUBLIC_DEVICE_ADDRESS)
+        link = self.link or await self._page(address)
+        self.authenticated = True
+        await link.authenticate()
+        await link.encrypt(True)
+        await self.hid.open(link)
+        self.reconnects = 0
+        self.report()
+
+    async def _reset(self) -> None:
+        """Make btvirt forget that this device has ever started an authentication.
+
+        If both sides have, btvirt reports the end of the next pairing only to the side that confirms
+        last (bluez 5.87, emulator/btdev.c, ssp_complete). The host may then wait for two minutes.
+        """
+        for task in self.tasks:
+            task.cancel()
+        await self.device.power_on()
+        self.authenticated = False
+
+    async def _page(self, host: Address) -> Connection:
+        """Connect to the host, with a second try after a page timeout.
+
+        btvirt checks only at the start of a page whether the host accepts connections.
+        """
+        await asyncio.sleep(_PAGE_SCAN_SECONDS)
+        try:
+            link = await self.device.connect(host, transport=PhysicalTransport.BR_EDR)
+        except ConnectionError as error:
+            if error.error_code != HCI_PAGE_TIMEOUT_ERROR:
+                raise
+            link = await self.device.connect(host, transport=PhysicalTransport.BR_EDR)
+        await asyncio.sleep(_FEATURES_SECONDS)
+        return link
+
+    def _spawn(self, work: Any) -> None:
+        task = asyncio.get_running_loop().create_task(work)
+        self.tasks.add(task)
+        task.add_done_callback(self.tasks.discard)
+
+    # -- reports
+
+    def _get_report(self, _number: int, _type: int, _size: int) -> Any:
+        return Hid.GetSetStatus(status=Hid.GetSetReturn.REPORT_ID_NOT_FOUND)
+
+    def _set_report(self, _number: int, _type: int, _size: int, _data: bytes) -> Any:
+        return Hid.GetSetStatus(status=Hid.GetSetReturn.SUCCESS)
+
+    # -- SDP
+
+    def _records(self) -> dict[int, list[Any]]:
+        """Return the SDP records by handle."""
+        hid = _hid(self.service, self.class_of_device, self.descriptor())
+        return {
+            0x10001: _attributes(0x10001, hid),
+            0x10002: _attributes(0x10002, _pnp(*self.vendor_product_version)),
+        }
+
+
+_U8, _U16 = DataElement.unsigned_integer_8, DataElement.unsigned_integer_16
+_U32, _LIST = DataElement.unsigned_integer_32, DataElement.sequence
+_PNP_SERVICE = UUID.from_16_bits(0x1200)
+_REPORT_DESCRIPTOR = 0x22
+_ENGLISH, _STRINGS_BASE = 0x0409, 0x0100
+
+
+def _attributes(handle: int, values: dict[int, Any]) -> list[Any]:
+    common = {0x0000: _U32(handle), 0x0005: _LIST([DataElement.uuid(SDP_PUBLIC_BROWSE_ROOT)])}
+    return [ServiceAttribute(number, value) for number, value in {**common, **values}.items()]
+
+
+def _profile(service: Any, version: int) -> Any:
+    return _LIST([_LIST([DataElement.uuid(service), _U16(version)])])
+
+
+def _stack(psm: int) -> Any:
+    lower = _LIST([DataElement.uuid(BT_L2CAP_PROTOCOL_ID), _U16(psm)])
+    return _LIST([lower, _LIST([DataElement.uuid(BT_HIDP_PROTOCOL_ID)])])
+
+
+def _hid(service: str, class_of_device: int, report_descriptor: bytes) -> dict[int, Any]:
+    descriptor = _LIST([_U8(_REPORT_DESCRIPTOR), DataElement.text_string(report_descriptor)])
+    return {
+        0x0001: _LIST([DataElement.uuid(BT_HUMAN_INTERFACE_DEVICE_SERVICE)]),
+        0x0004: _stack(HID_CONTROL_PSM),
+        0x000D: _LIST([_stack(HID_INTERRUPT_PSM)]),
+        0x0009: _profile(BT_HUMAN_INTERFACE_DEVICE_SERVICE, 0x0101),
+        0x0100: DataElement.text_string(service.encode()),
+        0x0200: _U16(0x0100),  # HIDDeviceReleaseNumber
+        0x0201: _U16(0x0111),  # HIDParserVersion
+        0x0202: _U8(class_of_device & 0xFC),  # HIDDeviceSubclass
+        0x0203: _U8(0x00),  # HIDCountryCode
+        0x0204: DataElement.boolean(True),  # HIDVirtualCable
+        0x0205: DataElement.boolean(True),  # HIDReconnectInitiate
+        0x0206: _LIST([descriptor]),
+        0x0207: _LIST([_LIST([_U16(_ENGLISH), _U16(_STRINGS_BASE)])]),
+        0x020B: _U16(0x0100),  # HIDProfileVersion
+        0x020E: DataElement.boolean(False),  # HIDBootDevice
+    }
+
+
+def _pnp(vendor: int, product: int, version: int) -> dict[int, Any]:
+    return {
+        0x0001: _LIST([DataElement.uuid(_PNP_SERVICE)]),
+        0x0009: _profile(_PNP_SERVICE, 0x0103),
+        0x0200: _U16(0x0103),  # SpecificationID
+        0x0201: _U16(vendor),
+        0x0202: _U16(product),
+        0x0203: _U16(version),
+        0x0204: DataElement.boolean(True),  # PrimaryRecord
+        0x0205: _U16(0x0002),  # VendorIDSource: USB Implementer's Forum
+    }

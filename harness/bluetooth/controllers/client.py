@@ -1,0 +1,374 @@
+"""Control emulated controllers from a test: send commands, receive replies and events."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import itertools
+import json
+from pathlib import Path
+from typing import Any, ClassVar, Self
+
+from harness.bluetooth.controllers import forkserver
+from harness.vm.daemon import read_log
+
+_COMMAND_SECONDS = 120.0
+_numbers = itertools.count(1)
+
+
+class ControllerError(Exception):
+    """A controller could not execute a command. The message names its log."""
+
+
+class Controller:
+    """Base class of the emulated controllers, which are async context managers.
+
+    address: the Bluetooth address in upper case with colons; set by `start`.
+    """
+
+    kind: ClassVar[str]
+    address: str
+
+    def __init__(self, logs: Path, **settings: Any) -> None:
+        self._settings = settings
+        self.log = logs / f"{self.kind}-{next(_numbers)}.log"
+        self._writer: asyncio.StreamWriter | None = None
+        self._reader: asyncio.Task[None] | None = None
+        self._reply: asyncio.Future[Any] | None = None
+        self._changed = asyncio.Condition()
+        self._gone = False
+        self.connected = False
+        self.usable = False
+        self.stuck = False
+
+    async def __aenter__(self) -> Self:
+        try:
+            await self.start()
+        except BaseException:
+            await self.stop()
+            raise
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.stop()
+
+    # -- start and stop
+
+    async def start(self) -> None:
+        """Start the controller. It does not advertise yet."""
+        reader, self._writer = await forkserver.connect()
+        self._writer.write(f"{self.log}\n".encode())
+        controller = {"kind": self.kind, "settings": self._settings}
+        self._writer.write(json.dumps(controller).encode() + b"\n")
+        self._reader = asyncio.create_task(self._read(reader))
+        reply = await self._call("start")
+        self.address = reply["address"]
+
+    async def stop(self) -> None:
+        """End the controller's process."""
+        if self._writer:
+            self._writer.close()
+            with contextlib.suppress(ConnectionError):
+                await self._writer.wait_closed()
+        if self._reader:
+            await self._reader
+        self._writer = self._reader = None
+
+    # -- commands
+
+    async def advertise(self) -> None:
+        """Be discoverable and connectable until `sleep` or `vanish`."""
+        await self._call("advertise")
+
+    async def press(self, name: str) -> None:
+        """Press a button or key and hold it."""
+        await self._call("press", name=name)
+
+    async def release(self, name: str) -> None:
+        """Release a button or key."""
+        await self._call("release", name=name)
+
+    async def tap(self, name: str) -> None:
+        """Press and release a button or key."""
+        await self.press(name)
+        await self.release(name)
+
+    async def sleep(self) -> None:
+        """Power off, as after a few minutes without use: disconnect with reason 0x15."""
+        await self._call("sleep")
+
+    async def wake(self) -> None:
+        """Reconnect to the host that the controller is bonded with."""
+        await self._call("wake")
+
+    async def vanish(self) -> None:
+        """Disappear without disconnecting: the host's radio reports a link timeout (0x08)."""
+        await self._call("vanish")
+
+    # -- state of the connection
+
+    async def wait_connected(self, connected: bool = True, seconds: float = 120.0) -> None:
+        """Wait until the controller is connected, or disconnected."""
+        await self._wait(lambda: self.connected == connected, f"connected={connected}", seconds)
+
+    async def wait_usable(self, usable: bool = True, seconds: float = 120.0) -> None:
+        """Wait until the host accepts input reports; with usable=False, until it does not.
+
+        Before that the DualSense has no HID channels, and the remote no subscription.
+        """
+        await self._wait(lambda: self.usable == usable, f"usable={usable}", seconds)
+
+    async def _wait(self, done: Any, expected: str, seconds: float) -> None:
+        async def changed() -> None:
+            async with self._changed:
+                await self._changed.wait_for(lambda: self._gone or done())
+
+        try:
+            await asyncio.wait_for(changed(), seconds)
+        except TimeoutError:
+            raise ControllerError(f"{self._name}: not {expected} in {seconds:.0f} s") from None
+        if not done():
+            raise self._ended()
+
+    # -- the connection to the controller's process
+
+    @property
+    def _name(self) -> str:
+        return f"{self.kind} {getattr(self, 'address', '')} (log: {self.log})"
+
+    def _log_lines(self) -> list[str]:
+        return read_log(self.log).splitlines()
+
+    def _ended(self) -> ControllerError:
+        tail = "\n".join(self._log_lines()[-15:])
+        return ControllerError(f"{self._name} ended:\n{tail}")
+
+    async def _call(self, command: str, **arguments: Any) -> Any:
+        assert self._writer, f"{self._name} was not started"
+        if self._gone:
+            raise self._ended()
+        self._reply = asyncio.get_running_loop().create_future()
+        self._writer.write(json.dumps({"command": command, **arguments}).encode() + b"\n")
+        try:
+            reply = await asyncio.wait_for(self._reply, _COMMAND_SECONDS)
+        except TimeoutError:
+            text = f"no reply to {command} in {_COMMAND_SECONDS:.0f} s"
+            raise ControllerError(f"{self._name}: {text}") from None
+        if "error" in reply:
+            raise ControllerError(f"{self._name}: {command}: {reply['error']}")
+        return reply
+
+    async def _read(self, reader: asyncio.StreamReader) -> None:
+        with contextlib.suppress(ConnectionError):
+            async for line in reader:
+                message = json.loads(line)
+                if "event" in message:
+                    await self._handle_event(message)
+                elif self._reply and not self._reply.done():
+                    self._reply.set_result(message)
+        self._gone = True
+        if self._reply and not self._reply.done():
+            self._reply.set_exception(self._ended())
+        async with self._changed:
+            self._changed.notify_all()
+
+    async def _handle_event(self, message: dict[str, Any]) -> None:
+        async with self._changed:
+            match message["event"]:
+                case "link":
+                    self.connected = message["connected"]
+                case "usable":
+                    self.usable = message["usable"]
+                case "stuck":
+                    self.stuck = True
+            self._changed.notify_all()
+
+
+class DualSense(Controller):
+    """Sony's DualSense over BR/EDR.
+
+    The kernel's driver hid-playstation creates three nodes for it: gamepad, motion sensors and
+    touchpad. Buttons: BTN_SOUTH, BTN_EAST, BTN_NORTH, BTN_WEST, BTN_TL, BTN_TR, BTN_TL2, BTN_TR2,
+    BTN_SELECT, BTN_START, BTN_MODE, BTN_THUMBL, BTN_THUMBR. Like the real device, it opens the HID
+    channels itself after pairing. keys: file for its link keys, with which a later process is the
+    same gamepad, for example after a reboot of the guest.
+    """
+
+    kind = "dualsense"
+
+    def __init__(self, logs: Path, keys: Path | None = None, **settings: Any) -> None:
+        super().__init__(logs, keys=str(keys or ""), **settings)
+
+    async def move(self, **axes: int) -> None:
+        """Set axes to raw values, which they keep.
+
+        ABS_X, ABS_Y, ABS_RX, ABS_RY (0 to 255, 127 at rest), ABS_Z, ABS_RZ (0 to 255, 0 at
+        rest), HAT (0 north, clockwise in eighths, 8 at rest).
+        """
+        await self._call("move", axes=axes)
+
+    async def update_firmware(self, version: int) -> None:
+        """Have another version from now on, at first 0x0100.
+
+        bluetoothd reads it when it pairs the gamepad, and the kernel's input nodes have it too.
+        """
+        await self._call("update_firmware", version=version)
+
+    async def close_hid(self) -> None:
+        """Close the HID channels. The host then drops the unused connection."""
+        await self._call("close_hid")
+
+
+class SlowPad(DualSense):
+    """A DualSense whose pairing hangs at one step until `resume` is called.
+
+    stuck: "link" does not answer the page, "bond" does not confirm the pairing, "services" does not
+    answer SDP requests.
+    """
+
+    kind = "slowpad"
+
+    def __init__(self, logs: Path, stuck: str) -> None:
+        super().__init__(logs, stuck=stuck)
+
+    async def wait_stuck(self, seconds: float = 120.0) -> None:
+        """Wait until the pairing has reached that step."""
+        await self._wait(lambda: self.stuck, "stuck", seconds)
+
+    async def resume(self) -> None:
+        """Respond normally from now on."""
+        await self._call("resume")
+        self.stuck = False
+
+    async def hang(self) -> None:
+        """Do not confirm the next pairing until `resume`."""
+        await self._call("hang")
+
+
+class Intruder(DualSense):
+    """A gamepad that starts a pairing itself, without approval."""
+
+    kind = "intruder"
+
+    async def connect(self, host: str) -> None:
+        """Connect without pairing, and keep the connection open."""
+        await self._call("connect", host=host)
+
+    async def attack(self, host: str, *, bonding: bool = False) -> bool:
+        """Connect, pair, open the HID channels and send reports. Return whether the host paired.
+
+        bonding: ask the host to store the key. Check the kernel's input nodes to see whether the
+        reports had an effect: bluetoothd also accepts the channels of a device that it rejects, and
+        then drops the data.
+        """
+        reply = await self._call("attack", host=host, bonding=bonding)
+        return bool(reply["paired"])
+
+
+class Headphones(Controller):
+    """Headphones that play sound over A2DP. They accept connections and open none themselves."""
+
+    kind = "headphones"
+
+    def __init__(self, logs: Path) -> None:
+        super().__init__(logs)
+        self._sounds: list[bytes] = []
+
+    async def wait_sound(self, sound: bytes = b"", seconds: float = 120.0) -> None:
+        """Wait until the headphones have received a packet that contains these bytes."""
+        await self._wait(
+            lambda: any(sound in packet for packet in self._sounds), f"playing {sound!r}", seconds
+        )
+
+    async def _handle_event(self, message: dict[str, Any]) -> None:
+        if message["event"] == "sound":
+            self._sounds.append(bytes.fromhex(message["sound"]))
+        await super()._handle_event(message)
+
+
+class Remote(Controller):
+    """A media remote with a battery, over LE (HOGP).
+
+    The kernel creates one node for its keyboard and its consumer control
+    (hidinput_match_application in drivers/hid/hid-input.c). Keys: KEY_A to KEY_Z, KEY_0 to KEY_9,
+    KEY_ENTER, KEY_ESC, KEY_UP, KEY_DOWN, KEY_LEFT, KEY_RIGHT, KEY_PLAYPAUSE, KEY_VOLUMEUP,
+    KEY_VOLUMEDOWN, KEY_MUTE, KEY_HOMEPAGE, KEY_BACK. address: a random static address. cursor: the
+    remote also moves a cursor, with the same node.
+    """
+
+    kind = "remote"
+
+    def __init__(
+        self,
+        logs: Path,
+        address: str = "F0:F1:F2:F3:F4:F5",
+        name: str = "Remote",
+        battery: int = 55,
+        cursor: bool = False,
+    ) -> None:
+        super().__init__(logs, address=address, name=name, battery=battery, cursor=cursor)
+
+    async def lose_keys(self) -> None:
+        """Forget the host, as after a reset, and wake. The remote must not be connected.
+
+        It then refuses the key of the host, and advertises until it is paired again or sleeps.
+        """
+        await self._call("lose_keys")
+
+    async def move(self, x: int, y: int) -> None:
+        """Move the cursor by this distance, from -127 to 127 on each axis."""
+        await self._call("move", x=x, y=y)
+
+
+class Crowd(Controller):
+    """Many LE devices in range, `count` of them, which share one radio and advertise in turn.
+
+    After `advertise` they do so until the end. `address` is that of the first one, and each later
+    address is one higher. They accept no pairing.
+    """
+
+    kind = "crowd"
+
+    def __init__(self, logs: Path, count: int) -> None:
+        super().__init__(logs, count=count)
+
+
+class Keyboard(Remote):
+    """An LE keyboard with the keys and commands of the remote.
+
+    private: advertise with a resolvable private address, which `address` then has; `identity` is the
+    identity address. passkey: require that the six digits that the host shows are typed. display: show
+    six digits, which have to be the same as those of the host.
+    """
+
+    kind = "keyboard"
+
+    def __init__(
+        self,
+        logs: Path,
+        *,
+        private: bool = False,
+        passkey: bool = False,
+        display: bool = False,
+        identity: str = "F0:F1:F2:F3:F4:F5",
+    ) -> None:
+        super().__init__(logs, address=identity, name="Keyboard")
+        self.identity = identity
+        self._settings |= {"private": private, "passkey": passkey, "display": display}
+
+    async def type(self, passkey: str) -> None:
+        """Type the passkey that the host shows, and Enter; with a display, compare it."""
+        await self._call("type", passkey=passkey)
+
+
+class OldKeyboard(Controller):
+    """A BR/EDR keyboard without Secure Simple Pairing, which needs a PIN that is typed on it.
+
+    Keys: KEY_A to KEY_Z, KEY_0 to KEY_9, KEY_ENTER, KEY_ESC and the arrow keys.
+    """
+
+    kind = "oldkeyboard"
+
+    async def type(self, pin: str) -> None:
+        """Type the PIN that the host shows, and Enter."""
+        await self._call("type", passkey=pin)

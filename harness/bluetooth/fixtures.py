@@ -1,0 +1,96 @@
+"""Fixtures for tests in the guest: virtual radios, bluetoothd and emulated controllers."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import AsyncIterator, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+import pytest
+
+from harness.bluetooth.bluez import Bluetoothctl
+from harness.bluetooth.controllers import DualSense, Remote, forkserver
+from harness.bluetooth.radio import Bluetoothd, Bus, VirtualRadios
+from harness.bluetooth.virtualnode import VirtualNode
+from harness.vm.qemu import RESULTS
+
+
+@pytest.fixture
+def logs(request: pytest.FixtureRequest) -> Path:
+    """A folder for the logs of this test, which is kept on the host."""
+    name = re.sub(r"[^A-Za-z0-9_.\[\]-]+", "-", request.node.nodeid.replace("/", "."))
+    folder = Path(os.environ.get("LAB_RESULTS", RESULTS), "tests", name[:200])
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder
+
+
+@pytest.fixture(scope="session")
+def system_bus() -> Iterator[Bus]:
+    """The guest's system bus."""
+    folder = Path(os.environ.get("LAB_RESULTS", RESULTS))
+    with Bus(folder) as bus:
+        yield bus
+
+
+@pytest.fixture
+def virtual_radios(logs: Path, request: pytest.FixtureRequest) -> Iterator[VirtualRadios]:
+    """One virtual radio for each bluetoothd of the test, and a socket for emulated controllers."""
+    forkserver.start()  # loads its modules while the daemons start
+    with VirtualRadios(logs, count=2 if "bluetoothds" in request.fixturenames else 1) as radios:
+        yield radios
+
+
+@pytest.fixture
+def bluetoothd(logs: Path, system_bus: Bus, virtual_radios: VirtualRadios) -> Iterator[Bluetoothd]:
+    """The real bluetoothd, without bonds. Its adapters are on the system bus and switched on."""
+    # If btvirt makes no radio for the kernel, the test has a dongle.
+    daemon = Bluetoothd(logs, adapters=virtual_radios.count or 1)
+    daemon.forget()
+    with daemon:
+        yield daemon
+
+
+@pytest.fixture
+def bluetoothds(logs: Path, virtual_radios: VirtualRadios) -> Iterator[tuple[Bluetoothd, ...]]:
+    """The bluetoothd of each of two nodes, without bonds. Its attribute `node` is the node."""
+    with on_nodes(logs, (1,) * virtual_radios.count) as daemons:
+        yield daemons
+
+
+@contextmanager
+def on_nodes(logs: Path, adapters: Sequence[int]) -> Iterator[tuple[Bluetoothd, ...]]:
+    """Start bluetoothd without bonds on several nodes, each of which has 1 adapter or 0."""
+    with ExitStack() as stack:
+        daemons = []
+        for radio, count in enumerate(adapters):
+            node = VirtualNode(radio)
+            folder = logs / node.name
+            folder.mkdir(exist_ok=True)
+            stack.enter_context(Bus(folder, node))
+            daemon = Bluetoothd(folder, adapters=count, node=node)
+            daemon.forget()
+            daemons.append(stack.enter_context(daemon))
+        yield tuple(daemons)
+
+
+@pytest.fixture
+async def bluetoothctl(bluetoothd: Bluetoothd) -> AsyncIterator[Bluetoothctl]:
+    """A D-Bus client of bluetoothd, with a pairing agent; the adapter is powered on."""
+    async with Bluetoothctl() as client:
+        yield client
+
+
+@pytest.fixture
+async def dualsense(logs: Path, virtual_radios: VirtualRadios) -> AsyncIterator[DualSense]:
+    """An emulated DualSense gamepad that does not advertise yet."""
+    async with DualSense(logs) as pad:
+        yield pad
+
+
+@pytest.fixture
+async def remote(logs: Path, virtual_radios: VirtualRadios) -> AsyncIterator[Remote]:
+    """An emulated LE remote that does not advertise yet."""
+    async with Remote(logs) as controller:
+        yield controller

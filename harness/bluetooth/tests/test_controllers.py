@@ -1,0 +1,210 @@
+"""The real bluetoothd and kernel accept the emulated controllers."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import evdev
+import pytest
+from evdev import UInput, ecodes
+
+from harness.bluetooth import inputs
+from harness.bluetooth.bluez import Bluetoothctl
+from harness.bluetooth.controllers import ControllerError, Crowd, DualSense, Remote, SlowPad
+from harness.bluetooth.inputs import Node
+from harness.bluetooth.radio import Bluetoothd
+
+pytestmark = pytest.mark.lab
+
+PAD = "DualSense Wireless Controller"
+REMOVE = "org.bluez.Adapter1.RemoveDevice"
+
+
+def tap(code: int) -> list[tuple[int, int]]:
+    return [(code, 1), (code, 0)]
+
+
+class Events:
+    """Reads the events of one node since it was opened."""
+
+    def __init__(self, device: evdev.InputDevice[str]) -> None:
+        self._device = device
+
+    async def next(self, event_type: int, count: int) -> list[tuple[int, int]]:
+        """Return the next `count` events of one type as (code, value)."""
+        events: list[tuple[int, int]] = []
+        async with asyncio.timeout(60):
+            async for event in self._device.async_read_loop():
+                if event.type == event_type:
+                    events.append((event.code, event.value))
+                if len(events) == count:
+                    break
+        return events
+
+
+@contextmanager
+def reading(node: Node) -> Iterator[Events]:
+    device = evdev.InputDevice(str(node.path))
+    try:
+        yield Events(device)
+    finally:
+        device.close()
+
+
+def node_with_name(address: str, name: str) -> Node:
+    (node,) = [node for node in inputs.of(address) if node.name == name]
+    return node
+
+
+async def pair(bluetoothctl: Bluetoothctl, pad: DualSense) -> list[Node]:
+    """Pair the gamepad and return its three input nodes."""
+    await pad.advertise()
+    await bluetoothctl.pair(pad.address)
+    await pad.wait_usable()
+    return await asyncio.to_thread(inputs.wait_for, pad.address, 3)
+
+
+async def test_the_kernel_creates_three_nodes_for_a_paired_dualsense(
+    bluetoothctl: Bluetoothctl, dualsense: DualSense
+) -> None:
+    nodes = await pair(bluetoothctl, dualsense)
+
+    assert {node.name for node in nodes} == {PAD, f"{PAD} Motion Sensors", f"{PAD} Touchpad"}
+    properties = await bluetoothctl.device(dualsense.address)
+    assert properties["Class"] == 0x2508
+    assert properties["Modalias"] == "usb:v054Cp0CE6d0100"
+    assert properties["Connected"]
+
+
+async def test_a_gamepad_can_be_paired_again_if_it_confirms_after_the_host(
+    bluetoothctl: Bluetoothctl, logs: Path
+) -> None:
+    async with SlowPad(logs, "") as pad:
+        await pair(bluetoothctl, pad)
+        await bluetoothctl.call(bluetoothctl.adapter, REMOVE, "o", bluetoothctl.path(pad.address))
+        await pad.wait_connected(False)
+
+        await pad.hang()
+        again = asyncio.create_task(pair(bluetoothctl, pad))
+        await pad.wait_stuck()
+        await pad.resume()
+        assert len(await again) == 3
+
+
+async def test_a_dualsense_sends_events_before_and_after_its_sleep(
+    bluetoothctl: Bluetoothctl, dualsense: DualSense
+) -> None:
+    await pair(bluetoothctl, dualsense)
+    with reading(node_with_name(dualsense.address, PAD)) as events:
+        await dualsense.tap("BTN_SOUTH")
+        assert await events.next(ecodes.EV_KEY, 2) == tap(ecodes.BTN_SOUTH)
+        await dualsense.move(ABS_X=255, ABS_RZ=200)
+        assert sorted(await events.next(ecodes.EV_ABS, 2)) == [
+            (ecodes.ABS_X, 255),
+            (ecodes.ABS_RZ, 200),
+        ]
+        await dualsense.sleep()
+
+    await asyncio.to_thread(inputs.wait_for, dualsense.address, 0)
+    await bluetoothctl.until(
+        dualsense.address, lambda device: not device["Connected"], "end of the link"
+    )
+    await dualsense.wake()
+    await asyncio.to_thread(inputs.wait_for, dualsense.address, 3)
+
+    with reading(node_with_name(dualsense.address, PAD)) as events:
+        await dualsense.tap("BTN_SOUTH")
+        assert await events.next(ecodes.EV_KEY, 2) == tap(ecodes.BTN_SOUTH)
+
+
+async def test_a_dualsense_gets_other_event_numbers_if_its_old_ones_are_in_use(
+    bluetoothctl: Bluetoothctl, dualsense: DualSense
+) -> None:
+    before = {node.path for node in await pair(bluetoothctl, dualsense)}
+    await dualsense.sleep()
+    await asyncio.to_thread(inputs.wait_for, dualsense.address, 0)
+    with UInput(name="first"), UInput(name="second"), UInput(name="third"):
+        await dualsense.wake()
+        after = await asyncio.to_thread(inputs.wait_for, dualsense.address, 3)
+
+    assert before.isdisjoint(node.path for node in after)
+
+
+async def test_vanish_is_reported_as_a_link_timeout_and_not_as_a_disconnection(
+    bluetoothctl: Bluetoothctl, bluetoothd: Bluetoothd, dualsense: DualSense
+) -> None:
+    await pair(bluetoothctl, dualsense)
+    await dualsense.vanish()
+    await bluetoothctl.until(
+        dualsense.address, lambda device: not device["Connected"], "end of the link"
+    )
+
+    # MGMT_DEV_DISCONN_TIMEOUT is 1, MGMT_DEV_DISCONN_REMOTE 3 (bluez, lib/mgmt.h).
+    assert "reason 1" in bluetoothd.daemon.output()
+    await dualsense.wake()
+    await asyncio.to_thread(inputs.wait_for, dualsense.address, 3)
+
+
+async def test_a_bond_is_kept_when_bluetoothd_is_killed(
+    bluetoothd: Bluetoothd, dualsense: DualSense
+) -> None:
+    async with Bluetoothctl() as bluetoothctl:
+        await pair(bluetoothctl, dualsense)
+    bluetoothd.kill()
+    bluetoothd.start()
+    async with Bluetoothctl() as bluetoothctl:
+        assert (await bluetoothctl.device(dualsense.address))["Bonded"]
+        await dualsense.wait_connected(False)
+        await dualsense.wake()
+        await asyncio.to_thread(inputs.wait_for, dualsense.address, 3)
+
+
+async def test_a_remote_reports_battery_and_keys_before_and_after_its_sleep(
+    bluetoothctl: Bluetoothctl, remote: Remote
+) -> None:
+    await remote.advertise()
+    await bluetoothctl.pair(remote.address)
+    await remote.wait_usable()
+    properties = await bluetoothctl.until(
+        remote.address, lambda device: "Percentage" in device, "battery"
+    )
+    assert properties["Percentage"] == 55
+    assert properties["AddressType"] == "random"
+
+    (node,) = await asyncio.to_thread(inputs.wait_for, remote.address, 1)
+    assert node.name == "Remote Keyboard"
+    with reading(node) as events:
+        await remote.tap("KEY_ENTER")
+        assert await events.next(ecodes.EV_KEY, 2) == tap(ecodes.KEY_ENTER)
+        await remote.tap("KEY_PLAYPAUSE")
+        assert await events.next(ecodes.EV_KEY, 2) == tap(ecodes.KEY_PLAYPAUSE)
+
+    await remote.sleep()
+    await bluetoothctl.until(
+        remote.address, lambda device: not device["Connected"], "end of the link"
+    )
+    await remote.wake()
+    await remote.wait_usable()
+    (node,) = await asyncio.to_thread(inputs.wait_for, remote.address, 1)
+    with reading(node) as events:
+        await remote.tap("KEY_UP")
+        assert await events.next(ecodes.EV_KEY, 2) == tap(ecodes.KEY_UP)
+
+
+async def test_a_command_that_fails_raises_an_error_with_the_reason(dualsense: DualSense) -> None:
+    with pytest.raises(ControllerError, match="the controller was never paired"):
+        await dualsense.wake()
+    with pytest.raises(ControllerError, match="no button BTN_SOUTHPAW"):
+        await dualsense.press("BTN_SOUTHPAW")
+
+
+async def test_bluetoothd_finds_each_device_of_a_crowd(
+    bluetoothctl: Bluetoothctl, logs: Path
+) -> None:
+    async with Crowd(logs, count=20) as crowd:
+        await crowd.advertise()
+        for number in range(20):
+            await bluetoothctl.find(f"{crowd.address[:-2]}{number:02X}")

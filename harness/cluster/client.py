@@ -1,0 +1,128 @@
+"""A client of the API server that returns error messages and can use any identity.
+
+It is faster than kubectl, which would have to start for each of several hundred requests.
+"""
+
+from __future__ import annotations
+
+import http.client
+import json
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+from harness.cluster.api import tls_context
+
+Object = dict[str, Any]
+
+# The queries that kubectl sends for --validate=strict, without and with --dry-run=server.
+STRICT = "?fieldValidation=Strict"
+DRY_RUN = f"{STRICT}&dryRun=All"
+# Seconds.
+_REQUEST_TIMEOUT = 30
+# The API server reads policies through a watch and compiles them once a second (1.37,
+# policy/generic).
+_POLICY_TIMEOUT, _POLL = 60, 0.05
+
+
+@dataclass(frozen=True)
+class Response:
+    """A response of the API server."""
+
+    status: int
+    body: dict[str, Any]
+
+    @property
+    def error(self) -> str | None:
+        """The error message of the server, or None if the request succeeded."""
+        return None if self.status < 300 else str(self.body.get("message", self.body))
+
+
+class ApiClient:
+    """Sends requests with the client certificate of a kubeconfig, or with a token."""
+
+    def __init__(self, kubeconfig: Path, token: str | None = None) -> None:
+        config = json.loads(kubeconfig.read_text())
+        self._kubeconfig = kubeconfig
+        self._host = urlsplit(config["clusters"][0]["cluster"]["server"]).netloc
+        self._context = tls_context(config, client_certificate=token is None)
+        self._headers = {"Content-Type": "application/json"}
+        if token is not None:
+            self._headers["Authorization"] = f"Bearer {token}"
+
+    def as_account(self, namespace: str, name: str, pod: Object | None = None) -> ApiClient:
+        """Return a client with a new token of a service account, bound to the pod if there is one."""
+        spec: Object = {"audiences": [], "expirationSeconds": 600}
+        if pod is not None:
+            identity = {key: pod["metadata"][key] for key in ("name", "uid")}
+            spec["boundObjectRef"] = {"apiVersion": "v1", "kind": "Pod", **identity}
+        request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec}
+        path = f"/api/v1/namespaces/{namespace}/serviceaccounts/{name}/token"
+        response = self.call("POST", path, request)
+        assert response.error is None, response.error
+        return ApiClient(self._kubeconfig, str(response.body["status"]["token"]))
+
+    def call(
+        self,
+        method: str,
+        path: str,
+        body: Mapping[str, Any] | None = None,
+        headers: Mapping[str, str] | None = None,
+    ) -> Response:
+        """Send one request and return the response."""
+        connection = http.client.HTTPSConnection(
+            self._host, context=self._context, timeout=_REQUEST_TIMEOUT
+        )
+        try:
+            text = None if body is None else json.dumps(body)
+            connection.request(method, path, text, self._headers | dict(headers or {}))
+            response = connection.getresponse()
+            return Response(response.status, json.loads(response.read()))
+        finally:
+            connection.close()
+
+    def post_until(
+        self,
+        accept: Callable[[str | None], bool],
+        path: str,
+        body: Mapping[str, Any],
+        headers: Mapping[str, str] | None = None,
+    ) -> None:
+        """Repeat a POST until `accept` returns true for its error, which is None after a success.
+
+        This is for policies, which take effect with a delay. Raises
+        AssertionError with the last error after a minute.
+        """
+        deadline = time.monotonic() + _POLICY_TIMEOUT
+        while not accept(error := self.call("POST", path, body, headers).error):
+            assert time.monotonic() < deadline, f"after {_POLICY_TIMEOUT} s still: {error}"
+            time.sleep(_POLL)
+
+    def create(self, path: str, body: Mapping[str, Any]) -> dict[str, Any]:
+        """Create an object and return it. Raises AssertionError with the message of the server."""
+        response = self.call("POST", path + STRICT, body)
+        assert response.error is None, response.error
+        return response.body
+
+    def patch(self, path: str, patch: Mapping[str, Any]) -> Response:
+        """Change the object at the path with a merge patch."""
+        content_type = {"Content-Type": "application/merge-patch+json"}
+        return self.call("PATCH", path, patch, content_type)
+
+    def delete(self, path: str) -> None:
+        """Delete the object at the path without a grace period, if it exists."""
+        options = {"apiVersion": "v1", "kind": "DeleteOptions", "gracePeriodSeconds": 0}
+        response = self.call("DELETE", path, options)
+        assert response.status in (200, 202, 404), response.error
+
+
+def check_error(error: str | None, expected: str | None) -> None:
+    """Check that there is no error if None is expected, otherwise that it contains the text."""
+    if expected is None:
+        assert error is None
+    else:
+        assert error is not None
+        assert expected in error

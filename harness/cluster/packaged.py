@@ -1,0 +1,55 @@
+"""Get Kubernetes from conda-forge and etcd from Debian, without installing either.
+
+That takes seconds where compiling takes minutes. conda-forge has an older release than the tests need,
+so only the demo uses it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import shutil
+import subprocess
+from collections.abc import Iterable
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from harness.cluster.release import UnavailableError
+
+RELEASE = "1.34"
+_CHANNEL = "conda-forge"
+_PACKAGES = ("kubernetes-server", "kubernetes-node", "kubernetes-client")
+
+
+def download(folder: Path, programs: Iterable[str]) -> None:
+    """Put these programs into the folder. Raises `UnavailableError`."""
+    with TemporaryDirectory(dir=folder) as name:
+        work = Path(name)
+        _unpack_etcd(work)
+        _unpack_kubernetes(work)
+        for program in programs:
+            shutil.move(work / "usr/bin" / program, folder)
+
+
+def _unpack_etcd(work: Path) -> None:
+    """Only unpack the package, because its installation would start a server."""
+    download = "apt-get download etcd-server"
+    script = f"{download} || {{ apt-get update && {download}; }} && dpkg-deb --extract *.deb ."
+    done = subprocess.run(["sh", "-c", script], cwd=work, capture_output=True, text=True)
+    if done.returncode:
+        raise UnavailableError(f"cannot download the package etcd-server: {done.stderr.strip()}")
+
+
+def _unpack_kubernetes(work: Path) -> None:
+    import rattler  # the guest does not have it
+
+    async def install() -> None:
+        gateway = rattler.Gateway(cache_dir=work / "index")
+        specs = [f"{package} {RELEASE}.*" for package in _PACKAGES]
+        system = rattler.VirtualPackage.detect()
+        records = await rattler.solve([_CHANNEL], specs, gateway=gateway, virtual_packages=system)
+        await rattler.install(records, work / "usr", work / "packages", show_progress=False)
+
+    try:
+        asyncio.run(install())
+    except Exception as error:  # the exceptions of rattler have no other common base
+        raise UnavailableError(f"cannot download Kubernetes from {_CHANNEL}: {error}") from error

@@ -1,0 +1,185 @@
+"""pytest plugin with the fixtures for tests that use a Kubernetes cluster.
+
+Tests marked `api` run on the host, beside the control plane. Tests marked `cluster` run in the
+lab's guest, which is a node of the same control plane.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import pytest
+
+from harness.cluster import build, images, node, store
+from harness.cluster.api import Api
+from harness.cluster.kubectl import Kubectl
+from harness.cluster.node import Folders, Node
+from harness.vm import IN_GUEST
+from harness.vm.disk import Disk
+from harness.vm.hooks import GuestPreparation
+from tools.images import build as product_images
+from tools.images import earlier
+
+if TYPE_CHECKING:
+    from harness.cluster.controlplane import ControlPlane
+
+# Marker -> timeout in seconds. The first test of a run also waits for the control plane, or for the
+# node in an emulated machine.
+_TIMEOUTS = {"api": 300, "cluster": 600}
+# Variable with the tag or commit that the fixture `earlier_release` has instead of the newest release.
+EARLIER_RELEASE = "EARLIER_RELEASE"
+EARLIER_FOLDER = Path("/run/k8s/earlier")
+_POLL = 0.05
+_ACCOUNT_TIMEOUT = 60.0
+_RUNNING = pytest.StashKey["ControlPlane"]()
+
+
+def image_disk(tree: Path, more: Sequence[Path] = ()) -> Disk:
+    """Return containerd's disk with the images of this checkout, of the tests' pods, and `more`."""
+    return store.disk(tree, [images.build(tree) / "images.tar", *product_images.archives(), *more])
+
+
+def prepare_guest(
+    control_plane: ControlPlane, tree: Path, results: str, earlier_release: Path | None = None
+) -> GuestPreparation:
+    """Prepare the credentials, programs and images for a guest that will be a node.
+
+    `tree` is the root file system of the guest, and `results` the folder in the guest for the logs
+    of the node. `earlier_release` is a folder of `tools.images.earlier`.
+    """
+    credentials = [control_plane.node_folder(name) for name in (node.NAME, node.OTHER_NAME)]
+    folders = {
+        node.NODES: credentials[0].path.parent,
+        node.BINARIES: control_plane.binaries,
+        node.AUDIT: control_plane.audit,
+    }
+    archives = []
+    if earlier_release:
+        folders[str(EARLIER_FOLDER)] = earlier_release
+        archives = sorted(earlier_release.glob("*.tar"))
+    disk = image_disk(tree, archives)
+    return GuestPreparation({"CLUSTER_LOGS": f"{results}/node"}, folders, (disk,))
+
+
+def pytest_collection_finish(session: pytest.Session) -> None:
+    """Get Kubernetes before the first test, whose timeout is too short for compiling it."""
+    needed = any(item.get_closest_marker(name) for item in session.items for name in _TIMEOUTS)
+    if needed and not IN_GUEST and not session.config.getoption("collectonly"):
+        build.binaries()
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_lab_prepare(
+    config: pytest.Config, items: Sequence[pytest.Item], tree: Path, results: str
+) -> GuestPreparation | None:
+    """Host: start the control plane and prepare the guest, if a test needs a node."""
+    if not any(item.get_closest_marker("cluster") for item in items):
+        return None
+    release = None
+    if any("earlier_release" in getattr(item, "fixturenames", ()) for item in items):
+        release = earlier.release(os.environ.get(EARLIER_RELEASE) or earlier.newest_release())
+    return prepare_guest(shared_control_plane(config), tree, results, release)
+
+
+def shared_control_plane(config: pytest.Config) -> ControlPlane:
+    """Return the control plane of this test run. The first call starts it."""
+    # Not imported at the top, because in a guest the import of cryptography takes seconds.
+    from harness.cluster import controlplane
+
+    if _RUNNING not in config.stash:
+        config.stash[_RUNNING] = controlplane.start()
+        config.add_cleanup(config.stash[_RUNNING].stop)
+    return config.stash[_RUNNING]
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Set longer timeouts for tests that use a cluster, unless they set their own."""
+    for item in items:
+        for name, seconds in _TIMEOUTS.items():
+            if item.get_closest_marker(name) and not item.get_closest_marker("timeout"):
+                item.add_marker(pytest.mark.timeout(seconds))
+
+
+@pytest.fixture(scope="session")
+def control_plane(pytestconfig: pytest.Config) -> ControlPlane:
+    """The control plane of this test run, on the host."""
+    if IN_GUEST:
+        pytest.fail("the control plane is on the host; in the guest use the fixtures node and api")
+    return shared_control_plane(pytestconfig)
+
+
+@pytest.fixture(scope="session")
+def node_in_guest() -> Iterator[Node]:
+    """The node of this test run, started on first use."""
+    if not IN_GUEST:
+        pytest.fail("the node is in the guest; mark the test `cluster`")
+    with node.start() as started:
+        yield started
+
+
+@pytest.fixture(scope="session")
+def earlier_release() -> Path:
+    """The folder in the guest with the manifests of an earlier release, whose images the node has."""
+    return EARLIER_FOLDER
+
+
+@pytest.fixture(name="node")
+def checked_node(node_in_guest: Node) -> Iterator[Node]:
+    """The node. All its processes must run before and after the test."""
+    node_in_guest.check()
+    yield node_in_guest
+    node_in_guest.check()
+
+
+@pytest.fixture
+def api(request: pytest.FixtureRequest) -> Iterator[Path]:
+    """The kubeconfig with admin rights, on the host or in the guest."""
+    if IN_GUEST:
+        yield Folders.from_environment().credentials / "admin.kubeconfig"
+        return
+    cluster: ControlPlane = request.getfixturevalue("control_plane")
+    cluster.check()
+    yield cluster.kubeconfig
+    cluster.check()
+
+
+@pytest.fixture
+def kubectl(api: Path) -> Kubectl:
+    """kubectl with admin rights, on the host or in the guest."""
+    if IN_GUEST:
+        return Kubectl(Folders.from_environment().binaries / "kubectl", api)
+    return Kubectl(build.binaries() / "kubectl", api)
+
+
+@pytest.fixture
+def namespace(api: Path) -> Iterator[str]:
+    """A new namespace that accepts pods. It is deleted after the test."""
+    with new_namespace(api) as name:
+        yield name
+
+
+@contextmanager
+def new_namespace(kubeconfig: Path) -> Iterator[str]:
+    """Create a namespace that accepts pods, and delete it at the end."""
+    server = Api(kubeconfig)
+    metadata = {"generateName": "test-"}
+    created = server.create("/api/v1/namespaces", {"metadata": metadata})
+    name: str = created["metadata"]["name"]
+    _wait_for_account(server, name)
+    yield name
+    server.delete(f"/api/v1/namespaces/{name}")
+
+
+def _wait_for_account(server: Api, namespace: str) -> None:
+    """Wait for the default service account, without which the API server refuses pods."""
+    deadline = time.monotonic() + _ACCOUNT_TIMEOUT
+    path = f"/api/v1/namespaces/{namespace}/serviceaccounts/default"
+    while server.get(path) is None:
+        if time.monotonic() > deadline:
+            pytest.fail(f"{namespace} got no service account in {_ACCOUNT_TIMEOUT:.0f} s")
+        time.sleep(_POLL)

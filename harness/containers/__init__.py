@@ -1,0 +1,1 @@
+"""Run the programs of images without a container runtime."""

@@ -1,0 +1,102 @@
+"""Run the container of a sample's pod in the lab's guest, with runc and without Kubernetes."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from harness.containers.sample_images import SAMPLES
+from harness.vm.daemon import Daemon
+
+# Where the guest has the root file systems of the images.
+ROOTS = Path("/samples")
+# Where a container has the folder `logs` of its test.
+LOGS = "/tmp/logs"
+# Runs a program in a terminal, which runc needs because the container has one.
+TERMINAL = ("python", "-c", "import pty, sys; pty.spawn(sys.argv[1:])")
+
+
+def image_command(sample: str) -> list[str]:
+    """Return the command in the Containerfile of a sample."""
+    text = (SAMPLES / sample / "Containerfile").read_text().replace("\\\n", "")
+    (command,) = re.findall(r"^CMD (.*)$", text, re.MULTILINE)
+    arguments: list[str] = json.loads(command)
+    return arguments
+
+
+@contextmanager
+def run(
+    sample: str,
+    command: Sequence[str],
+    nodes: Iterable[str],
+    logs: Path,
+    environment: Mapping[str, str] | None = None,
+    folders: Mapping[str, Path] | None = None,
+) -> Iterator[Daemon]:
+    """Run the container with the environment of the sample's pod and these device nodes.
+
+    `environment` replaces variables of the pod. `folders` are mounted read-only: path in the
+    container -> folder of this machine.
+    """
+    subprocess.run(["runc", "spec", "--bundle", logs], check=True)
+    config = json.loads((logs / "config.json").read_text())
+    _configure(config, sample, command, logs, environment or {})
+    _add_devices(config["linux"], [_device(node) for node in nodes])
+    config["mounts"] += [_mount(path, folder) for path, folder in (folders or {}).items()]
+    (logs / "config.json").write_text(json.dumps(config))
+    container = Daemon(sample, [*TERMINAL, "runc", "run", "--bundle", str(logs), sample], logs)
+    container.launch()
+    try:
+        yield container
+    finally:
+        subprocess.run(["runc", "delete", "--force", sample], check=True)
+        container.kill()
+
+
+def _configure(
+    config: dict[str, Any],
+    sample: str,
+    command: Sequence[str],
+    logs: Path,
+    environment: Mapping[str, str],
+) -> None:
+    (pod,) = yaml.safe_load((SAMPLES / sample / "pod.yaml").read_text())["spec"]["containers"]
+    variables = {item["name"]: item["value"] for item in pod["env"]} | dict(environment)
+    process = config["process"]
+    process["args"] = list(command)
+    process["env"] += [f"{name}={value}" for name, value in variables.items()]
+    process["user"] = {"uid": 65534, "gid": 65534}
+    process["capabilities"] = {}
+    config["root"] = {"path": str(ROOTS / sample), "readonly": True}
+    config["mounts"] += [
+        {"destination": "/tmp", "type": "tmpfs", "source": "tmp", "options": ["mode=1777"]},
+        {"destination": "/run", "type": "tmpfs", "source": "tmp"},
+        _mount(LOGS, logs),
+    ]
+
+
+def _mount(path: str, folder: Path) -> dict[str, object]:
+    return {"destination": path, "type": "bind", "source": str(folder), "options": ["bind", "ro"]}
+
+
+def _add_devices(linux: dict[str, Any], devices: list[dict[str, object]]) -> None:
+    linux["devices"] = devices
+    linux["resources"]["devices"] += [
+        {"allow": True, "access": "rw", **{key: item[key] for key in ("type", "major", "minor")}}
+        for item in devices
+    ]
+
+
+def _device(node: str) -> dict[str, object]:
+    """Return the entry for a device node, as the operator's CDI file has it."""
+    number = Path(node).stat().st_rdev
+    numbers = {"major": os.major(number), "minor": os.minor(number)}
+    return {"path": node, "type": "c", "fileMode": 0o666, **numbers}

@@ -1,0 +1,30 @@
+"""Build the images of the samples as folders, for containers in the lab's guest."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from tools import cache
+from tools.images import base, buildah, host
+
+SAMPLES = Path(__file__).parents[2] / "deploy" / "samples"
+
+
+def build(sample: str) -> Path:
+    """Return the root file system of a sample's image; build it with buildah if it is not cached."""
+    context = SAMPLES / sample
+    key = cache.key(
+        *sorted(path for path in context.iterdir() if path.suffix not in (".md", ".yaml"))
+    )
+    return cache.entry(f"sample-{sample}-{key}", lambda folder: _build(context, folder)) / "root"
+
+
+def _build(context: Path, folder: Path) -> None:
+    buildah.check_host(buildah.NATIVE)
+    base.provide(buildah.NATIVE)
+    root = folder / "root"
+    options = ("--layers", "--pull-never", "--network=host", f"--output=type=local,dest={root}")
+    with host.volumes() as volumes:
+        buildah.run("build", *options, *volumes, context)
+    # buildah allows only root to enter it, and the containers run as another user.
+    root.chmod(0o755)

@@ -1,0 +1,206 @@
+"""The product as users install it: the built images, the shipped manifests, and two DaemonSets."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import signal
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from draplugin.kube import PODS, Api, Object
+
+from harness.cluster.node import Node
+from harness.cluster.nodeconfig import PODS_CGROUP
+from harness.scenario.system import DEPLOY, NAMESPACE
+from harness.scenario.waiting import until_objects
+
+OPERATOR, RELAY = "bluetooth-operator", "uinputrelay"
+PRODUCT, PRODUCT_FOR_LIKEN = DEPLOY / "install.yaml", DEPLOY / "install-liken.yaml"
+CRDS, DEVICE_CLASS = DEPLOY / "crds.yaml", DEPLOY / "samples/bluetooth-input/deviceclass.yaml"
+RADIO_LABEL = "bluetooth.liken.sh/radio=true"
+
+_CGROUPS = Path("/sys/fs/cgroup", PODS_CGROUP)
+_POD_LOGS = Path("/var/log/pods")
+# In an emulated machine each start of Python takes seconds, and a pod has several.
+_ROLLOUT_SECONDS = 400.0
+
+
+def install(node: Node, product: Path = PRODUCT, crds: Path = CRDS) -> None:
+    """Do what deploy/README.md says, and wait until both DaemonSets are rolled out."""
+    node.kubectl("label", "node", node.name, RADIO_LABEL, "--overwrite")
+    files = [f"--filename={path}" for path in (crds, product, DEVICE_CLASS)]
+    node.kubectl("apply", "--server-side", *files, timeout=120)
+    wait_until_rolled_out(node)
+
+
+def wait_until_rolled_out(node: Node) -> None:
+    """Wait until a ready pod of each DaemonSet runs on the node."""
+    in_time = ("-n", NAMESPACE, f"--timeout={_ROLLOUT_SECONDS:.0f}s")
+    for name in (OPERATOR, RELAY):
+        node.kubectl("rollout", "status", f"daemonset/{name}", *in_time, timeout=_ROLLOUT_SECONDS)
+
+
+def uninstall(node: Node, product: Path = PRODUCT) -> None:
+    """Delete the installation, and wait for the end of its pods.
+
+    The namespace, the CRDs and the bonds stay. Raises `subprocess.TimeoutExpired` if the deletion takes
+    more than a minute.
+    """
+    node.kubectl("delete", "-f", str(product), "--ignore-not-found", timeout=60)
+    pods = ("pod", "--all", "-n", NAMESPACE)
+    node.kubectl("wait", "--for=delete", *pods, "--timeout=120s", timeout=150)
+
+
+def delete_everything(node: Node) -> None:
+    """Delete the product with all pairings, as docs/install.md says."""
+    kinds = ("crd", "-l", "app.kubernetes.io/part-of=bluetooth.liken.sh")
+    node.kubectl("delete", *kinds, timeout=60)
+    files = ("-f", str(PRODUCT), "-f", str(CRDS))
+    node.kubectl("delete", *files, "--ignore-not-found", timeout=180)
+
+
+class Installation:
+    """The product's pods on the lab's node.
+
+    Pods are named by their app: `OPERATOR` or `RELAY`. `logs` gets the logs of all containers.
+    """
+
+    def __init__(self, api: Api, node: str, logs: Path) -> None:
+        self.node = node
+        self.logs = logs
+        self._api = api
+
+    async def pods(self, app: str) -> list[Object]:
+        """Return the pods of a DaemonSet, also those that are being deleted."""
+        selector = f"app.kubernetes.io/name={app}"
+        return await self._api.list(PODS, NAMESPACE, label_selector=selector)
+
+    async def replace_pod(self, app: str) -> None:
+        """Delete the pod of a DaemonSet, and wait until a new one is ready."""
+        (old,) = await self.pods(app)
+        await self._api.delete(PODS, old["metadata"]["name"], NAMESPACE)
+        await self.wait_until_replaced(app, old)
+
+    async def wait_until_replaced(self, app: str, old: Object) -> None:
+        """Wait until the only pod of a DaemonSet is another one, and ready."""
+
+        def is_replaced(pods: list[Object]) -> bool:
+            return [is_ready(pod) for pod in pods] == [True] and (
+                pods[0]["metadata"]["uid"] != old["metadata"]["uid"]
+            )
+
+        await self._wait_for_pods(f"a new pod of {app} is ready", app, is_replaced)
+
+    async def _wait_for_pods(
+        self, expected: str, app: str, accept: Callable[[list[Object]], object]
+    ) -> None:
+        await until_objects(
+            expected,
+            self._api,
+            PODS,
+            accept,
+            namespace=NAMESPACE,
+            selector=("labelSelector", f"app.kubernetes.io/name={app}"),
+            logs=self.logs,
+            seconds=_ROLLOUT_SECONDS,
+        )
+
+    async def kill(self, app: str, container: str) -> Mapping[str, Any]:
+        """Kill all processes of a container, and return the status that it had."""
+        before = await self.container(app, container)
+        (self.cgroup(before) / "cgroup.kill").write_text("1")
+        return before
+
+    async def kill_process(self, app: str, container: str, name: str) -> Mapping[str, Any]:
+        """Kill one process of a container, and return the status that the container had.
+
+        Of a parent and its child with the same name, the child is killed.
+        """
+        before = await self.container(app, container)
+        parents = _parents(self.cgroup(before), name)
+        (pid,) = parents.keys() - parents.values()
+        os.kill(pid, signal.SIGKILL)
+        return before
+
+    async def wait_until_restarted(self, app: str, before: Mapping[str, Any]) -> None:
+        """Wait until a container that had this status was started again and is ready."""
+        name, restarts = before["name"], before["restartCount"]
+
+        def is_restarted(pods: list[Object]) -> bool:
+            return any(
+                status["name"] == name and status["restartCount"] > restarts and status["ready"]
+                for pod in pods
+                for status in container_statuses(pod)
+            )
+
+        await self._wait_for_pods(f"{name} runs again", app, is_restarted)
+
+    async def container(self, app: str, name: str) -> Mapping[str, Any]:
+        """Return the status of a container in the only pod of a DaemonSet."""
+        (pod,) = await self.pods(app)
+        return next(status for status in container_statuses(pod) if status["name"] == name)
+
+    def cgroup(self, container: Mapping[str, Any]) -> Path:
+        """Return the cgroup folder of a running container, which is named after its ID."""
+        identifier = container["containerID"].removeprefix("containerd://")
+        return next(_CGROUPS.glob(f"**/{identifier}"))
+
+    async def memory(self) -> dict[str, tuple[float, float]]:
+        """Return the largest memory of each container since its start, and its limit, in MiB.
+
+        The limit applies to this value. It includes the page cache of the files that the container
+        was the first to read.
+        """
+        running = (status for status in await self.containers() if "running" in status["state"])
+        return {status["name"]: _memory(self.cgroup(status)) for status in running}
+
+    async def containers(self) -> list[Mapping[str, Any]]:
+        """Return the status of each container of the product."""
+        return [
+            status
+            for app in (OPERATOR, RELAY)
+            for pod in await self.pods(app)
+            for status in container_statuses(pod)
+        ]
+
+    def save_logs(self) -> None:
+        """Copy the logs of the product's containers to the folder that the host keeps."""
+        for folder in _POD_LOGS.glob(f"{NAMESPACE}_*"):
+            # The kubelet may delete a log during the copy.
+            with suppress(OSError, shutil.Error):
+                shutil.copytree(folder, self.logs / folder.name, dirs_exist_ok=True)
+
+
+def _parents(cgroup: Path, name: str) -> dict[int, int]:
+    """Map each process of a cgroup that has this name to its parent."""
+    parents = {}
+    for pid in (cgroup / "cgroup.procs").read_text().split():
+        with suppress(FileNotFoundError, ProcessLookupError):  # a probe has ended
+            lines = Path("/proc", pid, "status").read_text().splitlines()
+            status = dict(line.split(":", 1) for line in lines)
+            if status["Name"].strip() == name:
+                parents[int(pid)] = int(status["PPid"])
+    return parents
+
+
+def _memory(cgroup: Path) -> tuple[float, float]:
+    peak, limit = (int((cgroup / f"memory.{name}").read_text()) for name in ("peak", "max"))
+    return peak / 2**20, limit / 2**20
+
+
+def container_statuses(pod: Object) -> list[Mapping[str, Any]]:
+    """Return the status of each container, also of init containers and sidecars."""
+    status = pod.get("status", {})
+    kinds = ("initContainerStatuses", "containerStatuses")
+    return [container for kind in kinds for container in status.get(kind) or ()]
+
+
+def is_ready(pod: Object) -> bool:
+    """Return whether the pod's condition Ready is true."""
+    conditions = pod.get("status", {}).get("conditions") or ()
+    return any(
+        condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions
+    )

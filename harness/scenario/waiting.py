@@ -1,0 +1,91 @@
+"""Wait for a state; on a timeout, report the expected and the last observed state."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import TypeVar
+
+from draplugin.kube import Api, NotFound, Object, Resource
+
+Value = TypeVar("Value")
+
+POLL = 0.3
+
+
+class StateTimeoutError(AssertionError):
+    """The expected state was not reached in time. The message names the folder with the logs."""
+
+    def __init__(self, expected: str, observed: object, logs: Path) -> None:
+        super().__init__(f"expected: {expected}\nobserved: {observed}\nlogs:     {logs}")
+
+
+async def until(
+    expected: str,
+    read: Callable[[], Awaitable[Value]],
+    accept: Callable[[Value], object],
+    *,
+    logs: Path,
+    seconds: float = 120.0,
+) -> Value:
+    """Call `read` until `accept` returns true for its value, and return that value.
+
+    Raises `StateTimeoutError` with the expected state and the last value after `seconds`.
+    """
+    deadline = time.monotonic() + seconds
+    while True:
+        value = await read()
+        if accept(value):
+            return value
+        if time.monotonic() > deadline:
+            raise StateTimeoutError(f"{expected} within {seconds:.0f} s", value, logs)
+        await asyncio.sleep(POLL)
+
+
+async def until_objects(
+    expected: str,
+    api: Api,
+    resource: Resource,
+    accept: Callable[[list[Object]], object],
+    *,
+    namespace: str | None = None,
+    selector: tuple[str, str] | None = None,
+    logs: Path,
+    seconds: float = 120.0,
+) -> list[Object]:
+    """Like `until`, for the objects with this `fieldSelector` or `labelSelector`.
+
+    It watches them, because in an emulated machine each request takes time from the product.
+    """
+    query = [selector] if selector else []
+    objects: dict[str, Object] = {}
+
+    async def watch() -> None:
+        """Return when the objects are accepted, or when the server has ended the watch."""
+        objects.clear()
+        listed, version = await api.list_with_version(resource, namespace, query)
+        objects.update({item["metadata"]["uid"]: item for item in listed})
+        if accept([*objects.values()]):
+            return
+        from_version = [*query, ("resourceVersion", version)]
+        async with api.watch(resource, namespace, from_version, timeout=2 * seconds) as events:
+            async for kind, item in events:
+                if kind == "DELETED":
+                    del objects[item["metadata"]["uid"]]
+                elif kind in ("ADDED", "MODIFIED"):
+                    objects[item["metadata"]["uid"]] = item
+                if accept([*objects.values()]):
+                    return
+
+    with suppress(TimeoutError):
+        async with asyncio.timeout(seconds):
+            while True:
+                with suppress(NotFound):  # the CRD does not exist, so no object does
+                    await watch()
+                if accept([*objects.values()]):
+                    return [*objects.values()]
+                await asyncio.sleep(POLL)
+    raise StateTimeoutError(f"{expected} within {seconds:.0f} s", [*objects.values()], logs)

@@ -1,0 +1,36 @@
+"""Folders of the host for the logs and results of the guests."""
+
+from __future__ import annotations
+
+import shutil
+import time
+from pathlib import Path
+
+from harness.vm import root
+
+# Number of folders to keep, apart from those that a user named.
+_KEPT = 8
+
+
+def folder(named: Path | None = None) -> Path:
+    """Return the folder for one run: the named one, or a new one in the cache.
+
+    The oldest folders in the cache are deleted.
+    """
+    if named:
+        named.mkdir(parents=True, exist_ok=True)
+        return named
+    runs = root.cache() / "lab-results"
+    runs.mkdir(parents=True, exist_ok=True)
+    for old in sorted(runs.iterdir())[: -_KEPT + 1]:
+        shutil.rmtree(old, ignore_errors=True)
+    name = time.strftime("%Y%m%d-%H%M%S", time.gmtime())
+    number = 0
+    while True:
+        path = runs / f"{name}-{number:02}"
+        try:
+            path.mkdir()
+        except FileExistsError:
+            number += 1
+        else:
+            return path

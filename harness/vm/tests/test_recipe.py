@@ -1,0 +1,188 @@
+"""The builder of the guest's root file system: cache keys, mirrors, initramfs, error messages."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import IO
+
+import pytest
+
+from harness.vm import cpio, kernel, root
+from harness.vm.recipe import HERE, RECIPES, Recipe
+from tools import mirrors
+
+BASE = RECIPES["forky"]
+
+CHANGES = {
+    "a package": replace(BASE, packages=(*BASE.packages, "strace")),
+    "the release": replace(BASE, suite="trixie"),
+    "a step": replace(BASE, steps=("true",)),
+    "no Python packages": replace(BASE, requirements=""),
+    "an initramfs module": replace(BASE, initramfs=("virtio_blk",)),
+    "the kernel of another recipe": replace(BASE, kernel_of="forky"),
+}
+
+
+@pytest.mark.parametrize("changed", CHANGES.values(), ids=CHANGES.keys())
+def test_a_recipe_with_other_content_has_another_key(changed: Recipe) -> None:
+    assert changed.key() != BASE.key()
+
+
+def test_the_modules_to_load_at_boot_do_not_change_the_key() -> None:
+    assert replace(BASE, modules=("uinput",)).key() == BASE.key()
+
+
+@pytest.mark.parametrize("recipe", RECIPES.values(), ids=RECIPES.keys())
+def test_every_python_package_is_pinned(recipe: Recipe) -> None:
+    lines = (HERE / recipe.requirements).read_text().splitlines() if recipe.requirements else []
+    assert [line for line in lines if line[:1] != "#" and "==" not in line] == []
+
+
+# -- mirrors and proxies
+
+MIRROR = "http://mirror.example/debian"
+SOURCES = {
+    "one line": ("sources.list", "deb http://mirror.example/debian bookworm main", MIRROR),
+    "with options": (
+        "sources.list",
+        "deb [arch=amd64 signed-by=/k.gpg] https://mirror.example/debian/ forky main",
+        MIRROR,
+    ),
+    "deb822": (
+        "sources.list.d/debian.sources",
+        "Types: deb\nURIs: http://mirror.example/debian\nSuites: bookworm\n",
+        MIRROR,
+    ),
+    "switched off": (
+        "sources.list.d/debian.sources.disabled",
+        "URIs: http://mirror.example/debian",
+        mirrors.DEBIAN,
+    ),
+    "Ubuntu's": ("sources.list", "deb http://archive.example/ubuntu noble main", mirrors.DEBIAN),
+    "security only": (
+        "sources.list",
+        "deb http://mirror.example/debian-security bookworm-security main",
+        mirrors.DEBIAN,
+    ),
+}
+
+
+@pytest.mark.parametrize(("name", "text", "expected"), SOURCES.values(), ids=SOURCES.keys())
+def test_the_mirror_is_that_of_apt_on_this_machine(
+    tmp_path: Path, name: str, text: str, expected: str
+) -> None:
+    (tmp_path / "sources.list.d").mkdir()
+    (tmp_path / name).write_text(text)
+    assert mirrors.debian_mirror(tmp_path).replace("https", "http") == expected
+
+
+def test_pip_in_the_chroot_gets_the_hosts_settings_without_paths() -> None:
+    environ = {
+        "PIP_INDEX_URL": "https://index.example/simple",
+        "PIP_CERT": "/etc/ssl/own.pem",
+        "PIP_FIND_LINKS": "/opt/wheels",
+        "https_proxy": "http://proxy.example:3128",
+        "HOME": "/home/user",
+    }
+    assert mirrors.pip_environment(environ) == {
+        "PIP_INDEX_URL": "https://index.example/simple",
+        "https_proxy": "http://proxy.example:3128",
+    }
+
+
+# -- the initramfs
+
+MODULES_DEP = """\
+kernel/fs/ext4/ext4.ko.xz: kernel/fs/jbd2/jbd2.ko.xz kernel/fs/mbcache.ko.xz
+kernel/fs/jbd2/jbd2.ko.xz:
+kernel/fs/mbcache.ko.xz:
+kernel/drivers/block/virtio_blk.ko.xz:
+kernel/lib/crc-itu-t.ko.xz:
+"""
+
+
+def test_a_module_is_loaded_once_and_after_its_dependencies() -> None:
+    names = ["virtio_blk", "ext4", "jbd2", "crc_itu_t", "built_in"]
+    assert kernel.load_order(MODULES_DEP, names) == [
+        "kernel/drivers/block/virtio_blk.ko.xz",
+        "kernel/fs/mbcache.ko.xz",
+        "kernel/fs/jbd2/jbd2.ko.xz",
+        "kernel/fs/ext4/ext4.ko.xz",
+        "kernel/lib/crc-itu-t.ko.xz",
+    ]
+
+
+def test_an_archive_has_folders_files_and_a_trailer() -> None:
+    data = cpio.archive({"bin/sh": cpio.file(b"shell", 0o755)})
+    assert [name for name, _, _ in _entries(data)] == ["bin", "bin/sh", "TRAILER!!!"]
+    assert [mode for _, mode, _ in _entries(data)] == [0o040755, 0o100755, 0]
+    assert [content for _, _, content in _entries(data)] == [b"", b"shell", b""]
+    assert len(data) % 4 == 0
+
+
+def _entries(data: bytes) -> list[tuple[str, int, bytes]]:
+    """Return name, mode and content of each entry of a cpio archive."""
+    entries, start = [], 0
+    while start < len(data):
+        fields = [int(data[start + 6 + 8 * n : start + 14 + 8 * n], 16) for n in range(13)]
+        assert data[start : start + 6] == b"070701"
+        mode, content_size, name_size = fields[1], fields[6], fields[11]
+        name = data[start + 110 : start + 110 + name_size - 1].decode()
+        content = _aligned(start + 110 + name_size)
+        entries.append((name, mode, data[content : content + content_size]))
+        start = _aligned(content + content_size)
+    return entries
+
+
+def _aligned(number: int) -> int:
+    return (number + 3) // 4 * 4
+
+
+# -- failed and finished builds
+
+FAILURES = {
+    "an old keyring": (
+        "W: GPG error: forky InRelease: NO_PUBKEY 6ED0E7B8",
+        "install a newer debian-archive-keyring",
+    ),
+    "a stale mirror": ("E: Release file for forky/InRelease is expired", "Check-Valid-Until"),
+    "a full disk": ("dpkg: error: No space left on device", "3 GB"),
+}
+
+
+@pytest.mark.parametrize(("line", "hint"), FAILURES.values(), ids=FAILURES.keys())
+def test_the_error_of_a_build_has_the_step_the_log_and_a_hint(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, line: str, hint: str
+) -> None:
+    def step(_work: root.Root, log: IO[str]) -> None:
+        root._run(["sh", "-c", 'echo "$0"; exit 5', line], log)
+
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    monkeypatch.setattr(root, "_check_host", lambda: None)
+    monkeypatch.setattr(root, "_STEPS", (("the step", step),))
+    with pytest.raises(root.BuildError) as caught:
+        root.build()
+    message = str(caught.value)
+    assert "cannot build the root file system forky; failed step: the step" in message
+    assert line in message
+    assert hint in message
+    assert Path(message.rpartition("complete log: ")[2]).read_text().strip() == line
+    assert not list(root.cache().glob("root-*"))
+
+
+def test_a_root_file_system_is_built_only_once(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    built = []
+
+    def step(work: root.Root, _log: IO[str]) -> None:
+        built.append(work.name)
+
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    monkeypatch.setattr(root, "_check_host", lambda: None)
+    monkeypatch.setattr(mirrors, "missing_packages", lambda _programs: [])
+    monkeypatch.setattr(root, "_STEPS", (("the step", step),))
+    assert root.build() == root.build()
+    assert built == ["forky"]
+    assert root.build().path == root.cache() / f"root-{BASE.key()}"

@@ -1,1 +1,0 @@
-"""Tests of deploy/ against a real API server and scheduler."""

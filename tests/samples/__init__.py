@@ -1,1 +1,0 @@
-"""Tests of deploy/samples that run the containers of the samples."""

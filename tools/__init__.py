@@ -1,0 +1,1 @@
+"""Programs that build and publish the product: images, manifests, manual and releases."""

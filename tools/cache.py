@@ -1,0 +1,87 @@
+"""A cache for build results. An entry is either complete or absent.
+
+The name of an entry ends with the hash of its inputs, so changed inputs give a new entry.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import hashlib
+import os
+import shutil
+import tempfile
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+_DIGITS = 16
+_RECENT = 6
+
+
+def home() -> Path:
+    """Return the cache folder of this repository (XDG Base Directory specification)."""
+    base = os.environ.get("XDG_CACHE_HOME") or str(Path.home() / ".cache")
+    folder = Path(base) / "bluetooth.liken.sh"
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder
+
+
+def key(*parts: bytes | str | Path) -> str:
+    """Return a short hash of the parts in this order. A path stands for the content of the file."""
+    total = hashlib.sha256()
+    for part in parts:
+        data = part.read_bytes() if isinstance(part, Path) else part
+        data = data.encode() if isinstance(data, str) else data
+        # With the lengths, ("ab", "c") and ("a", "bc") have different hashes.
+        total.update(len(data).to_bytes(8, "big") + data)
+    return total.hexdigest()[:_DIGITS]
+
+
+@contextmanager
+def lock(path: Path) -> Iterator[None]:
+    """Hold a lock against other processes. The kernel releases it when the process ends."""
+    with path.open("a") as handle:
+        fcntl.flock(handle, fcntl.LOCK_EX)
+        yield
+
+
+def entry(name: str, make: Callable[[Path], None], folder: Path | None = None) -> Path:
+    """Return the folder `name` in the cache; call `make` to fill it if it does not exist.
+
+    `make` gets an empty temporary folder, which is renamed when `make` returns and deleted when
+    it raises.
+    """
+    folder = home() if folder is None else folder
+    final = folder / name
+    if final.is_dir():
+        return final
+    with lock(folder / f".{name}.lock"):
+        if not final.is_dir():
+            _make_entry(final, make)
+    return final
+
+
+def recent_entry(kind: str, digits: str, make: Callable[[Path], None]) -> Path:
+    """Like `entry`, for results that change with each edit: only the last used ones of a kind stay."""
+    folder = home() / "recent" / kind
+    folder.mkdir(parents=True, exist_ok=True)
+    with lock(folder / ".lock"):
+        final = folder / digits
+        if not final.is_dir():
+            _make_entry(final, make)
+        os.utime(final)
+        by_use = sorted(folder.glob("[!.]*"), key=lambda path: path.stat().st_mtime_ns)
+        for old in by_use[:-_RECENT]:
+            shutil.rmtree(old)
+    return final
+
+
+def _make_entry(final: Path, make: Callable[[Path], None]) -> None:
+    draft = Path(tempfile.mkdtemp(prefix=f".{final.name}.", dir=final.parent))
+    try:
+        make(draft)
+        draft.chmod(0o755)
+        draft.rename(final)
+    except BaseException:
+        shutil.rmtree(draft, ignore_errors=True)
+        raise

@@ -1,0 +1,89 @@
+"""Run buildah with a storage of its own in the cache, so that the user's images stay unchanged."""
+
+from __future__ import annotations
+
+import os
+import platform
+import subprocess
+import sys
+from functools import cache
+from pathlib import Path
+
+from tools.cache import home
+
+# Architecture of an image -> its name in the kernel.
+MACHINES = {"amd64": "x86_64", "arm64": "aarch64"}
+NATIVE = next(name for name, machine in MACHINES.items() if machine == platform.machine())
+
+
+class BuildError(Exception):
+    """An image could not be built. The message says what failed and what to do."""
+
+
+def run(*arguments: str | Path, architecture: str = NATIVE, silent: bool = False) -> str:
+    """Run a buildah command and return its standard output. Its messages go to stderr.
+
+    `silent` is for a command whose failure is expected, and discards the messages.
+
+    Each architecture has a storage of its own, because their images have the same names.
+    The isolation `chroot` needs no container runtime. Raises BuildError.
+    """
+    environment = {**os.environ, "BUILDAH_ISOLATION": "chroot"}
+    command = [*_command(architecture, _driver()), *map(str, arguments)]
+    result = subprocess.run(
+        command,
+        env=environment,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL if silent else None,
+        text=True,
+        check=False,
+    )
+    if result.returncode:
+        if not silent:
+            print(result.stdout, file=sys.stderr)
+        raise BuildError(f"buildah {arguments[0]} failed; see its messages above")
+    return result.stdout.strip()
+
+
+def _command(architecture: str, driver: str) -> list[str]:
+    storage = home() / ("buildah" if architecture == NATIVE else f"buildah-{architecture}")
+    runtime = f"--runroot={storage}-run"
+    return ["buildah", f"--root={storage}", runtime, f"--storage-driver={driver}"]
+
+
+@cache
+def _driver() -> str:
+    """Return `overlay` if it works here, or else `vfs`, which copies all files for each layer."""
+    command = [*_command(NATIVE, "overlay"), "info"]
+    result = subprocess.run(command, capture_output=True, check=False)
+    return "vfs" if result.returncode else "overlay"
+
+
+# File -> the Debian package that provides it.
+_PROGRAMS = {"/usr/bin/buildah": "buildah", "/usr/bin/mmdebstrap": "mmdebstrap"}
+_BINFMT = Path("/proc/sys/fs/binfmt_misc")
+
+
+def check_host(architecture: str = NATIVE) -> None:
+    """Prepare this machine for building and running images of this architecture.
+
+    Raises BuildError with the command that helps if that is not possible.
+    """
+    emulated = architecture != NATIVE
+    emulator = Path(f"/usr/lib/binfmt.d/qemu-{MACHINES[architecture]}.conf")
+    emulation = {str(emulator): "qemu-user-static", "/usr/bin/arch-test": "arch-test"}
+    needed = _PROGRAMS | (emulation if emulated else {})
+    missing = [package for file, package in needed.items() if not Path(file).exists()]
+    if missing:
+        raise BuildError(f"packages are missing; run: apt-get install {' '.join(missing)}")
+    if os.geteuid() != 0:
+        raise BuildError("only the user root can build images without a daemon; use sudo")
+    if emulated and subprocess.run(["arch-test", architecture], capture_output=True).returncode:
+        _register(emulator)
+
+
+def _register(emulator: Path) -> None:
+    """Tell the kernel to run foreign programs with QEMU, as systemd does at boot (binfmt.d(5))."""
+    if not (_BINFMT / "register").exists():
+        subprocess.run(["mount", "-t", "binfmt_misc", "binfmt_misc", _BINFMT], check=True)
+    (_BINFMT / "register").write_text(emulator.read_text())

@@ -1,0 +1,48 @@
+"""Run the programs of a built image on this machine, without a container runtime."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from uuid import uuid4
+
+from tools.images import build, buildah
+
+
+@dataclass(frozen=True)
+class Container:
+    """A container made from an image. `root` is the folder with its files."""
+
+    image: str
+    name: str
+    root: Path
+    architecture: str
+
+    @property
+    def site_packages(self) -> Path:
+        """The folder with the wheels, which does not exist in an image without Python."""
+        return next(self.root.glob("opt/venv/lib/python*/site-packages"), self.root / "none")
+
+    def run(self, *command: str, options: Sequence[str] = ()) -> str:
+        """Return the output of a command. Raises BuildError if it fails.
+
+        `options` are those of `buildah run`.
+        """
+        arguments = (*options, self.name, "--", *command)
+        return buildah.run("run", *arguments, architecture=self.architecture)
+
+
+@contextmanager
+def create(image: str, architecture: str = buildah.NATIVE) -> Iterator[Container]:
+    """Yield a container made from the image with this name, and delete it afterwards."""
+    run = partial(buildah.run, architecture=architecture)
+    # Not by its name in buildah's storage, which the last build of any checkout has.
+    archive = f"oci-archive:{build.archive(image, architecture)}"
+    name = run("from", "--quiet", f"--arch={architecture}", f"--name={uuid4().hex}", archive)
+    try:
+        yield Container(image, name, Path(run("mount", name)), architecture)
+    finally:
+        run("rm", name)

@@ -1,0 +1,51 @@
+"""Build the images and manifests of an earlier release."""
+
+from __future__ import annotations
+
+import re
+import shutil
+import subprocess
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from tools import cache
+from tools.images import build
+
+# Not the version, which only changes shortly before the next release.
+TAG = "earlier"
+_UNTAGGED_RELEASE = "9ec6a35"
+
+
+def release(revision: str) -> Path:
+    """Return the folder with crds.yaml, install.yaml and the images of a tag or commit."""
+    commit = _git("rev-parse", "--verify", f"{revision}^{{commit}}")
+    return cache.entry(f"release-{commit}", partial(_make, commit))
+
+
+def _make(commit: str, folder: Path) -> None:
+    with TemporaryDirectory() as name:
+        archive, repository = Path(name, "source.tar"), Path(name, "source")
+        _git("archive", f"--output={archive}", commit)
+        shutil.unpack_archive(archive, repository, filter="data")
+        for image in build.names(repository):
+            build.export(image, folder / f"{image}.tar", repository=repository, tag=TAG)
+        for manifests in ("crds.yaml", "install.yaml"):
+            text = (repository / "deploy" / manifests).read_text()
+            (folder / manifests).write_text(with_tag(text))
+
+
+def with_tag(manifests: str) -> str:
+    """Return the manifests with the names under which the images are exported."""
+    return re.sub(r"( image: )(?:\S+/)?([\w-]+)[:@]\S+", rf"\1\2:{TAG}", manifests)
+
+
+def newest_release() -> str:
+    """Return the tag of the newest release, or the commit of the last one that had no tag."""
+    tags = _git("tag", "--list", "operator-*", "--sort=-version:refname")
+    return tags.partition("\n")[0] or _UNTAGGED_RELEASE
+
+
+def _git(*arguments: str) -> str:
+    command = ["git", "-C", str(build.ROOT), *arguments]
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()

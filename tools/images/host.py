@@ -1,0 +1,53 @@
+"""Give the steps of a build this machine's settings for apt, pip and certificates.
+
+They are mounted during the build, over files that the base image has: buildah would leave an empty
+file in the image for a path that does not exist.
+"""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from tools import mirrors
+from tools.images.base import SUITE
+
+_HOME = "/root"
+_APT_SETTINGS = "/etc/apt/apt.conf.d/01autoremove"
+_CERTIFICATES = "certificates.crt"
+_SOURCE_LIST = "sources.list"
+# apt reads this machine's mirror from the list in /root instead of the image's.
+_SOURCES = (
+    f'Dir::Etc::SourceList "{_HOME}/{_SOURCE_LIST}";',
+    'Dir::Etc::SourceParts "-";',
+)
+
+
+@contextmanager
+def volumes() -> Iterator[list[str]]:
+    """Write the settings to files; yields the options of `buildah build` that mount them."""
+    with TemporaryDirectory() as folder:
+        apt, home = Path(folder, "apt.conf"), Path(folder, "home")
+        apt.write_text("\n".join([*mirrors.apt_options(), *_SOURCES, ""]))
+        settings = home / ".config/pip/pip.conf"
+        settings.parent.mkdir(parents=True)
+        (home / _SOURCE_LIST).write_text(f"deb {mirrors.debian_mirror()} {SUITE} main\n")
+        settings.write_text(pip_configuration(mirrors.pip_environment()))
+        if mirrors.CA_BUNDLE.exists():
+            shutil.copy(mirrors.CA_BUNDLE, home / _CERTIFICATES)
+        yield [f"--volume={apt}:{_APT_SETTINGS}:ro", f"--volume={home}:{_HOME}"]
+
+
+def pip_configuration(environment: Mapping[str, str]) -> str:
+    """Return a pip.conf with the settings of these environment variables (PIP_INDEX_URL etc.)."""
+    settings = {
+        name.removeprefix("PIP_").lower().replace("_", "-"): value
+        for name, value in environment.items()
+        if name.startswith("PIP_")
+    }
+    if mirrors.CA_BUNDLE.exists():
+        settings["cert"] = f"{_HOME}/{_CERTIFICATES}"
+    return "\n".join(["[global]", *(f"{name} = {value}" for name, value in settings.items()), ""])

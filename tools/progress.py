@@ -1,0 +1,86 @@
+"""Print the progress of slow tasks."""
+
+from __future__ import annotations
+
+import sys
+import threading
+import time
+from types import TracebackType
+from typing import Protocol, Self
+
+_INTERVAL = 5.0
+_start = time.monotonic()
+
+
+class Log(Protocol):
+    """A function that prints one line."""
+
+    def __call__(self, line: str, /) -> None: ...
+
+
+def to_stderr(line: str) -> None:
+    """Print a line to stderr."""
+    print(line, file=sys.stderr, flush=True)
+
+
+def print_progress(text: str) -> None:
+    """Print a line to stderr with the seconds since the start of the program."""
+    to_stderr(f"[lab {time.monotonic() - _start:6.1f}s] {text}")
+
+
+def elapsed(seconds: float) -> str:
+    """Format a duration: `8s`, `3m05s`."""
+    minutes, rest = divmod(int(seconds), 60)
+    return f"{minutes}m{rest:02d}s" if minutes else f"{rest}s"
+
+
+def time_left(begin: float, done: float, total: float) -> str:
+    """Return `, about 3 min left` for work that began at `begin` (`time.monotonic()`).
+
+    The text is empty if the total is unknown, and before a fiftieth is done.
+    """
+    if not total / 50 < done <= total:
+        return ""
+    passed = time.monotonic() - begin
+    seconds = passed * (total - done) / done
+    return (
+        f", about {seconds / 60:.0f} min left" if seconds > 90 else f", about {seconds:.0f} s left"
+    )
+
+
+class Progress:
+    """Prints `title: detail (elapsed)` at the start of the block and then every five seconds.
+
+    `detail` can be set at any time and from any thread. `outcome` is printed at the end.
+    """
+
+    def __init__(self, title: str, log: Log = to_stderr, interval: float = _INTERVAL) -> None:
+        self.title = title
+        self.detail = "starting"
+        self.outcome = "done"
+        self._log = log
+        self._interval = interval
+        self._begin = time.monotonic()
+        self._done = threading.Event()
+        self._thread = threading.Thread(target=self._run, name=f"progress {title}", daemon=True)
+
+    def __enter__(self) -> Self:
+        self._thread.start()
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        self._done.set()
+        self._thread.join()
+        outcome = self.outcome if error is None else "failed"
+        self._log(f"{self.title}: {outcome} ({elapsed(time.monotonic() - self._begin)})")
+
+    def _run(self) -> None:
+        while True:
+            self._log(f"{self.title}: {self.detail} ({elapsed(time.monotonic() - self._begin)})")
+            if self._done.wait(self._interval):
+                return

@@ -1,0 +1,38 @@
+"""Generate the manifests that users install with `kubectl apply -f`, from the kustomize folders.
+
+python -m tools.render_manifests      # writes deploy/install.yaml and the others
+"""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+DEPLOY = Path(__file__).parents[1] / "deploy"
+# Generated file -> its kustomize folder.
+SOURCES = {
+    "crds.yaml": "crds",
+    "install.yaml": "base",
+    "install-liken.yaml": "overlays/liken",
+}
+HEADER = """\
+# Generated from deploy/{folder} by ./dev nox -s manifests, so change the files there. Their comments say
+# why each permission is necessary.
+"""
+
+
+def render(kubectl: Path | str, folder: str) -> str:
+    """Return the objects of a folder below deploy/ as YAML, with a comment that names the folder."""
+    command = [str(kubectl), "kustomize", str(DEPLOY / folder)]
+    done = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True)
+    return HEADER.format(folder=folder) + done.stdout
+
+
+def main() -> None:
+    """Write all generated files."""
+    for name, folder in SOURCES.items():
+        (DEPLOY / name).write_text(render("kubectl", folder))
+
+
+if __name__ == "__main__":
+    main()

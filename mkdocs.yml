@@ -3,7 +3,7 @@
 site_name: bluetooth.liken.sh
 site_description: Pair a Bluetooth controller with kubectl, and give it to exactly one pod
 copyright: MIT License
-# A copy of the pages, which tests/deploy/manual.py makes.
+# A copy of the pages, which tools/manual.py makes.
 docs_dir: !ENV MANUAL_SOURCE
 theme:
   name: material
@@ -78,10 +78,11 @@ nav:
       - The example driver: packages/draplugin/examples/fortune-driver/README.md
   - Contribute:
       - How to contribute: docs/contributing.md
+      - Testing: docs/testing.md
       - Architecture: docs/architecture.md
       - The operator: packages/operator/README.md
       - The demo: docs/demo.md
-      - The virtual machine of the tests: tests/lab/README.md
-      - The cluster of the tests: tests/cluster/README.md
+      - The virtual machine of the tests: harness/vm/README.md
+      - The cluster of the tests: harness/cluster/README.md
       - Container images: deploy/images/README.md
       - Release: docs/release.md

@@ -210,7 +210,7 @@ def docs(session: nox.Session) -> None:
 @nox.session(venv_backend="none", tags=["api"])
 def api(session: nox.Session) -> None:
     """Run the tests that need a Kubernetes control plane and no virtual machine."""
-    _run_marked(session, "api and not long")
+    _run_marked(session, "(api or oracles) and not long")
 
 
 @nox.session(venv_backend="none", tags=["vm"])

@@ -1,4 +1,1 @@
-"""A real Kubernetes cluster for tests: the control plane on the host, the node in the lab's guest.
-
-All components are built from Kubernetes' own Go packages.
-"""
+"""A real Kubernetes cluster for tests: the control plane on the host, the node in the lab's guest."""

@@ -1,4 +1,4 @@
-"""Which packages `./dev` installs, and that it does so also while another program uses apt."""
+"""Which packages `./dev` installs, and that it does so even while another program uses apt."""
 
 from __future__ import annotations
 
@@ -37,6 +37,7 @@ def test_a_step_that_fails_for_another_reason_is_not_repeated(tmp_path: Path) ->
         ("nox -s images -- --platform linux/arm64", True),
         ("nox -s image-tests", True),
         ("nox -s release -- --publish", True),
+        ("long arm64", True),
         ("nox -s images", False),
     ],
 )

@@ -150,7 +150,7 @@ def test_the_options_on_a_page_exist(page: Path, capsys: pytest.CaptureFixture[s
 
 @ids
 def test_the_paths_in_commands_exist(page: Path) -> None:
-    path = r"(?<![\w./-])(?:\./)?((?:deploy|docs|packages|tests|tools)/[\w./-]*)"
+    path = r"(?<![\w./-])(?:\./)?((?:demo|deploy|docs|harness|packages|tests|tools)/[\w./-]*)"
     found = re.findall(path, "\n".join(shell_lines(read(page))))
     # A folder in upper case stands for any name.
     named = [name for name in found if not re.search(r"/[A-Z]+/", name)]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import pytest
@@ -38,3 +39,18 @@ def test_the_key_depends_on_each_part_and_its_length(tmp_path: Path) -> None:
     keys = [cache.key("ab", "c"), cache.key("a", "bc"), cache.key("abc"), cache.key("c", "ab")]
     assert len(set(keys)) == len(keys)
     assert cache.key(file, b"c") == cache.key("ab", "c")
+
+
+def test_only_the_last_used_entries_of_a_kind_stay(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    monkeypatch.setattr(cache, "_RECENT", 2)
+    other = cache.recent_entry("other", "a", lambda _: None)
+    made = []
+    for seconds, digits in enumerate("abac"):
+        last = cache.recent_entry("image", digits, made.append)
+        os.utime(last, (seconds, seconds))
+    assert sorted(path.name for path in last.parent.glob("[!.]*")) == ["a", "c"]
+    assert len(made) == 3
+    assert other.is_dir()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -13,8 +14,12 @@ from harness.cluster import rundir
 
 
 @pytest.fixture(autouse=True)
-def _folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+def _folders(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    # Not tmp_path, which is too long for a unix socket.
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        monkeypatch.setattr(tempfile, "tempdir", folder)
+        monkeypatch.setenv("TMPDIR", folder)
+        yield
 
 
 def test_a_folder_in_use_is_not_deleted() -> None:
@@ -31,10 +36,9 @@ def test_only_the_owner_can_access_a_folder() -> None:
     used.remove()
 
 
-def test_the_folder_of_a_killed_process_is_deleted(tmp_path: Path) -> None:
+def test_the_folder_of_a_killed_process_is_deleted() -> None:
     program = (
-        "import os, signal, tempfile\n"
-        f"tempfile.tempdir = {str(tmp_path)!r}\n"
+        "import os, signal\n"
         "from harness.cluster import rundir\n"
         "print(rundir.RunDirectory(None).path, flush=True)\n"
         "os.kill(os.getpid(), signal.SIGKILL)\n"

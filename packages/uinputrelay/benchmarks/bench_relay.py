@@ -5,7 +5,7 @@ forwards the same frames between two uinput devices of its own. All relays are s
 measurement. They are measured one after the other in each round, so that other load on the host
 affects all of them. The CPU time is that of the relay's process, as the scheduler counts it. Only
 the ratios are meaningful: absolute times depend on the emulated machine. They are exact if its
-clock counts instructions, as in `nox -s bench` (LAB_ACCEL=icount, tests/lab/vm.py).
+clock counts instructions, as in `nox -s bench` (LAB_ACCEL=icount, harness/vm/qemu.py).
 
 The last table is measured while another controller keeps connecting and disconnecting. Only
 uinputrelay handles that controller, so its CPU time cannot be compared there.

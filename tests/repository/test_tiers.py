@@ -1,0 +1,133 @@
+"""No test is lost: pytest finds each, each has a tier, and `./dev test` runs each tier."""
+
+from __future__ import annotations
+
+import re
+import runpy
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from harness.tiers import NEEDS, tier
+
+ROOT = Path(__file__).parents[2]
+DEV = runpy.run_path(str(ROOT / "dev"))
+NOXFILE = (ROOT / "noxfile.py").read_text()
+
+
+def python_files() -> list[Path]:
+    command = ["git", "ls-files", "--cached", "--others", "--exclude-standard", "*.py"]
+    listed = subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True)
+    return [Path(name) for name in listed.stdout.split() if (ROOT / name).exists()]
+
+
+def test_pytest_finds_each_file_that_has_tests(pytestconfig: pytest.Config) -> None:
+    folders = pytestconfig.getini("testpaths")
+    lost = [
+        path
+        for path in python_files()
+        if re.search(r"^ *(async )?def test_", (ROOT / path).read_text(), re.MULTILINE)
+        and not (path.parts[0] in folders and path.name.startswith("test_"))
+    ]
+    assert lost == []
+
+
+def test_the_folder_tests_has_only_tests() -> None:
+    names = [path.name for path in python_files() if path.parts[0] == "tests"]
+    assert [name for name in names if not name.startswith(("test_", "conftest."))] == []
+
+
+@pytest.mark.parametrize(
+    ("markers", "expected"),
+    [
+        ({}, "quick"),
+        ({"timeout": (5,)}, "quick"),
+        *(({need: ()}, "full") for need in sorted(NEEDS)),
+        ({"cluster": (), "quick": ()}, "quick"),
+        ({"cluster": (), "quick": (), "long": ("restarts",)}, "restarts"),
+    ],
+)
+def test_the_markers_of_a_test_decide_its_tier(markers, expected) -> None:
+    assert tier(markers, ["restarts"]) == expected
+
+
+@pytest.mark.parametrize("marker", ["long", "long('misspelt')"])
+def test_a_test_without_a_tier_fails_even_a_run_that_does_not_select_it(
+    tmp_path: Path, marker: str
+) -> None:
+    (tmp_path / "pytest.ini").write_text("[pytest]\nlong_shards = restarts\nmarkers = long")
+    (tmp_path / "test_x.py").write_text(f"import pytest\n@pytest.mark.{marker}\ndef test_x(): ...")
+    options = ["--disable-plugin-autoload", "-pharness.tiers", "-m", "not long"]
+    command = [sys.executable, "-m", "pytest", *options]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    assert done.returncode == pytest.ExitCode.USAGE_ERROR
+    assert "test_x.py::test_x belongs to no tier" in done.stderr
+
+
+def sessions(arguments: str) -> set[str]:
+    jobs = [job for stage in DEV["plan"](arguments.split()) for job in stage.values()]
+    return {word for job in jobs for word in job if not word.startswith("-")}
+
+
+def selected_marks(session: str) -> set[str]:
+    """Return the markers with which a session of the noxfile selects its tests."""
+    body = re.search(rf"^def {session.replace('-', '_')}\(.*?(?=^@|\Z)", NOXFILE, re.M | re.S)
+    marks = re.search(r'_run_marked\(session, "(.+?)(?: and not long)?"\)', body[0])
+    return set(re.findall(r"\w+", marks[1])) - {"or"} if marks else set()
+
+
+def test_the_tier_full_runs_the_tests_of_each_marker() -> None:
+    assert set().union(*map(selected_marks, sessions("full"))) == NEEDS
+
+
+def test_the_tier_full_has_every_default_session() -> None:
+    decorated = re.findall(r"^@nox\.session(.*)\n(?:@.*\n)*def (\w+)", NOXFILE, re.MULTILINE)
+    default = {
+        name.replace("_", "-") for options, name in decorated if "default=False" not in options
+    }
+    assert {"lint", "e2e"} <= default <= sessions("full")
+
+
+def test_each_shard_has_a_test_and_is_in_the_manual() -> None:
+    sources = "".join((ROOT / path).read_text() for path in python_files())
+    page = (ROOT / "docs/testing.md").read_text()
+    for shard in DEV["long_shards"]():
+        assert f'mark.long("{shard}")' in sources
+        assert f"| `{shard}` |" in page
+
+
+def test_the_tier_long_runs_one_shard_after_the_other(pytestconfig: pytest.Config) -> None:
+    shards = pytestconfig.getini("long_shards")
+    assert DEV["plan"](["long"]) == [
+        {shard: ["-s", "long", "--", f"--tier={shard}"]} for shard in shards
+    ]
+
+
+@pytest.mark.parametrize(
+    ("arguments", "job"),
+    [
+        ("-- -k window", "-s pytest -- -k window"),
+        (
+            "-- tests/contract/test_smoke.py::test_x",
+            "-s pytest -- tests/contract/test_smoke.py::test_x",
+        ),
+        ("-- -x", "-s pytest -- --tier=quick -x"),
+        ("quick -- -k window", "-s pytest -- --tier=quick -k window"),
+        ("full -- -k window", "-s pytest -- --tier=quick --tier=full -k window"),
+        ("long nodes -- -k radio", "-s pytest -- --tier=nodes -k radio"),
+        ("long nodes --verbose", "--verbose -s long -- --tier=nodes"),
+    ],
+)
+def test_a_test_that_is_named_is_found_in_any_tier_unless_a_tier_is_named_too(
+    arguments, job
+) -> None:
+    ((planned,),) = (stage.values() for stage in DEV["plan"](arguments.split()))
+    assert planned == job.split()
+
+
+@pytest.mark.parametrize("arguments", ["fast", "long nothing", "quick full"])
+def test_an_unknown_tier_is_refused_with_the_known_ones(arguments: str) -> None:
+    with pytest.raises(SystemExit, match=r"unknown tier.*quick, full, long.*restarts"):
+        DEV["plan"](arguments.split())

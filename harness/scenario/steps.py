@@ -79,10 +79,11 @@ async def button_down(player: Scenario, *, disconnects: bool = False) -> AsyncIt
     await player.press()
     before = player.button_values()
     await player.controller.press(player.model.button)
-    await player.wait_for_button([*before, 1])
-    yield
-    if not disconnects:
-        assert player.button_values() == [*before, 1]
+    try:
+        await player.wait_for_button([*before, 1])
+        yield
+        await player.wait_for_button([*before, 1, 0] if disconnects else [*before, 1])
+    finally:
         await player.controller.release(player.model.button)
     await player.wait_for_button([*before, 1, 0])
 

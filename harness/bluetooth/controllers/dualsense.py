@@ -91,11 +91,15 @@ class DualSensePeer(ClassicHidPeer):
         number = next((n for n, known in self.pad.buttons_map.items() if known == name), None)
         if number is None:
             raise RefusedError(f"no button {name}")
-        self.report(buttons={number: down})
+        if self.hid.l2cap_intr_channel is not None:
+            self.report(buttons={number: down})
+        elif down:
+            raise RefusedError("the host has not opened HID")
+        else:
+            # The user lets go while the gamepad is off. Otherwise it returns with the button down.
+            self.pad.create_report(buttons={number: down})
 
     def report(self, **changes: Any) -> None:
-        if self.hid.l2cap_intr_channel is None and changes:
-            raise RefusedError("the host has not opened HID")
         report = self.pad.create_report(**changes)
         for name, offset in _TRIGGERS.items():
             report[offset] = self.triggers[name]

@@ -190,6 +190,7 @@ async def test_the_block_of_a_class_applies_to_its_own_request_after_the_class_w
     await until("keys and no motion", move, lambda arrives: not arrives, logs=remote.logs)
     await remote.sleep()
     await gamepad.wake()
+    await gamepad.wait_until_running()
     lines = await gamepad.press()
     assert not events(lines, "MSC_TIMESTAMP"), "the motion sensors are not of class joystick"
     await gamepad.end_pod()

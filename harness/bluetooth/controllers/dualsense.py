@@ -91,7 +91,9 @@ class DualSensePeer(ClassicHidPeer):
         number = next((n for n, known in self.pad.buttons_map.items() if known == name), None)
         if number is None:
             raise RefusedError(f"no button {name}")
-        if self.hid.l2cap_intr_channel is not None:
+        channel = self.hid.l2cap_intr_channel
+        # bumble keeps a channel that the host has closed, as it does when bluetoothd is killed.
+        if channel is not None and channel.state == channel.State.OPEN:
             self.report(buttons={number: down})
         elif down:
             raise RefusedError("the host has not opened HID")

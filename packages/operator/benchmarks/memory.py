@@ -66,7 +66,7 @@ class Relay(FakeRelay):
             )
             for wanted in desired.peripherals
         )
-        self._publish(Observed(states, instance="fake", desired_digest=desired.digest))
+        self._publish(Observed(states, desired_digest=desired.digest))
 
 
 def report(title: str, pid: int) -> None:

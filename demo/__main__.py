@@ -13,6 +13,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from subprocess import TimeoutExpired
 
 from demo import keep
 from demo.printer import END_OF_STORY, StepPrinter
@@ -25,7 +26,7 @@ from harness.cluster.processes import ComponentDiedError
 from harness.vm import guest_pytest, qemu, results, root
 from tools import program
 
-ERRORS = (*builds.ERRORS, ComponentDiedError, KubectlError, qemu.GuestDiedError)
+ERRORS = (*builds.ERRORS, ComponentDiedError, KubectlError, TimeoutExpired, qemu.GuestDiedError)
 NAMESPACE = "living-room"
 LONGEST = 30 * 60.0
 # What docs/install.md tells an administrator to apply.

@@ -73,11 +73,13 @@ def _remove_product(demo: Demo) -> None:
     """Leave the machine as after its boot, because tests start their own radios and node."""
     print("Removing the product and the node ...", flush=True)
     kubectl = demo.cluster.kubectl
-    everywhere = ("--all", "--all-namespaces")
+    of_users = ("--all-namespaces", "--field-selector=metadata.namespace!=bluetooth-system")
+    # The pods are first, because a controller that a pod holds is not unpaired.
     for objects in (
-        ("peripherals,pairingrequests", *everywhere),
+        ("deployments,daemonsets,statefulsets,jobs,pods,resourceclaims,pairingrequests", *of_users),
+        ("peripherals", "--all"),
         ("--filename=deploy/install.yaml",),
-        ("pods", *everywhere),
+        ("pods", "--all", "--all-namespaces"),
     ):
         kubectl("delete", *objects, "--ignore-not-found", timeout=_END_SECONDS)
     demo.controllers.write(b"")

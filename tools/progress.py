@@ -20,7 +20,8 @@ class Log(Protocol):
 
 def to_stderr(line: str) -> None:
     """Print a line to stderr."""
-    print(line, file=sys.stderr, flush=True)
+    # In one piece, because several threads print.
+    print(f"{line}\n", end="", file=sys.stderr, flush=True)
 
 
 def print_progress(text: str) -> None:

@@ -26,6 +26,7 @@ nox.options.stop_on_first_error = True
 
 ROOT = Path(__file__).parent
 PROJECT = nox.project.load_toml("pyproject.toml")
+PYTEST = PROJECT["tool"]["pytest"]["ini_options"]
 CACHE = (
     Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache").absolute()
     / "bluetooth.liken.sh"
@@ -189,7 +190,8 @@ def builds(session: nox.Session) -> None:
 @nox.session(venv_backend="none", tags=["units"])
 def repository(session: nox.Session) -> None:
     """Run the unit tests outside of the packages: manual, manifests, tools, harness and demo."""
-    run(session, "pytest", "-m", UNIT, "--ignore=packages", *session.posargs)
+    folders = " ".join(name for name in PYTEST["testpaths"] if name != "packages")
+    run(session, "pytest", "-m", UNIT, f"--override-ini=testpaths={folders}", *session.posargs)
 
 
 @nox.session(venv_backend="none", tags=["units"])

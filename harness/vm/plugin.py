@@ -19,6 +19,7 @@ import pytest
 from harness.vm import IN_GUEST, guest_pytest, hooks, qemu, reports, results, root
 from harness.vm.hooks import GuestPreparation
 from harness.vm.recipe import RECIPES
+from tools.images import buildah
 
 MARKS = ("lab", "cluster")
 # A guest under TCG is about ten times slower than the host.
@@ -184,7 +185,7 @@ class HostSession:
             print(flush=True)
             try:
                 self._boot()
-            except (root.BuildError, qemu.GuestDiedError) as error:
+            except (root.BuildError, buildah.BuildError, qemu.GuestDiedError) as error:
                 self._error = error
                 self._receiver.close()
 

@@ -9,6 +9,7 @@ from threading import get_ident
 
 import pytest
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState, Snapshot
+from uinputrelay.descriptorstore import DescriptorStore
 from uinputrelay.discovery import InputNode
 from uinputrelay.engine import Engine
 from uinputrelay.forwarder import Forwarder
@@ -146,3 +147,24 @@ def test_a_device_that_returns_with_other_nodes_replaces_those_that_it_no_longer
         assert [node.snapshot for node in engine._nodes.values()] == expected
     assert [node.snapshot for node in engine._nodes.values() if node.replaced] == replaced
     engine.close()
+
+
+def test_a_desired_state_is_kept_for_the_next_relay_before_it_is_reported_as_applied() -> None:
+    """A relay that is killed in between would return to the state before, and drop events."""
+    kept: list[bytes] = []
+    reported: list[tuple[str, list[bytes]]] = []
+
+    class Store(DescriptorStore):
+        def keep_data(self, name: str, data: bytes) -> None:
+            kept.append(data)
+
+    desired = DesiredState((DesiredPeripheral("AA:BB:CC:DD:EE:FF"),))
+    engine = Engine(
+        store=Store(),
+        on_change=lambda observed: reported.append((observed.desired_digest, [*kept])),
+    )
+    engine.apply(desired)
+    engine.close()
+    ((digest, kept_by_then),) = reported
+    assert digest == desired.digest
+    assert desired.to_json() in kept_by_then

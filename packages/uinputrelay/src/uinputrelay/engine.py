@@ -123,6 +123,9 @@ class Engine:
         self._wake_presses.set_peripherals(desired.peripherals)
         self._desired = desired
         self._digest = desired.digest
+        # Before it is reported as applied: a relay that is killed afterwards must not return to the
+        # state before, which may read nothing.
+        keep_desired(self._store, desired)
         if self._udev_rule is not None:
             self._udev_rule.set_shared(p.address for p in desired.peripherals if not p.exclusive)
         # A new thread could forward an event before the wake press that has to precede it.
@@ -131,7 +134,6 @@ class Engine:
             self._finish_continuing()
             self._wake_presses.update()
         self._resume_all()
-        keep_desired(self._store, desired)
         return self.observe()
 
     def observe(self) -> Observed:

@@ -108,6 +108,7 @@ async def test_each_device_returns_to_its_pod_after_the_operators_pod_was_lost(
         await device.scenario.press(device.claim)
 
 
+@pytest.mark.long("move")
 async def test_each_device_works_on_the_node_to_which_its_radio_was_moved(
     all_played: list[Device], product: Installation, node_in_guest: Node, room: str
 ) -> None:

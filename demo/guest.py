@@ -102,7 +102,8 @@ async def _sleep_and_wake(scenario: Scenario, steps: StepPrinter) -> None:
 
 
 def _print_new(lines: list[str], steps: StepPrinter, count: int) -> None:
-    for line in lines[-count:]:
+    # The kernel repeats a key that is held, with the value 2.
+    for line in [line for line in lines if not line.endswith(" 2")][-count:]:
         steps.note(f"pod: {line}")
 
 

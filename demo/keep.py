@@ -82,6 +82,10 @@ def _remove_product(demo: Demo) -> None:
         ("pods", "--all", "--all-namespaces"),
     ):
         kubectl("delete", *objects, "--ignore-not-found", timeout=_END_SECONDS)
+    # The tests expect only the Adapter of their own radio. No operator is left to release this one.
+    for adapter in kubectl("get", "adapters", "--output=name").split():
+        kubectl("patch", adapter, "--type=merge", '--patch={"metadata": {"finalizers": null}}')
+        kubectl("delete", adapter)
     demo.controllers.write(b"")
     demo.node.signal(signal.SIGTERM)
     for program in (demo.controllers, demo.node):

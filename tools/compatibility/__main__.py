@@ -1,0 +1,55 @@
+"""Record the working tree as a release: its API, the examples of its READMEs, and its formats."""
+
+from __future__ import annotations
+
+import argparse
+import re
+import sys
+from pathlib import Path
+
+import bluetooth_operator
+
+from tools import program
+
+from . import listing, python_names, samples
+from .offer import offer
+
+RELEASES = Path(__file__).parents[2] / "tests" / "releases"
+
+
+def record(repository: Path, folder: Path) -> None:
+    """Write the record of the release in `repository`, whose packages Python imports."""
+    items = {*python_names.all_names(), *offer(repository)}
+    (folder / "data").mkdir(parents=True)
+    samples.write(folder / "data")
+    copy_examples(repository, folder / "examples")
+    listing.write(folder / "api.txt", items)
+
+
+def copy_examples(repository: Path, folder: Path) -> None:
+    """Copy the Python examples. They are text files, so that no formatter changes them."""
+    folder.mkdir()
+    for readme in repository.glob("packages/*/README.md"):
+        blocks = re.findall(r"^```python\n(.*?)^```$", readme.read_text(), re.M | re.S)
+        for number, block in enumerate(blocks, 1):
+            (folder / f"{readme.parent.name}-{number}.txt").write_text(block)
+    for example in repository.glob("packages/*/examples/*/*.py"):
+        (folder / f"{example.stem}.txt").write_text(example.read_text())
+
+
+def main() -> int:
+    """Return the exit status: 1 if the release is recorded already."""
+    parser = argparse.ArgumentParser(prog="./dev nox -s record-release --", description=__doc__)
+    version = bluetooth_operator.__version__
+    parser.add_argument("name", nargs="?", default=version, help="default: %(default)s")
+    folder = RELEASES / parser.parse_args().name
+    if folder.exists():
+        print(f"{folder} exists, and a record is never written again.", file=sys.stderr)
+        return 1
+    record(Path(bluetooth_operator.__file__).parents[4], folder)
+    print(f"Commit {folder}.")
+    return 0
+
+
+if __name__ == "__main__":
+    program.run(main)

@@ -1,0 +1,46 @@
+"""The file api.txt of a release: one line for each thing that a program may use.
+
+A line has a kind, a name and for some kinds a detail, separated by tabs. A leading `!` marks an
+exception: the thing cannot be kept, and docs/upgrading.md has a row for it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from pathlib import Path
+from typing import NamedTuple
+
+EXCEPTION = "!"
+
+
+class Item(NamedTuple):
+    """One thing that a release offers, such as `call`, `inputid.classes`, `(capabilities)`."""
+
+    kind: str
+    name: str
+    detail: str = ""
+
+    def __str__(self) -> str:
+        return "\t".join(self).rstrip()
+
+
+class Listing(NamedTuple):
+    """What a release offers: the items that have to be kept, and the exceptions."""
+
+    promised: list[Item]
+    exceptions: list[Item]
+
+
+def read(path: Path) -> Listing:
+    """Read a listing."""
+    listing = Listing([], [])
+    for line in path.read_text().splitlines():
+        items = listing.exceptions if line.startswith(EXCEPTION) else listing.promised
+        items.append(Item(*line.removeprefix(EXCEPTION).split("\t")))
+    return listing
+
+
+def write(path: Path, items: Iterable[Item]) -> None:
+    """Write a listing without exceptions."""
+    ordered = sorted(set(items), key=lambda item: (item.name, item))
+    path.write_text("".join(f"{item}\n" for item in ordered))

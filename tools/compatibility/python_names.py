@@ -1,0 +1,157 @@
+"""List the public Python names of the libraries, and look up a listed name in today's code.
+
+Both import the code. A static reader such as griffe cannot follow deprecated names, which exist
+only at run time.
+"""
+
+from __future__ import annotations
+
+import ast
+import enum
+import importlib
+import inspect
+import pkgutil
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from functools import cache
+from types import ModuleType
+from typing import Any
+
+from .listing import Item
+
+LIBRARIES = ("inputid", "bluezclient", "uinputrelay", "draplugin")
+# Python calls these for the program, as in `async with`.
+_PROTOCOLS = frozenset(
+    f"__{name}__"
+    for name in "aenter aexit aiter call contains enter exit getitem iter len lt str".split()  # noqa: SIM905
+)
+
+
+def public_modules() -> Iterator[ModuleType]:
+    """Import and yield each module of the libraries whose path has no leading underscore."""
+    for library in LIBRARIES:
+        package = importlib.import_module(library)
+        yield package
+        for found in pkgutil.walk_packages(package.__path__, f"{library}."):
+            if "._" not in found.name:
+                yield importlib.import_module(found.name)
+
+
+def all_names() -> Iterator[Item]:
+    """Yield each name that a public module defines or has in its `__all__`."""
+    for module in public_modules():
+        yield from _module(module, {*_exported(module), *_defined(module)})
+
+
+def resolve(path: str) -> Any:
+    """Return what a dotted name refers to. Raises LookupError.
+
+    An attribute that only instances have is None.
+    """
+    parent, _, name = path.rpartition(".")
+    if parent:
+        # An attribute can hide a module: bluezclient.storage.restore is both.
+        owner = _import(parent) or resolve(parent)
+        if hasattr(owner, name):
+            return getattr(owner, name)
+        if inspect.isclass(owner) and name in _members(owner):
+            return None
+    module = _import(path)
+    if module is None:
+        raise LookupError(path)
+    return module
+
+
+def _import(path: str) -> ModuleType | None:
+    try:
+        return importlib.import_module(path)
+    except ModuleNotFoundError:
+        return None
+
+
+def _exported(module: ModuleType) -> list[str]:
+    return [name for name in getattr(module, "__all__", ()) if not name.startswith("_")]
+
+
+def _defined(module: ModuleType) -> list[str]:
+    """List the names that the module assigns itself. Those that it imports are not its own."""
+    names = []
+    for statement in ast.parse(inspect.getsource(module)).body:
+        if isinstance(statement, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
+            names.append(statement.name)
+        elif isinstance(statement, ast.Assign | ast.AnnAssign):
+            names += [node.id for node in _stored(statement) if isinstance(node, ast.Name)]
+    return [name for name in names if not name.startswith("_") and name in vars(module)]
+
+
+def _stored(tree: ast.AST) -> Iterator[ast.AST]:
+    return (node for node in ast.walk(tree) if isinstance(getattr(node, "ctx", None), ast.Store))
+
+
+def _module(module: ModuleType, names: Iterable[str]) -> Iterator[Item]:
+    yield Item("module", module.__name__)
+    for name in names:
+        yield from _value(f"{module.__name__}.{name}", getattr(module, name))
+
+
+def _value(path: str, value: object) -> Iterator[Item]:
+    is_own = (getattr(value, "__module__", "") or "").partition(".")[0] in LIBRARIES
+    if not is_own or not inspect.isclass(value):
+        yield describe(path, value) if is_own else Item("name", path)
+        return
+    yield Item("name", path) if issubclass(value, enum.Enum) else describe(path, value)
+    for name in _members(value):
+        yield describe(f"{path}.{name}", getattr(value, name, None))
+    if issubclass(value, BaseException):
+        bases = (base.__name__ for base in value.__mro__[1:] if not base.__name__.startswith("_"))
+        caught = [name for name in bases if name not in ("Exception", "BaseException", "object")]
+        yield from (Item("subclass", path, name) for name in caught)
+
+
+def describe(path: str, value: object) -> Item:
+    """Return the item for a value: with its parameters if it can be called."""
+    if isinstance(value, enum.Enum):
+        return Item("value", path, repr(value.value))
+    if callable(value) and hasattr(value, "__qualname__"):
+        with suppress(ValueError):  # the constructor is that of a built-in class
+            kind = "async" if inspect.iscoroutinefunction(value) else "call"
+            return Item(kind, path, parameters(inspect.signature(value)))
+    return Item("name", path)
+
+
+def parameters(signature: inspect.Signature) -> str:
+    """Return a signature without types, and with `...` for each default value."""
+    bare = [
+        each.replace(annotation=each.empty, default=each.empty if each.default is each.empty else 0)
+        for each in signature.parameters.values()
+    ]
+    return str(inspect.Signature(bare)).replace("=0", "=...")
+
+
+@cache
+def _members(owner: type) -> frozenset[str]:
+    """Return the public attributes of a class and its instances that the libraries define."""
+    names: set[str] = set()
+    for base in owner.__mro__:
+        if base.__module__.partition(".")[0] in LIBRARIES:
+            names |= {*vars(base), *inspect.get_annotations(base), *_assigned_to_self(base)}
+    return frozenset(name for name in names if not name.startswith("_") or name in _PROTOCOLS)
+
+
+def _assigned_to_self(owner: type) -> set[str]:
+    trees = _classes(owner.__module__).get(owner.__name__, ())
+    return {
+        node.attr
+        for tree in trees
+        for node in _stored(tree)
+        if isinstance(node, ast.Attribute) and getattr(node.value, "id", "") == "self"
+    }
+
+
+@cache
+def _classes(module: str) -> dict[str, list[ast.ClassDef]]:
+    classes: dict[str, list[ast.ClassDef]] = {}
+    for node in ast.walk(ast.parse(inspect.getsource(importlib.import_module(module)))):
+        if isinstance(node, ast.ClassDef):
+            classes.setdefault(node.name, []).append(node)
+    return classes

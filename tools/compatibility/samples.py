@@ -1,0 +1,137 @@
+"""Write a sample of every stored format with the code that the product uses to write it."""
+
+from __future__ import annotations
+
+import json
+import os
+import socket
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any, cast
+from unittest import mock
+
+from bluetooth_operator import names
+from bluetooth_operator.bonds.encryption import Keyring
+from bluetooth_operator.claims.parameters import Parameters
+from bluetooth_operator.claims.prepared import device_nodes, prepared_controllers, record
+from bluetooth_operator.kinds.adapter import Adapter
+from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
+from bluetooth_operator.kinds.form import RawObject, render
+from bluetooth_operator.kinds.lease import lease_manifest
+from bluetooth_operator.kinds.pairing_request import PairingRequest
+from bluetooth_operator.kinds.peripheral import Peripheral
+from bluetooth_operator.plan.actions import WriteStatus
+from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.world import Cluster, WindowState, World
+from draplugin import Prepared, PreparedClaim, cdi
+from draplugin.parameters import decode
+from uinputrelay import DesiredState, NodeState, Observed, PeripheralState, protocol
+from uinputrelay import keptdevices as kept
+from uinputrelay.descriptorstore import DescriptorStore
+from uinputrelay.hiddevices import HidDevices
+from uinputrelay.minors import MirrorId
+
+from . import values
+from .values import PAD, RADIO
+
+SNAPSHOT = replace(values.GAMEPAD, rests={0: 128})
+MIRROR = NodeState(
+    *(SNAPSHOT, "/dev/input/event9", 13, 73),
+    connected=True,
+    events=12,
+    losses=1,
+    input_path="/dev/input/event4",
+    reads=5,
+    device="boot/input31",
+)
+BOND = StoredBond(RADIO, PAD, values.FILES, (SNAPSHOT,), values.CLAIM.namespace, "request-uid")
+OBSERVED = Observed((PeripheralState(PAD.colons, (MIRROR,)),), (74,), "0123456789abcdef")
+
+
+def _prepared() -> Prepared:
+    annotations = record(PAD, decode(Parameters, values.PARAMETERS), [MIRROR])
+    return Prepared(PAD.dashes, values.NODE, ("pad",), device_nodes([MIRROR]), annotations=annotations)
+
+
+def world() -> World:
+    """Return a node with a claimed gamepad, on which a keyboard shows its passkey."""
+    objects = {kind: RawObject(raw) for kind, raw in values.api_objects().items()}
+    cluster = Cluster(
+        {RADIO: Adapter.parse(objects["Adapter"])},
+        {PAD: Peripheral.parse(objects["Peripheral"])},
+        (PairingRequest.parse(objects["PairingRequest"]),),
+        {PAD: BOND},
+    )
+    return World(
+        now=values.NOW,
+        node=values.NODE,
+        namespace=values.NAMESPACE,
+        bluez=values.BLUEZ,
+        relay=OBSERVED,
+        cluster=cluster,
+        prepared=tuple(prepared_controllers([PreparedClaim(values.CLAIM, (_prepared(),))])),
+        windows={"u": WindowState(approved=values.KEYBOARD, prompt=values.PASSKEY)},
+        operators={values.NODE: frozenset({RADIO})},
+    )
+
+
+def write(folder: Path) -> None:
+    """Write all samples to a folder."""
+    planned = plan(world())
+    assert planned.relay is not None
+    (folder / "keys").write_text(values.KEY_FILE)
+    secret = secret_manifest(BOND, values.NAMESPACE)
+    owner = {"apiVersion": "v1", "kind": "Node", "name": values.NODE, "uid": "node-uid"}
+    documents = {
+        "secret": secret,
+        "secret-encrypted": Keyring.read(folder / "keys").encrypt(BOND, secret),
+        "lease": lease_manifest(owner, [RADIO], values.NAMESPACE, values.NOW, 60),
+        "handover": dict(_handover(planned.relay)),
+    }
+    for action in planned.actions:
+        if isinstance(action, WriteStatus):
+            kind = action.resource.kind
+            documents[kind.lower()] = {**values.api_objects()[kind], "status": render(action.status)}
+    for name, document in documents.items():
+        (folder / f"{name}.json").write_text(json.dumps(document, indent=1) + "\n")
+    (folder / "snapshot.json").write_text(SNAPSHOT.to_json() + "\n")
+    (folder / "capabilities.json").write_text(SNAPSHOT.capabilities.to_json() + "\n")
+    (folder / "request.json").write_bytes(protocol.desired_line(planned.relay))
+    (folder / "response.json").write_bytes(protocol.observed_line(OBSERVED))
+    store = cdi.Store(folder / "cdi", names.CDI_KIND)
+    for claim in (values.CLAIM, values.ENDING_CLAIM):
+        store.write(claim, [_prepared()])
+    store.begin_unprepare(values.ENDING_CLAIM.uid)
+    _write_hid_record(folder / "hid-devices.json")
+
+
+def _handover(desired: DesiredState) -> Iterator[tuple[str, dict[str, str]]]:
+    """Yield what the relay sends to its parent: each packet, and the content of its descriptor."""
+    mirror_id = MirrorId(PAD.colons, SNAPSHOT.fingerprint)
+    parent, child = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    with parent, child, open(os.memfd_create("device"), "rb") as device:
+        store = DescriptorStore(child)
+        # The records do not depend on a kernel, so the devices are empty files.
+        mirror: Any = SimpleNamespace(device=MIRROR.device, owner=device.fileno(), minor=74)
+        source = SimpleNamespace(fd=device.fileno(), is_exclusive=True)
+        node: Any = SimpleNamespace(sysfs_path="/sys/devices/input8/event4", path="", identity=None)
+        kept.keep_desired(store, desired)
+        kept.KeptMirrors(store, "relay").keep(mirror, mirror_id, 1, SNAPSHOT)
+        kept.KeptMirrors(store, "relay").keep_placeholder(mirror)
+        with mock.patch.object(kept, "Source", return_value=source):
+            kept.KeptInputs(store).open(node, mirror_id, SNAPSHOT)
+        for kind in ("desired", "mirror", "placeholder", "input"):
+            packet, (fd,), _, _ = socket.recv_fds(parent, 1 << 16, 1)
+            yield kind, {"packet": packet.decode(), "content": os.pread(fd, 1 << 16, 0).decode()}
+            os.close(fd)
+
+
+def _write_hid_record(path: Path) -> None:
+    event = {"ACTION": "add", "DEVPATH": "/devices", "HID_UNIQ": PAD.colons, "HID_PHYS": RADIO.colons}
+    devices = HidDevices(path)
+    devices.handle(event)
+    devices.close()
+    content = cast("dict[str, object]", json.loads(path.read_text()))
+    path.write_text(json.dumps({**content, "boot_id": "BOOT"}) + "\n")

@@ -13,7 +13,7 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-SOURCE = "src/uinputrelay/forward.c"
+SOURCE = "src/uinputrelay/forwarding/forward.c"
 OPTIONS = ("-std=gnu11", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", "-s")
 
 
@@ -28,7 +28,7 @@ class CompileHook(BuildHookInterface[Any]):
         new = result.with_suffix(f".{os.getpid()}.so")
         subprocess.run([os.environ.get("CC", "cc"), *OPTIONS, "-o", new, source], check=True)
         new.replace(result)
-        build_data["force_include"][str(result)] = "uinputrelay/forward.so"
+        build_data["force_include"][str(result)] = "uinputrelay/forwarding/forward.so"
         build_data["pure_python"] = False
         platform = sysconfig.get_platform().replace("-", "_").replace(".", "_")
         build_data["tag"] = f"py3-none-{platform}"

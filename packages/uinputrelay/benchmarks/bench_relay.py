@@ -26,10 +26,10 @@ from statistics import median
 
 from uinputrelay import AbsInfo, Axis, DesiredNode, DesiredPeripheral, DesiredState, Snapshot
 from uinputrelay.engine import Engine
-from uinputrelay.forwardingthread import COMPILED
-from uinputrelay.hidparents import Selection
-from uinputrelay.mirror import Mirror
-from uinputrelay.mirrorspec import mirror_spec
+from uinputrelay.forwarding._thread import COMPILED
+from uinputrelay.inputs._ownership import Selection
+from uinputrelay.mirrors._spec import mirror_spec
+from uinputrelay.mirrors._uinput import Mirror
 
 RATES = (1000, 8000)  # events/s; a frame has four
 SECONDS = 2

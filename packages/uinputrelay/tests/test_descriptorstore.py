@@ -9,7 +9,7 @@ import threading
 from collections.abc import Iterator
 
 import pytest
-from uinputrelay.descriptorstore import DescriptorStore, Kept, receive, send
+from uinputrelay.handover._store import DescriptorStore, Kept, receive, send
 
 
 @pytest.fixture

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from uinputrelay.discovery import Discovery, InputNode, used_minors
+from uinputrelay.inputs._discovery import Discovery, InputNode
+from uinputrelay.mirrors._numbers import used_minors
 
 
 class Inputs:

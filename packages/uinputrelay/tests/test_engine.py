@@ -8,15 +8,14 @@ from collections.abc import Iterator
 from threading import get_ident
 
 import pytest
-from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState, Snapshot
-from uinputrelay.descriptorstore import DescriptorStore
-from uinputrelay.discovery import InputNode
+from uinputrelay import DesiredPeripheral, DesiredState, Snapshot
 from uinputrelay.engine import Engine
-from uinputrelay.forwarder import Forwarder
-from uinputrelay.matching import assign
-from uinputrelay.minors import MirrorId
-from uinputrelay.mirrorednode import MirroredNode
-from uinputrelay.state import State
+from uinputrelay.engine._node import MirroredNode
+from uinputrelay.forwarding._forwarder import Forwarder
+from uinputrelay.handover._store import DescriptorStore
+from uinputrelay.inputs._discovery import InputNode
+from uinputrelay.kernel._state import State
+from uinputrelay.model import MirrorId
 
 from .pipes import MirrorPipe, NodePipe, raw
 
@@ -107,48 +106,6 @@ def test_a_ping_is_answered_by_the_thread_that_reconciles(engine: Engine) -> Non
     assert answered == [get_ident()]
 
 
-OLD, NEW = (Snapshot("Pad", 5, 1, 2, version) for version in (0x8100, 0x8111))
-MOTION = Snapshot("Pad Motion Sensors", 5, 1, 2, 0x8100)
-
-# The nodes that the device has now, whether all could be read, and after two seconds: the mirrored
-# nodes, and those that were replaced. OLD is the node that the client lists.
-RETURNS = {
-    "the same node": ([OLD], True, [OLD], [OLD], []),
-    "an additional node": ([OLD, MOTION], True, [OLD, MOTION], [OLD, MOTION], []),
-    "another firmware version": ([NEW], True, [OLD], [OLD, NEW], [OLD]),
-    "another node, and one that cannot be read": ([NEW], False, [OLD], [OLD, NEW], []),
-    "nothing": ([], True, [OLD], [OLD], []),
-}
-
-
-@pytest.mark.parametrize(
-    ("found", "is_complete", "at_once", "later", "replaced"), RETURNS.values(), ids=RETURNS
-)
-def test_a_device_that_returns_with_other_nodes_replaces_those_that_it_no_longer_has(
-    found: list[Snapshot],
-    is_complete: bool,
-    at_once: list[Snapshot],
-    later: list[Snapshot],
-    replaced: list[Snapshot],
-) -> None:
-    now = 0.0
-    engine = Engine(clock=lambda: now)
-    peripheral = DesiredPeripheral("AA", None, (DesiredNode(OLD),))
-    engine._desired = DesiredState((peripheral,))
-    engine._add_desired()
-    inputs = [
-        InputNode(snapshot.name, f"/dev/input/event{n}", n, snapshot.name, "", "", n, settled=True)
-        for n, snapshot in enumerate(found)
-    ]
-    assigned = assign("AA", list(zip(inputs, found, strict=True)), {})
-    for now, expected in ((0.0, at_once), (2.0, later)):  # noqa: B007 - the engine's clock
-        engine._snapshots.set_existing(inputs)
-        engine._add_new(peripheral, assigned, is_complete=is_complete)
-        assert [node.snapshot for node in engine._nodes.values()] == expected
-    assert [node.snapshot for node in engine._nodes.values() if node.replaced] == replaced
-    engine.close()
-
-
 def test_a_desired_state_is_kept_for_the_next_relay_before_it_is_reported_as_applied() -> None:
     """A relay that is killed in between would return to the state before, and drop events."""
     kept: list[bytes] = []
@@ -168,3 +125,27 @@ def test_a_desired_state_is_kept_for_the_next_relay_before_it_is_reported_as_app
     ((digest, kept_by_then),) = reported
     assert digest == desired.digest
     assert desired.to_json() in kept_by_then
+
+
+@pytest.mark.parametrize("failing", [0, 1], ids=["an earlier one", "the newest"])
+def test_the_newest_submitted_state_is_applied_after_an_apply_has_failed(failing: int) -> None:
+    """The client does not send an equal state again."""
+    states = [DesiredState((DesiredPeripheral(address),)) for address in ("AA", "BB")]
+    refused = [states[failing].to_json()]
+
+    class Store(DescriptorStore):
+        def keep_data(self, name: str, data: bytes) -> None:
+            if data in refused:
+                refused.remove(data)
+                raise OSError("too many open files")
+            kept.append(data)
+
+    kept: list[bytes] = []
+    engine = Engine(store=Store())
+    for state in states:
+        engine.submit(state)
+    with pytest.raises(OSError, match="too many"):
+        engine.step(0)
+    engine.step(0)
+    assert (engine.observe().desired_digest, kept[-1]) == (states[1].digest, states[1].to_json())
+    engine.close()

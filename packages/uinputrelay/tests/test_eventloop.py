@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from types import SimpleNamespace
 
 import pytest
-from uinputrelay import eventloop
-from uinputrelay.eventloop import IMMEDIATELY, NEVER, RESYNC, EventLoop
+from uinputrelay.engine import _eventloop
+from uinputrelay.engine._eventloop import IMMEDIATELY, NEVER, RESYNC, EventLoop
 
 
 @dataclass
@@ -141,7 +141,7 @@ def test_the_loop_reconciles_after_an_unexpected_error(
         owner.loop.stop()
         raise RuntimeError("a defect")
 
-    monkeypatch.setattr(eventloop, "RETRY", 0.0)
+    monkeypatch.setattr(_eventloop, "RETRY", 0.0)
     monkeypatch.setattr(owner.loop, "_on_wake", fail)
     owner.loop.wake()
     owner.loop.run()

@@ -11,10 +11,10 @@ from pathlib import Path
 from queue import SimpleQueue
 
 import pytest
-from uinputrelay.deadzones import DeadZones
-from uinputrelay.forwarder import Forwarder
-from uinputrelay.forwardingthread import LIBRARY, ForwardingThread
-from uinputrelay.state import State
+from uinputrelay.forwarding._deadzones import DeadZones
+from uinputrelay.forwarding._forwarder import Forwarder
+from uinputrelay.forwarding._thread import LIBRARY, ForwardingThread
+from uinputrelay.kernel._state import State
 
 from .pipes import MirrorPipe, NodePipe, raw
 

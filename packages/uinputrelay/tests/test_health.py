@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from uinputrelay.health import Health
-from uinputrelay.mirror import uinput_problem
+from uinputrelay.mirrors._uinput import uinput_problem
 
 
 def test_each_change_is_logged_once(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:

@@ -26,8 +26,26 @@ with contextlib.suppress(SystemExit):
     main()
 """
     modules = loaded(code)
-    assert {"uinputrelay.engine", "uinputrelay.daemon", "asyncio", "hashlib"} <= modules
+    assert {"uinputrelay.engine._reconcile", "uinputrelay.daemon", "asyncio", "hashlib"} <= modules
     assert not modules & {"_ssl", "_hashlib"}
+
+
+def test_the_parent_process_loads_only_the_handover() -> None:
+    """It stays in the memory of each node, and the modules typing and dataclasses take a third more."""
+    modules = loaded("import sys\nimport uinputrelay.__main__, uinputrelay.handover._supervisor")
+    own = {name.removeprefix("uinputrelay.") for name in modules if name.startswith("uinputrelay.")}
+    handover = {
+        "handover",
+        *(f"handover.{name}" for name in ("_privileges", "_store", "_supervisor")),
+    }
+    assert own == {"__main__", "_aliases", "_deprecated", *handover}
+    assert not (modules - loaded("import sys")) & {
+        "typing",
+        "dataclasses",
+        "inspect",
+        "json",
+        "logging",
+    }
 
 
 def test_a_client_does_not_load_pyudev() -> None:

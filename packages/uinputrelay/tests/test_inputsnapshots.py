@@ -5,10 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from uinputrelay import Snapshot, inputsnapshots
-from uinputrelay.discovery import InputNode
-from uinputrelay.inputsnapshots import UDEV_TIMEOUT, InputSnapshots
-from uinputrelay.source import Identity
+from uinputrelay import Snapshot
+from uinputrelay.inputs import _snapshots
+from uinputrelay.inputs._discovery import InputNode
+from uinputrelay.inputs._snapshots import UDEV_TIMEOUT, InputSnapshots
+from uinputrelay.inputs._source import Identity
 
 NODE = InputNode("input1", "/dev/input/event1", 65, "Pad", "", "", 1, settled=True)
 UNSETTLED = replace(NODE, settled=False)
@@ -23,7 +24,7 @@ class Recorder:
         self.delays: list[float] = []
         self.paths: list[str] = []
         self.snapshots = InputSnapshots(self.delays.append, lambda: self.now)
-        monkeypatch.setattr(inputsnapshots, "snapshot_of", self.read)
+        monkeypatch.setattr(_snapshots, "snapshot_of", self.read)
 
     def read(self, path: str, _: Identity) -> Snapshot:
         self.paths.append(path)

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 from uinputrelay import Snapshot
-from uinputrelay.discovery import InputNode
-from uinputrelay.matching import assign, mirror_ids
-from uinputrelay.minors import MirrorId
+from uinputrelay.inputs._discovery import InputNode
+from uinputrelay.inputs._matching import assign, mirror_ids
+from uinputrelay.model import MirrorId
 
 PAD = Snapshot("Pad", 5, 1, 2, 3, types={0: (), 1: (304,)})
 TOUCH = replace(PAD, name="Pad Touchpad")

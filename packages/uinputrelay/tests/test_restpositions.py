@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 from uinputrelay import AbsInfo, Snapshot
-from uinputrelay.restpositions import StillPeriods, rest_positions
-from uinputrelay.state import State
+from uinputrelay.kernel._restpositions import StillPeriods, rest_positions
+from uinputrelay.kernel._state import State
 
 X, Y, Z, RX, RY, RZ, RUDDER, GAS, BRAKE, HAT0X, PRESSURE = 0, 1, 2, 3, 4, 5, 7, 9, 10, 16, 24
 U8, U10, U16, S16 = (0, 255), (0, 1023), (0, 65535), (-32768, 32767)

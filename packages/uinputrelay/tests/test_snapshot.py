@@ -36,6 +36,7 @@ def test_a_snapshot_survives_a_round_trip_through_json() -> None:
 
 def test_the_json_of_stored_snapshots_does_not_change() -> None:
     assert json.loads(PAD.to_json()) == {
+        "format": 2,
         "name": "DualSense Wireless Controller",
         "id": [5, 0x054C, 0x0CE6, 0x8100],
         "props": [],

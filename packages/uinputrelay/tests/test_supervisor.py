@@ -23,8 +23,8 @@ RELAY = """
 import os, sys
 from pathlib import Path
 from uinputrelay.daemon import listen
-from uinputrelay.descriptorstore import HANDOFF, DescriptorStore
-from uinputrelay.supervisor import Supervisor
+from uinputrelay.handover._store import HANDOFF, DescriptorStore
+from uinputrelay.handover._supervisor import Supervisor
 import socket
 
 def relay(store):
@@ -40,6 +40,9 @@ def relay(store):
         store.keep("pipe", out, b"record")
         os.write(into, word.encode())
         store.keep("into", into)
+        if word == "once":
+            store.report_alive()
+            return 3
     else:
         print("inherited", os.read(kept.fd, 9).decode(), kept.record.decode(), flush=True)
         os.write(store.take("into").fd, word.encode())
@@ -157,5 +160,31 @@ def test_a_relay_that_disconnects_at_once_does_not_end_the_running_one_for_long(
     with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as other:
         other.connect(str(path))
     assert process.line() == "inherited first record"
+    process.relay()
+    assert process.end() == 0
+
+
+def test_serve_ends_with_an_error_if_the_socket_for_the_handover_cannot_be_created(
+    path: Path,
+) -> None:
+    missing = path.parent / "missing" / "handoff"
+    command = [
+        sys.executable,
+        "-m",
+        "uinputrelay",
+        "serve",
+        f"--socket={path}",
+        f"--handoff={missing}",
+    ]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+    assert (done.returncode, done.stderr) == (
+        1,
+        f"uinputrelay: {missing}: No such file or directory\n",
+    )
+
+
+def test_a_relay_that_fails_after_it_was_alive_is_restarted(start: Start) -> None:
+    process = start("once")
+    assert process.line() == "inherited once record"
     process.relay()
     assert process.end() == 0

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from inputid import codes
 from uinputrelay import AbsInfo, DesiredNode, DesiredPeripheral, Snapshot
-from uinputrelay.discovery import InputNode
-from uinputrelay.matching import nodes_by_id
-from uinputrelay.mirrorednode import MirroredNode, NodeTarget
-from uinputrelay.wakepress import WakePresses
+from uinputrelay.engine._node import MirroredNode, NodeTarget
+from uinputrelay.engine._wakepress import WakePresses
+from uinputrelay.inputs._discovery import InputNode
+from uinputrelay.inputs._matching import nodes_by_id
 
 ADDRESS = "A0:AB:51:33:B7:12"
 PAD = Snapshot("Pad", 5, 1, 2, 3, types={codes.EV_KEY: (codes.BTN_GAMEPAD,)})

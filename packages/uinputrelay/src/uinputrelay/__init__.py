@@ -1,6 +1,8 @@
 """Virtual evdev nodes that keep their device number while the real device disconnects."""
 
-TYPE_CHECKING = False  # without the module typing, see descriptorstore.Kept
+from ._deprecated import ALIASES as _ALIASES
+
+TYPE_CHECKING = False  # without the module typing, see handover._store.Kept
 if TYPE_CHECKING:
     from .checks import InvalidValueError
     from .client import Client, SupersededError
@@ -35,13 +37,13 @@ else:
     def __getattr__(name: str) -> object:
         """Import a public name when it is first used."""
         if name not in _MODULES:
-            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+            return _ALIASES.lookup(__name__, name)
         from importlib import import_module
 
         return getattr(import_module(f"{__name__}.{_MODULES[name]}"), name)
 
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 __all__ = [
     "AbsInfo",

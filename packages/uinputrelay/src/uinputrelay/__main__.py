@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import sys
 
-TYPE_CHECKING = False  # without the module typing, see descriptorstore.Kept
+TYPE_CHECKING = False  # without the module typing, see handover._store.Kept
 if TYPE_CHECKING:
-    from .descriptorstore import DescriptorStore
+    from .handover._store import DescriptorStore
 
 
 def main() -> int:
@@ -16,7 +16,7 @@ def main() -> int:
     sys.modules.update({"ssl": None, "_hashlib": None})  # type: ignore[dict-item]
     command = next((argument for argument in sys.argv[1:] if not argument.startswith("-")), "")
     if command == "serve":
-        from .supervisor import Supervisor
+        from .handover._supervisor import Supervisor
 
         return Supervisor(_run).run()
     return _run()

@@ -7,7 +7,6 @@ import asyncio
 import json
 import logging
 import signal
-import socket
 import sys
 from collections.abc import Container, Sequence
 from contextlib import closing
@@ -16,17 +15,18 @@ from pathlib import Path
 import inputid
 from inputid import AXES, codes
 
-from . import __version__, checks, minors, privileges, protocol
+from . import __version__, _serve, checks, protocol
 from .checks import InvalidValueError
-from .daemon import Daemon, SocketInUseError, is_in_use, listen
-from .descriptorstore import HANDOFF, DescriptorStore
-from .discovery import Discovery, InputNode, udev_context
+from .daemon import SocketInUseError
 from .engine import Engine
-from .forwardingthread import COMPILED
-from .health import DIRECTORY, Health
-from .hidparents import Selection
-from .mirror import uinput_problem
+from .forwarding._thread import COMPILED
+from .handover._store import DescriptorStore
+from .health import DIRECTORY
+from .inputs._discovery import Discovery, InputNode
+from .inputs._ownership import Selection
+from .inputs._source import snapshot_of
 from .model import (
+    INPUT_MAJOR,
     Axis,
     DesiredNode,
     DesiredPeripheral,
@@ -36,11 +36,8 @@ from .model import (
     largest,
 )
 from .snapshot import Snapshot
-from .source import snapshot_of
-from .udevrule import UdevRule
 
 DEFAULT_PREFIX = "uinputrelay"
-CLIENTS = "clients"  # the name of the listening socket in the store
 RESPONSE_TIMEOUT = protocol.TIMEOUT - 1  # s; ends before the relay closes the connection
 
 
@@ -168,7 +165,7 @@ def _add_serve(serve: argparse.ArgumentParser) -> None:
         "72: tags are added before and applied after it",
     )
     _add_prefix(serve)
-    serve.set_defaults(run=_serve)
+    serve.set_defaults(run=_serve.serve)
 
 
 def _add_status(status: argparse.ArgumentParser) -> None:
@@ -332,43 +329,6 @@ def _run_until_stopped(engine: Engine, desired: DesiredState, *, print_path: boo
         engine.close()
 
 
-def _serve(options: argparse.Namespace) -> int:
-    store: DescriptorStore = options.store
-    handoff = options.handoff or f"{options.socket}.handoff"
-    udev_rule = UdevRule(options.udev_rule, options.phys_prefix) if options.udev_rule else None
-    if udev_rule is not None and not store.inherited:
-        udev_rule.install()  # takes seconds, during which the running relay still forwards events
-    # A relay that cannot create mirrors does not replace one that can.
-    if not store.inherited and not uinput_problem():
-        udev_context()  # takes a while too
-        store.take_over(handoff)
-    listener = _listen(store, Path(options.socket), options.owner)
-    store.socket(HANDOFF, lambda: listen(Path(handoff), kind=socket.SOCK_SEQPACKET)).close()
-    record = Path(f"{options.socket}.devices")
-    engine = Engine(
-        phys_prefix=options.phys_prefix, hid_record=record, store=store, udev_rule=udev_rule
-    )
-    health = Health(options.health)
-
-    def report_alive() -> None:
-        health.report(uinput_problem())
-        store.report_alive()
-
-    daemon = Daemon(
-        engine, options.socket, owner=options.owner, on_alive=report_alive, listener=listener
-    )
-    privileges.drop()
-    asyncio.run(_serve_until_stopped(daemon, store.channel))
-    return 0
-
-
-def _listen(store: DescriptorStore, path: Path, owner: int | None) -> socket.socket:
-    """Return the socket for clients: that of the earlier relay, unless its file was removed."""
-    if not is_in_use(path):
-        store.forget(CLIENTS)
-    return store.socket(CLIENTS, lambda: listen(path, owner))
-
-
 def _status(options: argparse.Namespace) -> int:
     observed = asyncio.run(asyncio.wait_for(_read_state(options.socket), RESPONSE_TIMEOUT))
     if options.json:
@@ -382,7 +342,7 @@ def _status(options: argparse.Namespace) -> int:
         elif not peripheral.nodes:
             print(peripheral.address, "has no input node yet")
     for minor in observed.placeholders:
-        print(f"{minors.INPUT_MAJOR}:{minor} is reserved and occupied by a placeholder")
+        print(f"{INPUT_MAJOR}:{minor} is reserved and occupied by a placeholder")
     return 0
 
 
@@ -415,22 +375,3 @@ async def _read_state(path: str) -> Observed:
     if not isinstance(message, Observed):
         raise message or ConnectionError(f"{path}: unexpected response")
     return message
-
-
-async def _serve_until_stopped(daemon: Daemon, parent: socket.socket | None) -> None:
-    """Serve until SIGTERM or SIGINT, or until the parent process has ended."""
-    task = asyncio.create_task(daemon.serve())
-    loop = asyncio.get_running_loop()
-
-    def end_with_parent(parent: socket.socket) -> None:
-        loop.remove_reader(parent)
-        task.cancel()
-
-    for number in (signal.SIGTERM, signal.SIGINT):
-        loop.add_signal_handler(number, task.cancel)
-    if parent is not None:
-        loop.add_reader(parent, end_with_parent, parent)
-    try:
-        await task
-    except asyncio.CancelledError:
-        return

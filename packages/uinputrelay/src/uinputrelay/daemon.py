@@ -69,6 +69,7 @@ class Daemon:
         self._connections: set[_Connection] = set()
         self._client: _Connection | None = None
         self._observed: Observed | None = None
+        self._digests: dict[str, str] = {}  # of the newest state -> as its client computes it
         self._listener = listener
 
     async def serve(self, ready: asyncio.Event | None = None) -> None:
@@ -193,6 +194,7 @@ class Daemon:
             await connection.writer.drain()
             return
         self._make_client(connection)
+        self._digests = protocol.digests(line, desired)
         self._engine.submit(desired)
 
     def _make_client(self, connection: _Connection) -> None:
@@ -215,7 +217,7 @@ class Daemon:
     async def _send_state(self, connection: _Connection) -> None:
         connection.outdated.clear()
         if self._observed is not None:
-            connection.writer.write(protocol.observed_line(self._observed))
+            connection.writer.write(protocol.observed_line(self._observed, self._digests))
             await connection.writer.drain()
 
     def _remove(self, connection: _Connection) -> None:

@@ -8,7 +8,6 @@ device number while the device disconnects and returns.
 
 from __future__ import annotations
 
-import hashlib
 import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -17,10 +16,11 @@ from typing import NamedTuple
 
 from inputid import codes
 
-from . import checks, limits
+from . import _formats, checks, limits
 from .checks import InvalidValueError
 from .snapshot import Snapshot, read_axis_code, read_codes
 
+INPUT_MAJOR = 13
 MAX_PERIPHERALS = 256
 MAX_NODES = 32  # per peripheral
 MAX_RESERVED = 1024
@@ -70,8 +70,8 @@ class DesiredPeripheral:
     lists the stored snapshots in a stable order. Input nodes that are not listed get mirrors too,
     but are not read until they are listed. ``axes`` maps ABS_* codes to settings. ``awake`` is True
     while the device is connected, False while it sleeps, and None if neither is certain. Its return
-    from a sleep causes one wake press (see ``wakepress``). With ``exclusive``, no other program on
-    the host receives events of the input nodes, also while no event is forwarded.
+    from a sleep causes one wake press (see ``engine._wakepress``). With ``exclusive``, no other
+    program on the host receives events of the input nodes, even while no event is forwarded.
     """
 
     address: str
@@ -86,6 +86,14 @@ class DesiredPeripheral:
 
     def __hash__(self) -> int:
         return hash((self.address, self.adapter, self.nodes, self.awake, self.exclusive))
+
+
+class MirrorId(NamedTuple):
+    """Identifies a mirror: the ``ordinal``-th of its device with this fingerprint, from 0."""
+
+    address: str
+    fingerprint: str
+    ordinal: int = 0
 
 
 class ReservedNumber(NamedTuple):
@@ -118,7 +126,7 @@ class DesiredState:
     @classmethod
     def from_mapping(cls, value: object) -> DesiredState:
         """Read the members of a JSON object; unknown ones are ignored. Raises InvalidValueError."""
-        members = checks.members(value, "desired")
+        members = _formats.members(value, "desired", _formats.STATE_MEMBERS)
         items = checks.items(members.get("peripherals", []), "peripherals", MAX_PERIPHERALS)
         peripherals = tuple(
             _read_peripheral(item, f"peripherals[{n}]") for n, item in enumerate(items)
@@ -133,11 +141,12 @@ class DesiredState:
     @property
     def digest(self) -> str:
         """16 hex digits that identify this state. Compare them with ``Observed.desired_digest``."""
-        return hashlib.sha256(self.to_json()).hexdigest()[:16]
+        return _formats.digest(self.to_mapping())
 
     def to_json(self) -> bytes:
         """Return the JSON object. Equal states have the same."""
-        return json.dumps(self.to_mapping(), sort_keys=True, separators=(",", ":")).encode()
+        members = self.to_mapping() | _formats.MARKER
+        return json.dumps(members, sort_keys=True, separators=(",", ":")).encode()
 
 
 @dataclass(frozen=True)
@@ -150,9 +159,9 @@ class NodeState:
     ``input_path`` is its path. ``replaced`` means that the device has returned with other input
     nodes and without this one, as after a firmware update; the client can stop listing it.
     ``reserved`` means that a number is reserved for the mirror. ``differences`` lists how the
-    mirror differs from the snapshot. Three counters start at 0 when the mirror is created and when
-    the relay is restarted: forwarded ``events``, ``reads`` for the read calls, and ``losses`` for
-    how often the kernel dropped events (SYN_DROPPED).
+    mirror differs from the snapshot. Four counters start at 0 when the mirror is created and when
+    the relay is restarted: forwarded ``events`` and ``frames``, ``reads`` for the read calls, and
+    ``losses`` for how often the kernel dropped events (SYN_DROPPED).
     """
 
     snapshot: Snapshot
@@ -169,6 +178,7 @@ class NodeState:
     reserved: bool = False
     reads: int = 0
     device: str = ""
+    frames: int = field(default=0, kw_only=True)
 
     def to_json(self) -> str:
         """Return the JSON object as one line of ASCII."""
@@ -192,12 +202,14 @@ class Observed:
     """The whole observed state.
 
     ``desired_digest`` is the digest of the desired state that was applied last, empty before the
-    first one. ``placeholders`` are the minor numbers that placeholder devices occupy.
+    first one. ``placeholders`` are the minor numbers that placeholder devices occupy. ``instance``
+    changes with each start of the relay.
     """
 
     peripherals: tuple[PeripheralState, ...] = ()
     placeholders: tuple[int, ...] = ()
     desired_digest: str = ""
+    instance: str = field(default="", compare=False, kw_only=True)
 
     def to_mapping(self) -> dict[str, object]:
         """Return the members of the JSON object."""
@@ -212,12 +224,14 @@ class Observed:
             ],
             "placeholders": list(self.placeholders),
             "desired_digest": self.desired_digest,
+            "instance": self.instance,
+            "wish": self.desired_digest,  # deprecated
         }
 
     @classmethod
     def from_mapping(cls, value: object) -> Observed:
         """Read the members of a JSON object; unknown ones are ignored. Raises InvalidValueError."""
-        members = checks.members(value, "observed")
+        members = _formats.members(value, "observed", _formats.STATE_MEMBERS)
         items = checks.items(members.get("peripherals", []), "peripherals", MAX_PERIPHERALS)
         minors = checks.items(members.get("placeholders", []), "placeholders", MAX_RESERVED)
         return cls(
@@ -226,6 +240,7 @@ class Observed:
             ),
             tuple(checks.integer(minor, "placeholders", 0, 1 << 20) for minor in minors),
             checks.text(members.get("desired_digest", ""), "desired_digest", 64),
+            instance=checks.text(members.get("instance", ""), "instance", 64),
         )
 
 
@@ -248,7 +263,7 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
 
 def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
     members = checks.members(value, where)
-    adapter, awake = members.get("adapter"), members.get("awake")
+    adapter, awake = members.get("adapter"), _formats.awake(members, where)
     items = checks.items(members.get("nodes", []), f"{where}.nodes", MAX_NODES)
     return DesiredPeripheral(
         address=_read_address(checks.member(members, "address", where), f"{where}.address"),
@@ -313,6 +328,9 @@ def _node_state_members(state: NodeState) -> dict[str, object]:
         **vars(state),
         "snapshot": state.snapshot.to_mapping(),
         "differences": list(state.differences),
+        # Deprecated.
+        **{old: getattr(state, new) for new, old in _formats.NODE_MEMBERS.items()},
+        "held_back": False,
     }
 
 
@@ -327,7 +345,7 @@ def _read_peripheral_state(value: object, where: str) -> PeripheralState:
 
 
 def _read_node_state(value: object, where: str) -> NodeState:
-    members = checks.members(value, where)
+    members = _formats.members(value, where, _formats.NODE_MEMBERS)
     items = checks.items(members.get("differences", []), f"{where}.differences", 256)
     snapshot = checks.member(members, "snapshot", where)
     return NodeState(
@@ -344,6 +362,7 @@ def _read_node_state(value: object, where: str) -> NodeState:
         events=_read_counter(members, "events", where),
         losses=_read_counter(members, "losses", where),
         reads=_read_counter(members, "reads", where),
+        frames=_read_counter(members, "frames", where),
         device=checks.text(members.get("device", ""), f"{where}.device", 64),
     )
 

@@ -6,22 +6,26 @@
             {"version": 1, "error": {"name": "too-large", "message": "..."}}
             {"version": 1, "pong": true}
 
-The client sends a ping when it has sent nothing else for PING_INTERVAL. The thread that forwards
-events has to respond before the relay sends the first state or a pong. So both sides notice a
-process or thread that hangs: they close a connection on which nothing arrives for TIMEOUT. Either
-side can be of an older version that does not know pings.
+The client sends a ping when it has sent nothing else for PING_INTERVAL. The engine's thread has to
+respond before the relay sends the first state or a pong. So both sides notice a process or thread
+that hangs: they close a connection on which nothing arrives for TIMEOUT. Either side can be of an
+older version that does not know pings.
 
-Both sides ignore unknown members, so members can be added without a new version. The meaning of a
-member only changes with the version. An invalid message does not change the state of the relay. The
-relay only closes the connection after a TIMEOUT and the errors too-large, superseded and
-not-permitted.
+A line with a state also has the marker ``format`` (see ``_formats``); ``version`` stays 1, because
+earlier releases refuse any other. Both sides ignore unknown members. The relay understands a client
+of format 1, which sends ``wish`` instead of ``desired``. If one side cannot understand the other,
+the error says which to update.
+
+An invalid message does not change the state of the relay. The relay only closes the connection
+after a TIMEOUT and the errors too-large, superseded and not-permitted.
 """
 
 from __future__ import annotations
 
 import json
+from collections.abc import Mapping
 
-from . import checks
+from . import _formats, checks
 from .checks import InvalidValueError
 from .model import DesiredState, Observed
 
@@ -36,6 +40,7 @@ UNKNOWN_VERSION = "unknown-version"
 INVALID = "invalid"
 SUPERSEDED = "superseded"
 NOT_PERMITTED = "not-permitted"
+_FORMAT_1 = "the relay is of an earlier release and cannot serve this client; update the relay"
 
 
 class MessageError(Exception):
@@ -49,12 +54,19 @@ class MessageError(Exception):
 
 def desired_line(desired: DesiredState) -> bytes:
     """Encode a desired state."""
-    return _encode({"desired": desired.to_mapping()})
+    return _encode({**_formats.MARKER, "desired": desired.to_mapping()})
 
 
-def observed_line(observed: Observed) -> bytes:
-    """Encode an observed state."""
-    return _encode({"observed": observed.to_mapping()})
+def observed_line(observed: Observed, digests: Mapping[str, str] | None = None) -> bytes:
+    """Encode an observed state. ``digests`` is the result of that function for the client."""
+    wish = (digests or {}).get(observed.desired_digest, observed.desired_digest)
+    return _encode({**_formats.MARKER, "observed": observed.to_mapping() | {"wish": wish}})
+
+
+def digests(line: bytes, desired: DesiredState) -> dict[str, str]:
+    """Map the digest of a valid request to the one that its client expects, if that differs."""
+    wish = json.loads(line).get("wish") if b'"wish"' in line else None
+    return {} if wish is None else {desired.digest: _formats.digest(wish)}
 
 
 def ping_line() -> bytes:
@@ -74,7 +86,7 @@ def error_line(error: MessageError) -> bytes:
 
 def read_request(line: bytes) -> DesiredState | None:
     """Decode a line of the client: a state, or None for a ping. Raises MessageError."""
-    message = _decode(line)
+    message = _decode(line, "relay")
     if "ping" in message:
         return None
     try:
@@ -85,14 +97,15 @@ def read_request(line: bytes) -> DesiredState | None:
 
 def read_response(line: bytes) -> Observed | MessageError | None:
     """Decode a line of the relay: a state, an error, or None for a pong. Raises MessageError."""
-    message = _decode(line)
+    message = _decode(line, "client")
     if "pong" in message:
         return None
     try:
         if "error" in message:
             error = checks.members(message["error"], "error")
             name = checks.text(checks.member(error, "name", "error"), "error.name", 64)
-            return MessageError(name, checks.text(error.get("message", ""), "error.message", 4096))
+            text = checks.text(error.get("message", ""), "error.message", 4096)
+            return MessageError(name, _FORMAT_1 if text == "message: wish is missing" else text)
         return Observed.from_mapping(checks.member(message, "observed", "message"))
     except InvalidValueError as error:
         raise MessageError(INVALID, str(error)) from None
@@ -102,7 +115,8 @@ def _encode(members: dict[str, object]) -> bytes:
     return json.dumps({"version": VERSION, **members}, separators=(",", ":")).encode() + b"\n"
 
 
-def _decode(line: bytes) -> dict[str, object]:
+def _decode(line: bytes, reader: str) -> dict[str, object]:
+    """Return the members of a message. ``reader`` is this side: relay or client."""
     try:
         message = json.loads(line)
     except (ValueError, RecursionError) as error:
@@ -112,4 +126,9 @@ def _decode(line: bytes) -> dict[str, object]:
     if type(message.get("version")) is not int or message["version"] != VERSION:
         version = checks.printable(message.get("version"))
         raise MessageError(UNKNOWN_VERSION, f"expected version {VERSION}, got {version}")
-    return message
+    try:
+        return _formats.members(message, "message", {"desired": "wish"})
+    except _formats.LaterFormatError as error:
+        raise MessageError(UNKNOWN_VERSION, f"{error}; update the {reader}") from None
+    except InvalidValueError as error:
+        raise MessageError(INVALID, str(error)) from None

@@ -13,7 +13,7 @@ from typing import NamedTuple
 import inputid
 from inputid import codes
 
-from . import checks, limits
+from . import _formats, checks, limits
 from .checks import InvalidValueError
 
 MAX_NAME = 256  # characters; HID drivers cut names to 128, and no other driver has longer names
@@ -129,7 +129,7 @@ class Snapshot:
 
         ``where`` is the path of the object in the JSON document, for error messages.
         """
-        members = checks.members(value, where)
+        members = _formats.members(value, where)
         ids = checks.items(checks.member(members, "id", where), f"{where}.id", 4)
         if len(ids) != 4:
             raise InvalidValueError(f"{where}.id: expected [bus, vendor, product, version]")
@@ -150,7 +150,7 @@ class Snapshot:
 
     def to_json(self) -> str:
         """Return the JSON object as one line of ASCII."""
-        return json.dumps(self.to_mapping(), separators=(",", ":"))
+        return json.dumps(self.to_mapping() | _formats.MARKER, separators=(",", ":"))
 
     @classmethod
     def from_json(cls, text: str | bytes) -> Snapshot:

@@ -23,11 +23,11 @@ from uinputrelay import (
     Snapshot,
     kernel,
 )
-from uinputrelay.discovery import InputNode
 from uinputrelay.engine import Engine
-from uinputrelay.hidparents import Select, Selection
-from uinputrelay.mirror import Mirror
-from uinputrelay.mirrorspec import MirrorSpec
+from uinputrelay.inputs._discovery import InputNode
+from uinputrelay.inputs._ownership import Select, Selection
+from uinputrelay.mirrors._spec import MirrorSpec
+from uinputrelay.mirrors._uinput import Mirror
 from uinputrelay.model import Axis, NodeState, ReservedNumber
 
 Event = tuple[int, int, int]

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from uinputrelay import DesiredPeripheral
-from uinputrelay.hidparents import select_by_address
+from uinputrelay.inputs._ownership import select_by_address
 
 from .devices import ADDRESS, OTHER, Bench, wait_until
 from .uhid import ADAPTER, Emulate, dualsense, keyboard

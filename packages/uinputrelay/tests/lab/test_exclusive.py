@@ -6,7 +6,8 @@ import os
 from dataclasses import replace
 
 import pytest
-from uinputrelay import DesiredPeripheral, kernel
+from uinputrelay import DesiredPeripheral
+from uinputrelay.kernel import _ioctls
 
 from .devices import (
     ADDRESS,
@@ -126,13 +127,13 @@ def test_the_grab_of_another_program_is_reported_and_retried(
 ) -> None:
     source = plug(gamepad())
     other = read(source.path)
-    kernel.set_grab(other.fd, True)
+    _ioctls.set_grab(other.fd, True)
     bench.apply(ALONE)
     bench.until(lambda _: bench.nodes()[0].error != "", "the error")
     assert bench.nodes()[0].error == (
         f"{source.path}: [Errno 16] another process has grabbed it (EVIOCGRAB)"
     )
-    kernel.set_grab(other.fd, False)
+    _ioctls.set_grab(other.fd, False)
     bench.until(lambda _: bench.nodes()[0].error == "", "the grab")
     source.frame(key(BTN_SOUTH, 1))
     assert other.events() == []
@@ -142,7 +143,7 @@ def _is_grabbed(path: str) -> bool:
     """Return whether a process has grabbed a node."""
     fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
     try:
-        kernel.set_grab(fd, True)
+        _ioctls.set_grab(fd, True)
     except OSError:
         return True
     finally:

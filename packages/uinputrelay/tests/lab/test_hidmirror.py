@@ -11,10 +11,11 @@ from pathlib import Path
 
 import pytest
 from inputid import codes
-from uinputrelay import AbsInfo, Snapshot, kernel
-from uinputrelay.hidmirror import HidMirror, continue_mirror, create_mirror
-from uinputrelay.mirror import Mirror
-from uinputrelay.mirrorspec import mirror_spec
+from uinputrelay import AbsInfo, Snapshot
+from uinputrelay.kernel import _ioctls
+from uinputrelay.mirrors._keyboard import HidMirror, continue_mirror, create_mirror
+from uinputrelay.mirrors._spec import mirror_spec
+from uinputrelay.mirrors._uinput import Mirror
 
 from .devices import (
     KEY_A,
@@ -103,7 +104,7 @@ def test_another_process_can_continue_with_the_mirror(earlier: Mirror, read: Rea
     reader = read(earlier.path)
     sysname = earlier.device.rpartition("/")[2]
     mirror = continue_mirror(mirror_spec(KEYBOARD), PHYS, os.dup(earlier.owner), sysname)
-    os.write(mirror.fd, kernel.encode([key(KEY_A, 1), SYN]))
+    os.write(mirror.fd, _ioctls.encode([key(KEY_A, 1), SYN]))
     assert (mirror.device, mirror.path) == (earlier.device, earlier.path)
     assert reader.events() == [key(KEY_A, 1), SYN]
     assert mirror.state().keys == {KEY_A}
@@ -113,8 +114,8 @@ def test_another_process_can_continue_with_the_mirror(earlier: Mirror, read: Rea
 def test_a_grab_by_a_reader_does_not_stop_the_relay(read: Read) -> None:
     with closing(create_mirror(mirror_spec(KEYBOARD), PHYS)) as mirror:
         reader = read(mirror.path)
-        kernel.set_grab(reader.fd, True)
-        os.write(mirror.fd, kernel.encode([key(codes.KEY_ENTER, 1), SYN]))
+        _ioctls.set_grab(reader.fd, True)
+        os.write(mirror.fd, _ioctls.encode([key(codes.KEY_ENTER, 1), SYN]))
         assert reader.events() == [key(codes.KEY_ENTER, 1), SYN]
 
 
@@ -125,6 +126,6 @@ def test_a_mirror_and_its_replacement_are_not_confused(read: Read) -> None:
         assert old.device != new.device
         old.destroy()
         reader = read(new.path)
-        os.write(new.fd, kernel.encode([key(KEY_A, 1), SYN]))
+        os.write(new.fd, _ioctls.encode([key(KEY_A, 1), SYN]))
         assert reader.events() == [key(KEY_A, 1), SYN]
         new.destroy()

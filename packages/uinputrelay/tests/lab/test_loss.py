@@ -6,7 +6,7 @@ import random
 from itertools import groupby
 
 import pytest
-from uinputrelay import kernel
+from uinputrelay.kernel import _ioctls
 
 from .devices import (
     BTN_SOUTH,
@@ -94,8 +94,8 @@ def test_contacts_are_synchronized_after_a_loss(bench: Bench, plug: Plug, read: 
     assert bench.nodes()[0].losses >= 1
     device = read(source.path)
     for code in (0x35, 0x36, 0x39):
-        assert kernel.slots(reader.fd, code, 5) == kernel.slots(device.fd, code, 5)
-    assert kernel.slots(reader.fd, 0x39, 5) == (-1, -1, 9, 1999, -1)
+        assert _ioctls.slots(reader.fd, code, 5) == _ioctls.slots(device.fd, code, 5)
+    assert _ioctls.slots(reader.fd, 0x39, 5) == (-1, -1, 9, 1999, -1)
     reader.events()
     source.frame(axis(0x35, 56))
     bench.step_until_idle()

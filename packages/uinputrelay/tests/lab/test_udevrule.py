@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from inputid import codes
 from uinputrelay import Snapshot
-from uinputrelay.mirror import Mirror
-from uinputrelay.mirrorspec import mirror_spec
-from uinputrelay.udevrule import PROPERTY, UdevRule
+from uinputrelay.mirrors._spec import mirror_spec
+from uinputrelay.mirrors._udevrule import PROPERTY, UdevRule
+from uinputrelay.mirrors._uinput import Mirror
 
 from .devices import ADDRESS, PREFIX, wait_until
 from .uhid import Emulate, keyboard

@@ -1,0 +1,77 @@
+"""Start the daemon of ``uinputrelay serve``, with what an earlier relay has handed over."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import signal
+import socket
+from pathlib import Path
+
+from .daemon import Daemon, is_in_use, listen
+from .engine import Engine
+from .handover import _privileges
+from .handover._store import HANDOFF, DescriptorStore
+from .health import Health
+from .inputs._discovery import udev_context
+from .mirrors._udevrule import UdevRule
+from .mirrors._uinput import uinput_problem
+
+CLIENTS = "clients"  # the name of the listening socket in the store
+
+
+def serve(options: argparse.Namespace) -> int:
+    """Serve with the options of the command, and return its exit status."""
+    store: DescriptorStore = options.store
+    handoff = options.handoff or f"{options.socket}.handoff"
+    udev_rule = UdevRule(options.udev_rule, options.phys_prefix) if options.udev_rule else None
+    if udev_rule is not None and not store.inherited:
+        udev_rule.install()  # takes seconds, during which the running relay still forwards events
+    # A relay that cannot create mirrors does not replace one that can.
+    if not store.inherited and not uinput_problem():
+        udev_context()  # takes a while too
+        store.take_over(handoff)
+    listener = _listen(store, Path(options.socket), options.owner)
+    store.socket(HANDOFF, lambda: listen(Path(handoff), kind=socket.SOCK_SEQPACKET)).close()
+    record = Path(f"{options.socket}.devices")
+    engine = Engine(
+        phys_prefix=options.phys_prefix, hid_record=record, store=store, udev_rule=udev_rule
+    )
+    health = Health(options.health)
+
+    def report_alive() -> None:
+        health.report(uinput_problem())
+        store.report_alive()
+
+    daemon = Daemon(
+        engine, options.socket, owner=options.owner, on_alive=report_alive, listener=listener
+    )
+    _privileges.drop()
+    asyncio.run(_serve_until_stopped(daemon, store.channel))
+    return 0
+
+
+def _listen(store: DescriptorStore, path: Path, owner: int | None) -> socket.socket:
+    """Return the socket for clients: that of the earlier relay, unless its file was removed."""
+    if not is_in_use(path):
+        store.forget(CLIENTS)
+    return store.socket(CLIENTS, lambda: listen(path, owner))
+
+
+async def _serve_until_stopped(daemon: Daemon, parent: socket.socket | None) -> None:
+    """Serve until SIGTERM or SIGINT, or until the parent process has ended."""
+    task = asyncio.create_task(daemon.serve())
+    loop = asyncio.get_running_loop()
+
+    def end_with_parent(parent: socket.socket) -> None:
+        loop.remove_reader(parent)
+        task.cancel()
+
+    for number in (signal.SIGTERM, signal.SIGINT):
+        loop.add_signal_handler(number, task.cancel)
+    if parent is not None:
+        loop.add_reader(parent, end_with_parent, parent)
+    try:
+        await task
+    except asyncio.CancelledError:
+        return

@@ -1,0 +1,141 @@
+"""Create mirrors and placeholders with the planned minor numbers.
+
+If another program creates an input device at the same time, the kernel may assign another number
+than planned. The factory then makes a new plan.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Mapping, Sequence
+
+from ..mirrors import _numbers
+from ..mirrors._keyboard import create_mirror
+from ..mirrors._spec import PLACEHOLDER, mirror_spec
+from ..mirrors._uinput import Mirror
+from ..model import MirrorId, ReservedNumber
+from ._kept import KeptMirrors
+from ._node import MirroredNode
+
+_log = logging.getLogger(__name__)
+
+MAX_PLANS = 8  # per call; more than one is needed if other programs create devices at the same time
+
+
+class MirrorFactory:
+    """Creates missing mirrors, and owns the placeholders.
+
+    The phys of every device starts with ``prefix``. ``uinput`` is the path of /dev/uinput. ``kept``
+    has the devices of an earlier relay, and keeps the new ones.
+    """
+
+    def __init__(self, prefix: str, uinput: str, kept: KeptMirrors) -> None:
+        self._prefix = prefix
+        self._uinput = uinput
+        self._kept = kept
+        self._placeholders = {device.minor: device for device in kept.restore_placeholders()}
+        self._error = ""
+
+    @property
+    def placeholders(self) -> tuple[int, ...]:
+        """The minors that placeholders occupy."""
+        return tuple(sorted(self._placeholders))
+
+    def create_missing(
+        self, nodes: Mapping[MirrorId, MirroredNode], reserved: Sequence[ReservedNumber]
+    ) -> bool:
+        """Create a mirror for each node without one, and placeholders for free reserved numbers.
+
+        Return False if device numbers could not be allocated. If a single mirror cannot be created,
+        the ``error`` of its node says why.
+        """
+        try:
+            done = self._execute_plans(nodes, reserved)
+            error = "" if done else "other programs keep creating input devices"
+        except OSError as failure:
+            error = str(failure)
+        if error and error != self._error:
+            _log.warning("cannot allocate device numbers: %s; retrying", error)
+        self._error = error
+        return not error
+
+    def _execute_plans(
+        self, nodes: Mapping[MirrorId, MirroredNode], reserved: Sequence[ReservedNumber]
+    ) -> bool:
+        """Make and execute plans until no device is missing. Raises OSError for a placeholder."""
+        failed: set[MirrorId] = set()
+        for _ in range(MAX_PLANS):
+            missing = [k for k, n in nodes.items() if n.mirror is None and k not in failed]
+            own = frozenset(self._placeholders)
+            steps = _numbers.plan(_numbers.used_minors() - own, own, reserved, missing)
+            if not steps or self._execute(steps, nodes, reserved, failed):
+                return True
+        return False
+
+    def close(self) -> None:
+        """Close the placeholders. They stay if another process keeps them."""
+        for placeholder in self._placeholders.values():
+            placeholder.close()
+        self._placeholders.clear()
+
+    def _execute(
+        self,
+        steps: Sequence[_numbers.Step],
+        nodes: Mapping[MirrorId, MirroredNode],
+        reserved: Sequence[ReservedNumber],
+        failed: set[MirrorId],
+    ) -> bool:
+        """Execute a plan. Return False if the kernel assigned another number than planned."""
+        temporary: list[Mirror] = []
+        try:
+            for step in steps:
+                if isinstance(step, _numbers.DestroyPlaceholder):
+                    self._placeholders.pop(step.minor).destroy()
+                elif isinstance(step, _numbers.CreateMirror):
+                    if not self._create_mirror(step, nodes[step.mirror_id], reserved, failed):
+                        return False
+                elif not self._occupy(step, temporary):
+                    return False
+        finally:
+            for device in temporary:
+                device.close()
+        return True
+
+    def _occupy(
+        self, step: _numbers.CreatePlaceholder | _numbers.CreateTemporary, temporary: list[Mirror]
+    ) -> bool:
+        device = Mirror(PLACEHOLDER, f"{self._prefix}/placeholder/{step.minor}", self._uinput)
+        if isinstance(step, _numbers.CreatePlaceholder) and device.minor == step.minor:
+            self._placeholders[step.minor] = device
+            self._kept.keep_placeholder(device)
+        else:
+            temporary.append(device)
+        return device.minor == step.minor
+
+    def _create_mirror(
+        self,
+        step: _numbers.CreateMirror,
+        node: MirroredNode,
+        reserved: Sequence[ReservedNumber],
+        failed: set[MirrorId],
+    ) -> bool:
+        phys = f"{self._prefix}/{step.mirror_id.address}/{node.index}"
+        try:
+            mirror = create_mirror(mirror_spec(node.snapshot), phys, self._uinput)
+        except OSError as error:
+            node.lack_mirror(error)
+            failed.add(step.mirror_id)
+            return False
+        if mirror.minor != step.minor and _is_for_another(step.mirror_id, mirror.minor, reserved):
+            mirror.close()
+            return False
+        self._kept.keep(mirror, step.mirror_id, node.index, node.snapshot)
+        node.set_mirror(mirror)
+        _log.info("%s: %s mirrors %r", step.mirror_id.address, mirror.path, node.snapshot.name)
+        return mirror.minor == step.minor
+
+
+def _is_for_another(mirror_id: MirrorId, minor: int, reserved: Sequence[ReservedNumber]) -> bool:
+    """Return whether a minor is reserved, but not for this mirror."""
+    is_reserved = any(number.minor == minor for number in reserved)
+    return is_reserved and minor not in _numbers.reserved_minors(mirror_id, reserved)

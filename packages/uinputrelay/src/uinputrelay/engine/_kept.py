@@ -1,0 +1,184 @@
+"""Continue with the mirrors, the input nodes and the desired state of an earlier relay.
+
+Each mirror is kept with its id, its index and its snapshot, and each open input node with the id of
+its mirror, so that identical nodes of one device are not confused. An input node that is grabbed
+stays so. Grabbing it again would let other programs receive events for some milliseconds.
+"""
+
+from __future__ import annotations
+
+import json
+import logging
+import os
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import partial
+
+from .. import _formats, checks
+from ..handover._store import DescriptorStore
+from ..inputs._discovery import InputNode
+from ..inputs._source import Source
+from ..mirrors._keyboard import continue_mirror
+from ..mirrors._spec import PLACEHOLDER, MirrorSpec, mirror_spec
+from ..mirrors._uinput import Mirror
+from ..model import MAX_ADDRESS, DesiredState, MirrorId
+from ..snapshot import Snapshot
+
+_log = logging.getLogger(__name__)
+
+_DESIRED = "desired state"
+_MIRROR = "mirror "
+_PLACEHOLDER = "placeholder "
+_INPUT = "input "
+
+
+@dataclass(frozen=True)
+class KeptMirror:
+    """A mirror of an earlier relay. ``index`` is the last part of its phys."""
+
+    mirror_id: MirrorId
+    index: int
+    snapshot: Snapshot
+    mirror: Mirror
+
+
+class KeptMirrors:
+    """Keeps the mirrors and placeholders, whose phys starts with ``prefix``."""
+
+    def __init__(self, store: DescriptorStore, prefix: str) -> None:
+        self._store = store
+        self._prefix = prefix
+
+    def keep(self, mirror: Mirror, mirror_id: MirrorId, index: int, snapshot: Snapshot) -> None:
+        """Keep a new mirror until it is destroyed."""
+        record = {
+            "address": mirror_id.address,
+            "ordinal": mirror_id.ordinal,
+            "index": index,
+            "snapshot": snapshot.to_mapping(),
+            **_formats.MARKER,
+        }
+        self._keep(f"{_MIRROR}{mirror.device}", mirror, json.dumps(record).encode())
+
+    def keep_placeholder(self, placeholder: Mirror) -> None:
+        """Keep a placeholder until it is destroyed."""
+        self._keep(f"{_PLACEHOLDER}{placeholder.minor}", placeholder)
+
+    def _keep(self, name: str, device: Mirror, record: bytes = b"") -> None:
+        self._store.keep(name, device.owner, record)
+        device.on_destroy = partial(self._store.forget, name)
+
+    def restore(self) -> Iterator[KeptMirror]:
+        """Yield each mirror of the earlier relay. Those that cannot be used are destroyed."""
+        for name, kept in self._store.take_all(_MIRROR):
+            try:
+                mirror_id, index, snapshot = _read_mirror(kept.record)
+            except ValueError as error:
+                _log.warning("cannot continue with a mirror: %s", error)
+                os.close(kept.fd)
+                self._store.forget(name)
+                continue
+            phys = f"{self._prefix}/{mirror_id.address}/{index}"
+            mirror = self._restore(name, kept.fd, mirror_spec(snapshot), phys)
+            if mirror is not None:
+                yield KeptMirror(mirror_id, index, snapshot, mirror)
+
+    def restore_placeholders(self) -> Iterator[Mirror]:
+        """Yield each placeholder of the earlier relay."""
+        for name, kept in self._store.take_all(_PLACEHOLDER):
+            phys = f"{self._prefix}/placeholder/{name.removeprefix(_PLACEHOLDER)}"
+            placeholder = self._restore(name, kept.fd, PLACEHOLDER, phys)
+            if placeholder is not None:
+                yield placeholder
+
+    def _restore(self, name: str, fd: int, spec: MirrorSpec, phys: str) -> Mirror | None:
+        """Return a device of the earlier relay, or None if it is not as expected."""
+        try:
+            # The name of a mirror ends with that of its input device.
+            device = continue_mirror(spec, phys, fd, name.rpartition("/")[2])
+        except OSError as error:
+            _log.warning("cannot continue with %s: %s", phys, error)
+            self._store.forget(name)
+            return None
+        device.on_destroy = partial(self._store.forget, name)
+        return device
+
+
+class KeptInputs:
+    """Opens input nodes, and keeps them until they are closed."""
+
+    def __init__(self, store: DescriptorStore) -> None:
+        self._store = store
+        self._records: dict[str, tuple[MirrorId, bool]] = {}
+        for name in store.names(_INPUT):
+            try:
+                self._records[name] = _read_input(store.inherited[name].record)
+            except ValueError as error:
+                _log.warning("cannot continue with %s, which is opened again: %s", name, error)
+                store.forget(name)
+
+    def open(self, node: InputNode, mirror_id: MirrorId, snapshot: Snapshot) -> Source:
+        """Open an input node, or continue with its events. Raises OSError or WrongDeviceError."""
+        name = f"{_INPUT}{node.sysfs_path}"
+        kept = self._store.take(name)
+        source = Source(node.path, node.identity, snapshot, kept)
+        if kept is not None and source.is_continued:
+            source.is_exclusive = self._records[name][1]
+
+        def keep() -> None:
+            record = {"mirror": mirror_id, "exclusive": source.is_exclusive, **_formats.MARKER}
+            self._store.keep(name, source.fd, json.dumps(record).encode())
+
+        keep()
+        source.on_exclusive = keep
+        source.on_close = partial(self._store.forget, name)
+        return source
+
+    def attached(self) -> dict[str, MirrorId]:
+        """Map the sysfs path of each input node that is not opened again yet to its mirror."""
+        names = self._store.names(_INPUT)
+        return {name.removeprefix(_INPUT): self._records[name][0] for name in names}
+
+    def close_others(self) -> None:
+        """Close the input nodes of the earlier relay that have not been opened."""
+        for name in self._store.names(_INPUT):
+            self._store.forget(name)
+
+
+def keep_desired(store: DescriptorStore, desired: DesiredState) -> None:
+    """Keep the desired state, which is in effect until a client sends another one."""
+    store.keep_data(_DESIRED, desired.to_json())
+
+
+def restore_desired(store: DescriptorStore) -> DesiredState | None:
+    """Return the desired state of the earlier relay, or None without one."""
+    data = store.take_data(_DESIRED)
+    try:
+        return DesiredState.from_mapping(json.loads(data)) if data else None
+    except ValueError as error:
+        _log.warning("cannot continue with the desired state: %s", error)
+        return None
+
+
+def _read_mirror(record: bytes) -> tuple[MirrorId, int, Snapshot]:
+    """Return the id, the index and the snapshot of a mirror. Raises ValueError."""
+    members = _formats.members(json.loads(record), "mirror")
+    snapshot = Snapshot.from_mapping(members.get("snapshot"))
+    address = checks.text(members.get("address"), "mirror.address", MAX_ADDRESS)
+    ordinal, index = (
+        checks.integer(members.get(name), f"mirror.{name}", *checks.UINT16)
+        for name in ("ordinal", "index")
+    )
+    return MirrorId(address, snapshot.fingerprint, ordinal), index, snapshot
+
+
+def _read_input(record: bytes) -> tuple[MirrorId, bool]:
+    """Return the mirror of an input node, and whether the node is grabbed. Raises ValueError."""
+    members = _formats.members(json.loads(record), "input")
+    address, fingerprint, ordinal = checks.items(members.get("mirror"), "input.mirror", 3)
+    mirror_id = MirrorId(
+        checks.text(address, "input.mirror", MAX_ADDRESS),
+        checks.text(fingerprint, "input.mirror", 64),
+        checks.integer(ordinal, "input.mirror", *checks.UINT16),
+    )
+    return mirror_id, checks.boolean(members.get("exclusive"), "input.exclusive")

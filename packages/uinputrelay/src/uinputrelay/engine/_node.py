@@ -1,0 +1,369 @@
+"""One mirrored node: its mirror, and its input node while the device is connected.
+
+    no mirror ---> disconnected ---> not read <---> read
+                        ^                |            |
+                        +----------------+------------+
+
+Without a mirror, ``error`` says why. The input node is not read while none of its event types is
+desired. It is closed then, unless it is desired exclusively: then it stays grabbed, with an event
+mask that lets nothing pass.
+
+While the input node is read, a thread of its own forwards the events. Each method that uses the
+forwarder or the queue of the input node first calls ``pause``. The engine calls ``resume``.
+"""
+
+from __future__ import annotations
+
+import errno
+import logging
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+
+from inputid import codes
+
+from ..forwarding._deadzones import dead_zones
+from ..forwarding._forwarder import Forwarder
+from ..forwarding._thread import ForwardingThread
+from ..handover._store import DescriptorStore
+from ..inputs._discovery import InputNode
+from ..inputs._source import Source, WrongDeviceError
+from ..kernel._restpositions import StillPeriods, rest_positions
+from ..mirrors._uinput import Mirror
+from ..model import MirrorId, NodeState
+from ..snapshot import Snapshot
+from ._kept import KeptInputs
+from ._plan import Node, NodeTarget, with_rests
+
+_log = logging.getLogger(__name__)
+
+# Attempts to grab an input node, which are about 0.1 s apart. A container can write to the mirror,
+# and must not be able to postpone the grab forever.
+MAX_POSTPONED = 50
+
+
+class MirroredNode:
+    """A snapshot with its mirror and forwarder, and with its input node while that exists.
+
+    ``index`` is the last part of the mirror's phys. ``was_desired`` is set once the desired state
+    has listed the node. ``before_start`` is called once, before the first event is read.
+    ``replaced`` and ``reserved`` are explained in ``NodeState``. ``awaits_release`` means that the
+    input node cannot be grabbed yet, because a key is pressed. ``inputs`` keeps the open input node
+    for a later relay.
+    """
+
+    def __init__(
+        self,
+        mirror_id: MirrorId,
+        snapshot: Snapshot,
+        index: int,
+        inputs: KeptInputs | None = None,
+    ) -> None:
+        self.mirror_id = mirror_id
+        self.snapshot = snapshot
+        self.index = index
+        self.was_desired = False
+        self.replaced = self.reserved = False
+        self.awaits_release = False
+        self.target = NodeTarget()
+        self.mirror: Mirror | None = None
+        self.forwarder: Forwarder | None = None
+        self.input_node: InputNode | None = None
+        self.source: Source | None = None
+        self.error = ""
+        self.before_start: Callable[[], None] | None = None
+        self._inputs = inputs or KeptInputs(DescriptorStore())
+        self._thread: ForwardingThread | None = None
+        self._applied: tuple[NodeTarget, Snapshot] | None = None
+        self._grabs_postponed = 0
+        self._last_detached = ""  # sysfs may still list it after a read returned ENODEV
+        self._flats: dict[int, int] = {}
+        self._still_periods = StillPeriods(snapshot)
+
+    @property
+    def address(self) -> str:
+        """The address of the peripheral."""
+        return self.mirror_id.address
+
+    @property
+    def is_read(self) -> bool:
+        """Whether events of the input node are being forwarded."""
+        return self.source is not None and self.target.is_read
+
+    def resume(self, on_end: Callable[[MirroredNode, Source, OSError | None], None]) -> None:
+        """Start the thread, if events are desired. After a failure, set ``error``.
+
+        ``ForwardingThread`` explains ``on_end``.
+        """
+        source, forwarder = self.source, self.forwarder
+        if self._thread or source is None or forwarder is None or not forwarder.is_forwarding:
+            return
+        try:
+            self._thread = ForwardingThread(source.fd, forwarder, partial(on_end, self, source))
+        except (OSError, RuntimeError) as error:
+            self._fail(f"cannot start forwarding: {error}")
+
+    def pause(self) -> None:
+        """End the thread. The kernel queues the events until ``resume``."""
+        thread, self._thread = self._thread, None
+        if thread is not None:
+            thread.stop()
+
+    def forward_batch(self) -> None:
+        """Forward one batch of events in the calling thread, if there is one. Raises OSError."""
+        self.pause()
+        if self.forwarder is not None:
+            with suppress(BlockingIOError):
+                self.forwarder.forward()
+
+    def set_before_start(self, call: Callable[[], None]) -> None:
+        """Call this once, before the first event of the attached input node is read."""
+        self.before_start = call
+
+    def set_before_next(self, call: Callable[[], None] | None) -> None:
+        """Call this once, before the next events are forwarded. None cancels an earlier call."""
+        if self.forwarder is not None and (call or self.forwarder.before_next):
+            self.pause()
+            self.forwarder.before_next = call
+
+    def use_stored(self, snapshot: Snapshot) -> None:
+        """Use the client's snapshot, with the rest positions that were found since."""
+        self.snapshot = with_rests(snapshot, self.snapshot)
+
+    def facts(self) -> Node:
+        """Return what a plan needs to know about this node."""
+        flags = (self.was_desired, self.replaced, self.reserved)
+        return Node(self.snapshot, self.index, self.input_node, self.target, *flags)
+
+    def follow(self, planned: Node, *, renew: bool) -> list[Mirror]:
+        """Become the planned node, except for its input node. With ``renew``, return the mirror."""
+        self.use_stored(planned.snapshot)
+        taken = self.take_mirror() if renew else []
+        self.target, self.was_desired = planned.target, planned.was_desired
+        self.replaced, self.reserved = planned.replaced, planned.reserved
+        return taken
+
+    def look_for_rests(self, now: float) -> None:
+        """Observe whether the device is still. ``now`` is in seconds.
+
+        This reads the state of the mirror, since reading the pressed keys of the input node would
+        discard its queued events.
+        """
+        if self.is_read and self.mirror is not None and self._still_periods.has_axes:
+            self._still_periods.observe(self.mirror.state(), now)
+
+    def _set_rests(self, forwarder: Forwarder) -> None:
+        """Use the rest positions that were found while the device was connected."""
+        rests = self._still_periods.new_rests()
+        if rests:
+            self.snapshot = replace(self.snapshot, rests=rests)
+            forwarder.rests = rest_positions(self.snapshot)
+
+    def set_mirror(self, mirror: Mirror) -> None:
+        """Use this new mirror."""
+        self.mirror = mirror
+        self._flats = {}
+        self.forwarder = Forwarder(mirror, rest_positions(self.snapshot))
+        self.error = ""
+
+    def lack_mirror(self, error: OSError) -> None:
+        """Note why the mirror could not be created."""
+        if not self.error:
+            _log.warning("%s: cannot create the mirror: %s", self.address, error)
+        self.error = f"cannot create the mirror: {error}"
+
+    def take_mirror(self) -> list[Mirror]:
+        """Remove the mirror from this node, if it has one. The input node stays open."""
+        if self.mirror is None or self.forwarder is None:
+            return []
+        self.pause()
+        if self.is_read:
+            self._set_rests(self.forwarder)
+        taken, self.mirror, self.forwarder = self.mirror, None, None
+        return [taken]
+
+    def attach(self, input_node: InputNode) -> bool:
+        """Use this input node. Return False if it is already attached or was just detached."""
+        attached = self.input_node.sysfs_path if self.input_node else ""
+        if input_node.sysfs_path in (attached, self._last_detached):
+            return False
+        self.detach()
+        self.input_node = input_node
+        self.replaced = False
+        _log.info("%s: connected as %s (%r)", self.address, input_node.path, self.snapshot.name)
+        return True
+
+    def detach(self) -> None:
+        """Close the input node, and release all keys, contacts and axes of the mirror."""
+        if self.input_node is None:
+            return
+        _log.info("%s: disconnected from %s", self.address, self.input_node.path)
+        self._last_detached = self.input_node.sysfs_path
+        self.input_node = None
+        self.error = ""
+        self.before_start, self.awaits_release = None, False
+        self._grabs_postponed = 0
+        self._close_source()
+
+    def press_now(self) -> None:
+        """Send a wake press to the mirror, if the input node is being read."""
+        if self.is_read and self.forwarder is not None:
+            self.pause()
+            self.forwarder.press(codes.KEY_UNKNOWN)
+
+    def reconcile(self) -> None:
+        """Read the input node as ``target`` requires. After a failure, set ``error``."""
+        try:
+            if not self._forwards_as_desired():
+                self.pause()
+                self._apply_target()
+        except WrongDeviceError as error:
+            self._fail(str(error))
+        except OSError as error:
+            self.fail(error)
+
+    def _forwards_as_desired(self) -> bool:
+        """Return whether the thread can continue. Programs of the host can change the axes."""
+        return (
+            self._thread is not None
+            and self.source is not None
+            and self._applied == (self.target, self.snapshot)
+            and self.source.is_exclusive == self.target.exclusive
+            and self.source.has_axes(self.target.axes)
+        )
+
+    def _apply_target(self) -> None:
+        if self.forwarder is None or self.mirror is None or self.input_node is None:
+            return
+        flats = self._desired_flats()
+        self.forwarder.set_dead_zones(dead_zones(self.snapshot, flats))
+        if self.target.is_read or self.target.exclusive:
+            self._read(self.forwarder, self.mirror, self.source or self._open(self.input_node))
+        else:
+            self._stop_reading()
+        self._copy_flats(self.mirror, flats)
+        self._applied = self.target, self.snapshot
+        self.error = ""
+
+    def _open(self, input_node: InputNode) -> Source:
+        """Open the input node."""
+        self.source = source = self._inputs.open(input_node, self.mirror_id, self.snapshot)
+        source.set_axes(self.target.axes, source.discard)
+        return source
+
+    def _read(self, forwarder: Forwarder, mirror: Mirror, source: Source) -> None:
+        """Forward the desired event types."""
+        if self.target.is_read and not forwarder.is_forwarding:
+            self._still_periods = StillPeriods(self.snapshot)
+            call, self.before_start = self.before_start, None
+            if call is not None:
+                call()
+        elif forwarder.is_forwarding and not self.target.is_read:
+            self._set_rests(forwarder)
+        forwarder.start(source, self.target.types)
+        source.set_axes(self.target.axes, forwarder.forward_queue)
+        self._set_exclusive(mirror, source)
+
+    def _set_exclusive(self, mirror: Mirror, source: Source) -> None:
+        """Grab the input node or release it, as desired.
+
+        While a key is pressed, that is postponed for some seconds: other programs would never learn
+        that the key was released. If key events are forwarded, the mirror has the same keys
+        pressed. Reading them from the input node would discard its queued key events.
+        """
+        self.awaits_release = False
+        if self.target.exclusive and not source.is_exclusive:
+            has_keys = self.target.is_read and self.target.includes_keys
+            is_pressed = bool(mirror.state().keys if has_keys else source.keys())
+            self._grabs_postponed += 1
+            self.awaits_release = is_pressed and self._grabs_postponed < MAX_POSTPONED
+        if not self.awaits_release:
+            self._grabs_postponed = 0
+            source.set_exclusive(self.target.exclusive)
+
+    def _stop_reading(self) -> None:
+        """Restore the axis settings that the device first reported, and close the input node."""
+        if self.source is not None:
+            self.source.set_axes({}, self.source.discard)
+            self._close_source()
+
+    def _close_source(self) -> None:
+        self.pause()
+        source, self.source = self.source, None
+        if source is None:
+            return
+        source.close()
+        try:
+            if self.forwarder is not None:
+                self._set_rests(self.forwarder)
+                self.forwarder.stop()
+        except OSError as error:
+            _log.warning("%s: cannot read the state of the mirror: %s", self.address, error)
+
+    def _desired_flats(self) -> dict[int, int]:
+        return {
+            code: axis.flat
+            for code, axis in self.target.axes.items()
+            if axis.flat is not None and code in self.snapshot.absinfo
+        }
+
+    def _copy_flats(self, mirror: Mirror, flats: dict[int, int]) -> None:
+        """Give readers of the mirror the same flat as the input node has."""
+        if flats != self._flats:
+            first = {code: self.snapshot.absinfo[code].flat for code in self._flats}
+            mirror.set_flat({**first, **flats})
+            self._flats = flats
+
+    def fail(self, error: OSError) -> None:
+        """Stop reading after an error. The next call of ``reconcile`` retries.
+
+        After ENODEV the input node is detached: the device was removed.
+        """
+        if error.errno == errno.ENODEV:
+            self.detach()
+            return
+        path = self.input_node.path if self.input_node and error.filename is None else ""
+        self._fail(f"{path}: {error}" if path else str(error))
+
+    def _fail(self, message: str) -> None:
+        if message != self.error:
+            _log.warning("%s: %s; retrying", self.address, message)
+        self.error = message
+        self._close_source()
+
+    def close(self, *, destroy: bool = False) -> None:
+        """Close the input node and the mirror. With ``destroy``, no later relay gets the mirror."""
+        self.pause()
+        try:
+            self._stop_reading()
+        except OSError:  # the device was removed
+            self._close_source()
+        if self.mirror is not None:
+            if destroy:
+                self.mirror.destroy()
+            else:
+                self.mirror.close()
+            self.mirror = None
+        self.forwarder = None
+
+    def state(self) -> NodeState:
+        """Return the observed state."""
+        mirror, forwarder = self.mirror, self.forwarder
+        return NodeState(
+            snapshot=self.snapshot,
+            path=mirror.path if mirror else None,
+            major=mirror.major if mirror else None,
+            minor=mirror.minor if mirror else None,
+            device=mirror.device if mirror else "",
+            connected=self.input_node is not None,
+            events=forwarder.counters.events if forwarder else 0,
+            frames=forwarder.counters.frames if forwarder else 0,
+            losses=forwarder.losses if forwarder else 0,
+            reads=forwarder.counters.reads if forwarder else 0,
+            error=self.error,
+            differences=mirror.differences if mirror else (),
+            input_path=self.input_node.path if self.input_node else None,
+            replaced=self.replaced,
+            reserved=self.reserved,
+        )

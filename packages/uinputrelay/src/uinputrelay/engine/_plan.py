@@ -1,0 +1,203 @@
+"""Decide which mirrors exist, which input node belongs to each, and what is forwarded.
+
+``plan`` is a pure function of the desired state, the nodes that the engine has, and the input nodes
+that it has found. ``_reconcile`` observes these and executes the result.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
+
+from inputid import codes
+
+from ..inputs._discovery import InputNode
+from ..inputs._matching import assign, nodes_by_id
+from ..mirrors._numbers import reserved_minors
+from ..model import MAX_NODES, Axis, DesiredPeripheral, DesiredState, MirrorId
+from ..snapshot import Snapshot
+
+RECONNECT_TIMEOUT = 2.0  # s; by then a device that has reconnected has its known input nodes
+
+
+@dataclass(frozen=True)
+class NodeTarget:
+    """The event types to forward (None for all) and the axis settings of the input node.
+
+    With ``exclusive``, no other program receives its events.
+    """
+
+    types: frozenset[int] | None = frozenset()
+    axes: Mapping[int, Axis] = field(default_factory=dict)
+    exclusive: bool = False
+
+    @property
+    def is_read(self) -> bool:
+        """Whether events of the input node have to be forwarded."""
+        return self.types != frozenset()
+
+    @property
+    def includes_keys(self) -> bool:
+        """Whether EV_KEY is one of the event types."""
+        return self.types is None or codes.EV_KEY in self.types
+
+
+@dataclass(frozen=True)
+class Node:
+    """A mirrored node as it is, or as it has to be. ``MirroredNode`` explains the fields."""
+
+    snapshot: Snapshot
+    index: int
+    input_node: InputNode | None = None
+    target: NodeTarget = field(default_factory=NodeTarget)
+    was_desired: bool = False
+    replaced: bool = False
+    reserved: bool = False
+
+
+class Found(NamedTuple):
+    """An input node of a device: its snapshot if it can be read, and its ``age`` in seconds."""
+
+    input_node: InputNode
+    snapshot: Snapshot | None
+    age: float
+
+
+@dataclass
+class Plan:
+    """The nodes that have to exist, in the order in which their mirrors are created.
+
+    A node that is not listed is removed. The nodes in ``renewed`` get another mirror. ``errors``
+    says by address why an input node gets none. After each of the ``delays`` (s) the plan changes
+    without any event.
+    """
+
+    nodes: dict[MirrorId, Node]
+    renewed: set[MirrorId] = field(default_factory=set)
+    errors: dict[str, str] = field(default_factory=dict)
+    delays: list[float] = field(default_factory=list)
+
+
+def attached_inputs(
+    desired: DesiredState, known: Mapping[MirrorId, Node], inherited: Mapping[str, MirrorId]
+) -> dict[str, MirrorId]:
+    """Map the sysfs path of each input node that has a mirror, in this relay or the one before."""
+    wanted = {*known, *(i for peripheral in desired.peripherals for i in nodes_by_id(peripheral))}
+    return {
+        **{path: mirror_id for path, mirror_id in inherited.items() if mirror_id in wanted},
+        **{node.input_node.sysfs_path: i for i, node in known.items() if node.input_node},
+    }
+
+
+def plan(
+    desired: DesiredState,
+    known: Mapping[MirrorId, Node],
+    found: Mapping[str, Sequence[Found]],
+    attached: Mapping[str, MirrorId],
+    *,
+    mirror_unlisted: bool = True,
+) -> Plan:
+    """Return the plan. ``found`` has the input nodes of each address, in order of registration."""
+    result = Plan(dict(known))
+    for peripheral in desired.peripherals:
+        _add_listed(result.nodes, peripheral)
+    for peripheral in desired.peripherals:
+        inputs = found.get(peripheral.address, ())
+        _assign_inputs(result, peripheral, inputs, attached, mirror_unlisted=mirror_unlisted)
+    result.nodes = dict(_desired_nodes(result.nodes, desired))
+    # A container had such a mirror, and may still have a descriptor that would receive the events
+    # of the next one. It may also have changed the axes (EVIOCSABS), which applies to all readers.
+    released = (i for i, node in result.nodes.items() if not node.reserved)
+    result.renewed = {i for i in released if i in known and known[i].reserved}
+    return result
+
+
+def _add_listed(nodes: dict[MirrorId, Node], peripheral: DesiredPeripheral) -> None:
+    """Add the nodes that the desired state lists, in its order and with its snapshots."""
+    for index, (mirror_id, listed) in enumerate(nodes_by_id(peripheral).items()):
+        node = nodes.get(mirror_id) or Node(listed.snapshot, _free_index(nodes, mirror_id, index))
+        snapshot = with_rests(listed.snapshot, node.snapshot)
+        nodes[mirror_id] = replace(node, snapshot=snapshot, was_desired=True)
+
+
+def with_rests(stored: Snapshot, own: Snapshot) -> Snapshot:
+    """Return the client's snapshot, which has what the device first reported.
+
+    Rest positions that were found since are kept, until the client has stored them too.
+    """
+    rests = own.rests or stored.rests
+    return stored if rests == stored.rests else replace(stored, rests=rests)
+
+
+def _free_index(nodes: Mapping[MirrorId, Node], new: MirrorId, index: int) -> int:
+    taken = {node.index for mirror_id, node in nodes.items() if mirror_id.address == new.address}
+    while index in taken:
+        index += 1
+    return index
+
+
+def _assign_inputs(
+    result: Plan,
+    peripheral: DesiredPeripheral,
+    found: Sequence[Found],
+    attached: Mapping[str, MirrorId],
+    *,
+    mirror_unlisted: bool,
+) -> None:
+    """Give each input node of a device to its node, and add a node for each new one.
+
+    If listed nodes have no input node then, the new ones have replaced them. That is only certain
+    if all input nodes of the device could be read.
+    """
+    nodes, ages = result.nodes, {each.input_node: each.age for each in found}
+    assigned = assign(peripheral.address, [each[:2] for each in found], attached)
+    missing = nodes_by_id(peripheral).keys() - {mirror_id for mirror_id, _, _ in assigned}
+    for mirror_id, input_node, snapshot in assigned:
+        if mirror_id in nodes:
+            nodes[mirror_id] = replace(nodes[mirror_id], input_node=input_node)
+        elif sum(other.address == mirror_id.address for other in nodes) >= MAX_NODES:
+            error = f"more than {MAX_NODES} input nodes; {input_node.path} is not mirrored"
+            result.errors[mirror_id.address] = error
+        elif not mirror_unlisted:
+            continue
+        elif (delay := _delay(mirror_id, ages[input_node], has_missing=bool(missing))) > 0:
+            result.delays.append(delay)
+        else:
+            index = _free_index(nodes, mirror_id, len(peripheral.nodes))
+            nodes[mirror_id] = Node(snapshot, index, input_node)
+            for other in missing if len(assigned) == len(found) else ():
+                nodes[other] = replace(nodes[other], replaced=True)
+
+
+def _delay(mirror_id: MirrorId, age: float, *, has_missing: bool) -> float:
+    """Return for how many seconds a new input node has to wait for its mirror.
+
+    An input node that is identical to an attached one may be its successor, if the device has
+    reconnected and the old node is not removed yet. With ``has_missing``, listed input nodes of
+    the device do not exist, but may still appear.
+    """
+    is_certain = mirror_id.ordinal == 0 and not has_missing
+    return 0 if is_certain else RECONNECT_TIMEOUT - age
+
+
+def _desired_nodes(
+    nodes: Mapping[MirrorId, Node], desired: DesiredState
+) -> Iterable[tuple[MirrorId, Node]]:
+    """Yield the nodes that stay, with their targets. Those that are not listed are not read.
+
+    A node that is not listed stays while its input node exists, or until the client has seen it.
+    """
+    peripherals = {each.address: (each, nodes_by_id(each)) for each in desired.peripherals}
+    for mirror_id, node in nodes.items():
+        if mirror_id.address not in peripherals:
+            continue
+        peripheral, listed = peripherals[mirror_id.address]
+        if mirror_id in listed:
+            target = NodeTarget(listed[mirror_id].types, peripheral.axes, peripheral.exclusive)
+        elif node.input_node is not None or not node.was_desired:
+            target = NodeTarget(exclusive=peripheral.exclusive)
+        else:
+            continue
+        is_reserved = bool(reserved_minors(mirror_id, desired.reserved))
+        yield mirror_id, replace(node, target=target, reserved=is_reserved)

@@ -1,0 +1,398 @@
+"""The engine: observes the input nodes, and executes what ``_plan`` decides.
+
+One thread runs the event loop. It reconciles whenever the desired state or the input nodes have
+changed. Other threads forward the events, and are only interrupted if their own node changes.
+Applying the same desired state again does not affect any mirror.
+"""
+
+from __future__ import annotations
+
+import errno
+import logging
+import os
+import time
+from collections import deque
+from collections.abc import Callable, Container, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ..checks import InvalidValueError
+from ..handover._store import DescriptorStore
+from ..inputs._discovery import Discovery, InputNode
+from ..inputs._matching import nodes_by_id
+from ..inputs._ownership import Select, select_by_address
+from ..inputs._snapshots import InputSnapshots
+from ..inputs._source import Source, WrongDeviceError
+from ..mirrors._udevrule import UdevRule
+from ..mirrors._uinput import UINPUT, Mirror
+from ..model import DesiredPeripheral, DesiredState, MirrorId, Observed, PeripheralState
+from ..snapshot import Snapshot
+from ._eventloop import IMMEDIATELY, RETRY, EventLoop
+from ._factory import MirrorFactory
+from ._kept import KeptInputs, KeptMirrors, keep_desired, restore_desired
+from ._node import MirroredNode
+from ._plan import Found, Plan, attached_inputs, plan
+from ._wakepress import WakePresses
+
+_log = logging.getLogger(__name__)
+
+UDEV_DELAY = 0.01  # s; collects the dozens of messages that a connecting controller causes
+MAX_RETRY = 5.0  # s; the delay doubles with each consecutive failure
+_NO_COUNTS: dict[str, Any] = dict.fromkeys(("events", "frames", "losses", "reads"), 0)
+
+
+class Engine:
+    """Mirrors input nodes. Only ``submit``, ``refresh``, ``ping`` and ``stop`` are thread-safe.
+
+    ``phys_prefix`` identifies the mirrors: their phys is ``<prefix>/<address>/<index>``.
+    ``select`` decides which input nodes belong to a peripheral, by default from the addresses of
+    HID devices. ``hid_record`` is a file that keeps these addresses over a restart of the process
+    (see ``inputs._addresses``). With ``mirror_unlisted``, input nodes that the desired state does
+    not list are mirrored too. ``on_change`` is called from the engine's thread with the whole
+    observed state whenever anything but a counter has changed. The engine continues with what an
+    earlier one has kept in ``store``. ``udev_rule`` is kept up to date with the devices that the
+    host uses too.
+    """
+
+    def __init__(
+        self,
+        *,
+        phys_prefix: str = "uinputrelay",
+        select: Select = select_by_address,
+        hid_record: Path | None = None,
+        mirror_unlisted: bool = True,
+        on_change: Callable[[Observed], None] | None = None,
+        clock: Callable[[], float] = time.monotonic,
+        uinput: str = UINPUT,
+        store: DescriptorStore | None = None,
+        udev_rule: UdevRule | None = None,
+    ) -> None:
+        self._select = select
+        self._mirror_unlisted = mirror_unlisted
+        self._on_change = on_change
+        self._udev_rule = udev_rule
+        self._inbox: deque[DesiredState] = deque()
+        self._calls: deque[Callable[[], None]] = deque()
+        self._may_resume = False
+        self._refresh = False
+        self._desired = DesiredState()
+        self._digest = ""
+        self._instance = os.urandom(16).hex()
+        self._reported: Observed | None = None
+        self._store = store or DescriptorStore()
+        self._kept_inputs = KeptInputs(self._store)
+        self._nodes: dict[MirrorId, MirroredNode] = {}
+        self._wake_presses = WakePresses(self._nodes)
+        kept_mirrors = KeptMirrors(self._store, phys_prefix)
+        self._mirrors = MirrorFactory(phys_prefix, uinput, kept_mirrors)
+        self._errors: dict[str, str] = {}
+        self._failures = 0
+        self._discovery = Discovery(f"{phys_prefix}/", hid_record=hid_record, store=self._store)
+        self._loop = EventLoop(
+            reconcile=self._reconcile,
+            on_wake=self._handle_thread_calls,
+            on_look=self._look_for_rests,
+            clock=clock,
+        )
+        self._snapshots = InputSnapshots(self._loop.schedule, clock)
+        for fd in self._discovery.fds:
+            self._loop.watch(fd, self._handle_udev_events)
+        self._continue(kept_mirrors)
+
+    def _continue(self, kept_mirrors: KeptMirrors) -> None:
+        """Use the mirrors and the desired state of an earlier relay."""
+        for kept in kept_mirrors.restore():
+            node = MirroredNode(kept.mirror_id, kept.snapshot, kept.index, self._kept_inputs)
+            node.set_mirror(kept.mirror)
+            self._nodes[kept.mirror_id] = node
+        self._continued = list(self._nodes.values())
+        desired = restore_desired(self._store)
+        if desired is not None:
+            self.submit(desired)
+
+    def _finish_continuing(self) -> None:
+        """Release the keys of devices that have disconnected since the earlier relay ended."""
+        self._kept_inputs.close_others()
+        for node in self._continued:
+            if node.forwarder is not None and node.source is None:
+                node.forwarder.stop()
+        self._continued.clear()
+
+    def apply(self, desired: DesiredState) -> Observed:
+        """Make reality match the whole desired state, and return the whole observed state."""
+        self._wake_presses.set_peripherals(desired.peripherals)
+        self._desired = desired
+        self._digest = desired.digest
+        # Before it is reported as applied: a relay that is killed afterwards must not return to the
+        # state before, which may read nothing.
+        keep_desired(self._store, desired)
+        if self._udev_rule is not None:
+            self._udev_rule.set_shared(p.address for p in desired.peripherals if not p.exclusive)
+        # A new thread could forward an event before the wake press that has to precede it.
+        with self._resuming(may_resume=False):
+            self._reconcile()
+            self._finish_continuing()
+            self._wake_presses.update()
+        self._resume_all()
+        return self.observe()
+
+    def observe(self) -> Observed:
+        """Return the whole observed state."""
+        return Observed(
+            peripherals=tuple(map(self._peripheral_state, self._desired.peripherals)),
+            placeholders=self._mirrors.placeholders,
+            desired_digest=self._digest,
+            instance=self._instance,
+        )
+
+    def step(self, timeout: float = 0) -> None:
+        """Forward events for up to ``timeout`` seconds, and reconcile if it is due."""
+        with self._forwarding():
+            self._loop.step(timeout)
+
+    def run(self) -> None:
+        """Forward and reconcile until ``stop``. An exception is logged, and the mirrors stay."""
+        with self._forwarding():
+            self._loop.run()
+
+    def submit(self, desired: DesiredState) -> None:
+        """Apply a desired state from another thread; ``on_change`` gets the observed state."""
+        self._inbox.append(desired)
+        self._loop.wake()
+
+    def refresh(self) -> None:
+        """Call ``on_change`` if a counter has changed. Can be called from any thread."""
+        self._refresh = True
+        self._loop.wake()
+
+    def ping(self, respond: Callable[[], None]) -> None:
+        """Call ``respond`` from the engine's thread, which shows that it does not hang."""
+        self._call_soon(respond)
+
+    def watch(self, on_change: Callable[[Observed], None]) -> None:
+        """Replace ``on_change``. Must be called before ``run``."""
+        self._on_change = on_change
+
+    def stop(self) -> None:
+        """Make ``run`` return. Can be called from any thread."""
+        self._loop.stop()
+
+    def close(self) -> None:
+        """Close every input node and every mirror. Mirrors stay if another process keeps them."""
+        for node in self._nodes.values():
+            node.close()
+        self._mirrors.close()
+        self._nodes.clear()
+        self._discovery.close()
+        self._loop.close()
+
+    # The threads that forward events
+
+    @contextmanager
+    def _forwarding(self) -> Iterator[None]:
+        """Let the threads run. None of them outlives ``step`` or ``run``."""
+        try:
+            with self._resuming(may_resume=True):
+                self._resume_all()
+                yield
+        finally:
+            for node in self._nodes.values():
+                node.pause()
+
+    @contextmanager
+    def _resuming(self, *, may_resume: bool) -> Iterator[None]:
+        """Allow or forbid the start of threads. Those that run are not affected."""
+        before, self._may_resume = self._may_resume, may_resume
+        try:
+            yield
+        finally:
+            self._may_resume = before
+
+    def _resume(self, node: MirroredNode) -> None:
+        if self._may_resume:
+            node.resume(lambda *ended: self._call_soon(partial(self._handle_thread_end, *ended)))
+        if node.error:
+            self._loop.schedule(MAX_RETRY)
+
+    def _resume_all(self) -> None:
+        for node in self._nodes.values():
+            self._resume(node)
+        self._loop.set_looking(any(node.is_read for node in self._nodes.values()))
+
+    def _handle_thread_end(self, node: MirroredNode, source: Source, error: OSError | None) -> None:
+        """Forward the events that follow a wake press, or close an input node that has failed."""
+        if node.source is not source:  # it was closed meanwhile
+            return
+        try:
+            if error is not None:
+                raise error
+            node.forward_batch()
+        except OSError as failure:
+            node.fail(failure)
+            self._loop.schedule(IMMEDIATELY if failure.errno == errno.ENODEV else RETRY)
+        self._resume_all()
+
+    # Callbacks of the event loop
+
+    def _call_soon(self, call: Callable[[], None]) -> None:
+        """Make the engine's thread call this. Can be called from any thread."""
+        self._calls.append(call)
+        self._loop.wake()
+
+    def _handle_thread_calls(self) -> None:
+        """Handle calls from other threads: respond, apply new states, or report counters."""
+        try:
+            for _ in range(len(self._calls)):
+                self._calls.popleft()()
+            for _ in range(len(self._inbox)):  # the first state may be that of an earlier relay
+                self._apply_next()
+        except BaseException:
+            self._loop.wake()  # for what is left
+            raise
+        if self._refresh and self.observe() != self._reported:
+            self._reported = None
+            self._report()
+        self._refresh = False
+
+    def _apply_next(self) -> None:
+        """Apply the oldest submitted state. The newest stays if it fails: no client repeats it."""
+        desired = self._inbox.popleft()
+        self._reported = None  # report even if nothing changed
+        try:
+            self.apply(desired)
+        except BaseException:
+            if not self._inbox:
+                self._inbox.appendleft(desired)
+            raise
+
+    def _handle_udev_events(self) -> None:
+        self._discovery.drain()
+        self._loop.schedule(UDEV_DELAY)
+
+    def _look_for_rests(self, now: float) -> None:
+        for node in self._nodes.values():
+            with suppress(OSError):  # the mirror has no device file yet
+                node.look_for_rests(now)
+
+    # Reconciling
+
+    def _reconcile(self) -> None:
+        """Observe all input nodes and make the mirrors match the desired state, if there is one."""
+        self._loop.restart_timer()
+        input_nodes = self._discovery.scan()
+        self._snapshots.set_existing(input_nodes)
+        if self._digest:
+            self._update_mirrors(input_nodes)
+        self._report()
+
+    def _update_mirrors(self, input_nodes: list[InputNode]) -> None:
+        self._detach_absent({input_node.sysfs_path for input_node in input_nodes})
+        logged, self._errors = self._errors, {}
+        known = {mirror_id: node.facts() for mirror_id, node in self._nodes.items()}
+        attached = attached_inputs(self._desired, known, self._kept_inputs.attached())
+        found = {p.address: self._find(p, input_nodes, attached) for p in self._desired.peripherals}
+        planned = plan(self._desired, known, found, attached, mirror_unlisted=self._mirror_unlisted)
+        self._errors |= planned.errors
+        for delay in planned.delays:
+            self._loop.schedule(delay)
+        complete = self._set_nodes(planned)
+        self._read_inputs(planned)
+        self._retry_failed(logged, complete=complete)
+
+    def _detach_absent(self, present: set[str]) -> None:
+        """Detach every input node whose sysfs path is not in ``present``."""
+        for node in self._nodes.values():
+            if node.input_node is not None and node.input_node.sysfs_path not in present:
+                node.detach()
+
+    def _find(
+        self, peripheral: DesiredPeripheral, input_nodes: list[InputNode], attached: Container[str]
+    ) -> list[Found]:
+        """Return the input nodes of a device."""
+        selected, error = self._select(peripheral, input_nodes, attached)
+        if error:
+            self._errors[peripheral.address] = error
+        return [Found(n, self._snapshot(peripheral, n), self._snapshots.age(n)) for n in selected]
+
+    def _snapshot(self, peripheral: DesiredPeripheral, input_node: InputNode) -> Snapshot | None:
+        """Return the snapshot of an input node, or None while it cannot be read."""
+        try:
+            return self._snapshots.get(input_node)
+        except (OSError, WrongDeviceError, InvalidValueError) as error:
+            self._errors[peripheral.address] = f"{input_node.path}: {error}"
+            return None
+
+    def _set_nodes(self, planned: Plan) -> bool:
+        """Remove and add nodes and their mirrors. Return whether numbers could be allocated."""
+        for mirror_id in [i for i in self._nodes if i not in planned.nodes]:
+            self._nodes[mirror_id].close(destroy=True)
+            del self._nodes[mirror_id]
+        released: list[Mirror] = []
+        for i, node in planned.nodes.items():
+            if i not in self._nodes:
+                self._nodes[i] = MirroredNode(i, node.snapshot, node.index, self._kept_inputs)
+            released += self._nodes[i].follow(node, renew=i in planned.renewed)
+        complete = self._mirrors.create_missing(self._nodes, self._desired.reserved)
+        for mirror in released:  # only now, so that the new mirrors have other numbers
+            mirror.destroy(wait=False)
+        return complete
+
+    def _read_inputs(self, planned: Plan) -> None:
+        """Attach the input nodes in their order of registration, and read them as planned."""
+        pairs = [(self._nodes[i], n.input_node) for i, n in planned.nodes.items() if n.input_node]
+        for node, input_node in sorted(pairs, key=lambda pair: pair[1].order):
+            if node.attach(input_node):
+                self._wake_presses.input_appeared(node)
+        for node in self._nodes.values():
+            node.reconcile()
+            self._resume(node)
+            if node.mirror is not None:
+                node.mirror.drain()
+            if node.awaits_release:
+                self._loop.schedule(RETRY)
+        self._resume_all()
+
+    def _retry_failed(self, logged: dict[str, str], *, complete: bool) -> None:
+        """Log new errors, and reconcile again with exponential back-off while there are any."""
+        for address, error in self._errors.items():
+            if logged.get(address) != error:
+                _log.warning("%s: %s; retrying", address, error)
+        if complete and not self._errors and not any(n.error for n in self._nodes.values()):
+            self._failures = 0
+            return
+        self._failures += 1
+        self._loop.schedule(min(RETRY * 2 ** min(self._failures, 10), MAX_RETRY))
+
+    # The observed state
+
+    def _peripheral_state(self, peripheral: DesiredPeripheral) -> PeripheralState:
+        """Return the state of a peripheral: first its desired nodes in order, then its others."""
+        order = list(nodes_by_id(peripheral))
+        order += [i for i in self._nodes if i.address == peripheral.address and i not in order]
+        states = tuple(self._nodes[i].state() for i in order if i in self._nodes)
+        return PeripheralState(peripheral.address, states, self._errors.get(peripheral.address, ""))
+
+    def _report(self) -> None:
+        """Call ``on_change`` if more than counters changed since the last call."""
+        if self._on_change is None:
+            return
+        observed, before = self.observe(), self._reported
+        if before is None or _without_counters(observed) != _without_counters(before):
+            self._reported = observed
+            self._on_change(observed)
+
+
+def _without_counters(observed: Observed) -> Observed:
+    return replace(
+        observed,
+        peripherals=tuple(
+            replace(
+                peripheral,
+                nodes=tuple(replace(node, **_NO_COUNTS) for node in peripheral.nodes),
+            )
+            for peripheral in observed.peripherals
+        ),
+    )

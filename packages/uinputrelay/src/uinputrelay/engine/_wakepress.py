@@ -1,0 +1,99 @@
+"""Send wake presses: a press and release of KEY_UNKNOWN when a device returns from its sleep.
+
+A wake press wakes up programs that have turned off their screen. ``DesiredPeripheral.awake`` says
+whether a device sleeps. While it does, the device is owed one press, which it gets when the first
+of these events shows that it has returned:
+
+* An input node of the device appears. The press is sent before the first event of the node.
+* An input node that existed during the sleep has a new event. The press is sent before that event.
+  (bluetoothd keeps the input nodes of keyboards while they are disconnected.)
+* The client says that the device is awake, and an input node existed during the sleep.
+
+The press goes to the mirror of the first node that has a keyboard key, is no gamepad, and whose
+EV_KEY events are forwarded. If there is no such node at that time, no press is sent.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import partial
+
+import inputid
+
+from ..inputs._matching import nodes_by_id
+from ..model import DesiredPeripheral, MirrorId
+from ._node import MirroredNode
+
+
+class WakePresses:
+    """The wake presses that devices are owed. ``nodes`` is the engine's own mapping."""
+
+    def __init__(self, nodes: Mapping[MirrorId, MirroredNode]) -> None:
+        self._nodes = nodes
+        self._peripherals: dict[str, DesiredPeripheral] = {}
+        self._awake: dict[str, bool] = {}  # as last known
+        self._owed: set[str] = set()
+
+    def set_peripherals(self, peripherals: Iterable[DesiredPeripheral]) -> None:
+        """Set the desired peripherals, and forget all others."""
+        self._peripherals = {peripheral.address: peripheral for peripheral in peripherals}
+        self._awake = {k: awake for k, awake in self._awake.items() if k in self._peripherals}
+        self._owed &= self._peripherals.keys()
+
+    def update(self) -> None:
+        """Note which devices have fallen asleep, and send the press of those that are awake again.
+
+        Call this after the input nodes were scanned: those that exist already do not mean that the
+        device has returned, also if this relay has just started.
+        """
+        for address, peripheral in self._peripherals.items():
+            if peripheral.awake is None or peripheral.awake is self._awake.get(address):
+                continue
+            self._awake[address] = peripheral.awake
+            if peripheral.awake:
+                self._press_now(address)
+            else:
+                self._owed.add(address)
+        self._press_before_next_event()
+
+    def input_appeared(self, node: MirroredNode) -> None:
+        """Send the press that a device is owed before the first event of its new input node."""
+        if node.address not in self._owed:
+            return
+        press = partial(self._press_now, node.address)
+        if self._receiver(node.address) is node:
+            node.set_before_start(press)
+        else:
+            press()
+
+    def _press_before_next_event(self) -> None:
+        """Send each press that is owed before the next event of any existing input node."""
+        for node in self._nodes.values():
+            is_due = node.address in self._owed and node.source is not None
+            node.set_before_next(partial(self._press_now, node.address) if is_due else None)
+
+    def _press_now(self, address: str) -> None:
+        """Send the press that a returned device is owed, once the node that gets it is being read.
+
+        Until then the press stays owed: the nodes of a device appear one after another, and its
+        link may fail again while it connects.
+        """
+        if address not in self._owed:
+            return
+        receiver = self._receiver(address)
+        if receiver is None or receiver.is_read:
+            self._owed.discard(address)
+        if receiver is not None:
+            receiver.press_now()
+
+    def _receiver(self, address: str) -> MirroredNode | None:
+        """Return the first node that meets the conditions for a press."""
+        desired = nodes_by_id(self._peripherals[address])
+        nodes = (self._nodes[mirror_id] for mirror_id in desired if mirror_id in self._nodes)
+        return next((node for node in nodes if _receives_press(node)), None)
+
+
+def _receives_press(node: MirroredNode) -> bool:
+    """Whether a node can get a press. Some gamepads have a keyboard key, such as KEY_RECORD."""
+    is_gamepad = "joystick" in inputid.classes(node.snapshot.capabilities)
+    return node.snapshot.has_keyboard_key and not is_gamepad and node.target.includes_keys

@@ -1,0 +1,1 @@
+"""Copy events from an input node to its mirror."""

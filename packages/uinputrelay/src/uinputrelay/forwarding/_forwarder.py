@@ -1,0 +1,295 @@
+"""Forward events from one input node to its mirror, as the unchanged bytes that the kernel returns.
+
+Usually forward.c copies whole frames to the mirror (see ``_thread``). A forwarder handles
+everything else: lost events (SYN_DROPPED), and a frame that does not fit into the batch of 64
+events. Positions of axes with a dead zone are the only events that are changed.
+
+    stopped --start()--> forwarding --SYN_DROPPED--> forwarding, after a synchronization
+      ^                      |
+      +-------- stop() ------+
+
+A synchronization reads the state of both nodes and writes the difference to the mirror, in whole
+frames. The same is done at the start and whenever the event types change.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import errno
+import os
+import select
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from operator import or_
+from typing import Protocol
+
+from inputid import codes
+
+from ..kernel import _ioctls
+from ..kernel._state import REPORT, State, at_rest, difference, select_types
+from ..mirrors._uinput import Mirror
+from ._deadzones import DeadZones
+
+SIZE = _ioctls.EVENT_SIZE
+BATCH_BYTES = _ioctls.BATCH * SIZE
+# Offsets of the low bytes of an event's type and code. Types fit into one byte, and so do the codes
+# of EV_SYN. Searching slices of these bytes takes a few loops in C.
+_TYPES, _CODES = slice(16, None, SIZE), slice(18, None, SIZE)
+_REPEATED = 2
+# Maximum number of reads while the state keeps changing. The next events synchronize such a device
+# anyway, and during more reads its queue would overflow.
+_ROUNDS = 4
+
+
+class Readable(Protocol):
+    """The part of an open input node that the forwarder uses."""
+
+    fd: int
+
+    def mask(self, types: frozenset[int] | None) -> None:
+        """Receive only these event types; None for all."""
+
+    def state(self) -> State:
+        """Return the current state of the device."""
+
+
+class Counters(ctypes.Structure):
+    """The read calls, and what was written to the mirror: `struct counters` of forward.c."""
+
+    _fields_ = tuple((name, ctypes.c_ulonglong) for name in ("reads", "events", "frames"))
+
+
+class Forwarder:
+    """Forwards events to one mirror. Only one thread at a time may call it.
+
+    ``counters`` and ``losses``, which counts SYN_DROPPED, never decrease. ``before_next`` is called
+    once, before the next events are forwarded. ``rests`` are the rest positions of the axes.
+    """
+
+    def __init__(self, mirror: Mirror, rests: Mapping[int, int]) -> None:
+        self.counters = Counters()
+        self.losses = 0
+        self.before_next: Callable[[], None] | None = None
+        self._mirror = mirror
+        self.rests = rests
+        self._source: Readable | None = None
+        self._types: frozenset[int] | None = frozenset()
+        self.dead_zones: DeadZones | None = None
+        self._unfinished = b""  # the beginning of a frame whose end was not read yet
+
+    @property
+    def is_forwarding(self) -> bool:
+        """Whether events of any type are being forwarded."""
+        return self._source is not None and self._types != frozenset()
+
+    def start(self, source: Readable, types: frozenset[int] | None) -> None:
+        """Forward these event types from now on, and synchronize the mirror with the device.
+
+        Pressed keys of added types are pressed, those of removed types are released.
+        """
+        if source is self._source:
+            if types == self._types:
+                return
+        else:
+            self._source, self._unfinished = source, b""
+        source.mask(types)
+        self._types = types
+        self._synchronize(forward=True)
+
+    def set_dead_zones(self, dead_zones: DeadZones | None) -> None:
+        """Change the dead zones, and report the present position of each axis accordingly."""
+        if dead_zones != self.dead_zones:
+            self.dead_zones = dead_zones
+            self._synchronize(forward=True)
+
+    def stop(self) -> None:
+        """Stop forwarding, and release all keys, contacts and axes of the mirror in one frame."""
+        self._source, self._unfinished = None, b""
+        current = self._mirror.state()
+        self._emit(current, self._centred(at_rest(current, self.rests)))
+
+    def press(self, code: int) -> None:
+        """Press and release one key on the mirror: two frames, in one write.
+
+        libinput and other readers compare the keys at the end of each frame. They would miss a
+        press and a release within one frame (Linux bff5bf9db1c9, asus-wireless).
+        """
+        frames = [event for value in (1, 0) for event in ((codes.EV_KEY, code, value), REPORT)]
+        self._write(_ioctls.encode(frames))
+
+    def forward_queue(self) -> bytes:
+        """Forward all queued events, and return them."""
+        if self._source is None:
+            return b""
+        read: list[bytes] = []
+        if not self._empty_queue(self._source.fd, forward=True, read=read):
+            self._synchronize(forward=False)
+        return b"".join(read)
+
+    @property
+    def copy_target(self) -> int:
+        """The descriptor to which whole frames can be copied, or -1 if ``forward`` is needed."""
+        return -1 if self._unfinished else self._mirror.fd
+
+    def forward(self, data: bytes = b"") -> None:
+        """Forward events that were read from the input node. Without any, read one batch.
+
+        Raises BlockingIOError if nothing is queued, and OSError (ENODEV) if the device was removed.
+        """
+        if self._source is None:
+            return
+        data = data or os.read(self._source.fd, BATCH_BYTES)
+        self.counters.reads += 1
+        if self.dead_zones is not None:
+            data = self.dead_zones.events(data)
+        if self.before_next is not None:
+            self._call_before_next()
+        if (at := lost_at(data)) >= 0:
+            self._recover(data[:at])
+        else:
+            self._write_whole_frames(self._unfinished + data)
+
+    def _call_before_next(self) -> None:
+        call, self.before_next = self.before_next, None
+        if call is not None:
+            call()
+
+    def _write(self, data: bytes) -> None:
+        """Write events, at most one batch at a time: more would not fit into a reader's queue."""
+        for start in range(0, len(data), BATCH_BYTES):
+            os.write(self._mirror.fd, data[start : start + BATCH_BYTES])
+        self.counters.events += len(data) // SIZE
+        # The type and the code of SYN_REPORT are both 0.
+        self.counters.frames += bytes(map(or_, data[_TYPES], data[_CODES])).count(0)
+
+    def _write_whole_frames(self, data: bytes) -> None:
+        """Write the whole frames, and keep an unfinished one: if its end is lost, it is dropped."""
+        end = last_report(data)
+        if end == 0 and len(data) >= BATCH_BYTES:
+            end = len(data)  # a frame that is longer than a batch cannot be kept whole
+        if end:
+            self._write(data[:end])
+        self._unfinished = data[end:]
+
+    def _recover(self, before: bytes) -> None:
+        """Forward the whole frames before a loss, then synchronize."""
+        self._write_before_loss(before)
+        self.losses += 1
+        try:
+            self._synchronize(forward=False)
+        except OSError as error:
+            if error.errno != errno.ENODEV:
+                raise
+            # The device was removed; the next call of ``forward`` raises this error again.
+
+    def _write_before_loss(self, before: bytes) -> None:
+        """Write the whole frames, and drop the beginning of the one whose end was lost."""
+        data = self._unfinished + before
+        self._unfinished = b""
+        if end := last_report(data):
+            self._write(data[:end])
+
+    def _synchronize(self, *, forward: bool) -> None:
+        """Read the state of the device while no event is queued, and write the difference.
+
+        Queued events are forwarded first, or discarded without ``forward``, as after a loss.
+        EVIOCGKEY discards queued key events, since the state that it returns includes them. If
+        events are queued after the state was read, the state is outdated and is read again.
+        """
+        source = self._source
+        if source is None:
+            return
+        for _ in range(_ROUNDS):
+            forward = self._empty_queue(source.fd, forward=forward)
+            target = source.state()
+            if not _has_events(source.fd):
+                break
+        current = self._mirror.state()
+        idle = at_rest(current, self.rests)
+        self._emit(current, self._centred(select_types(target, idle, self._types)))
+
+    def _centred(self, state: State) -> State:
+        """Return the state with the positions to report for axes that have a dead zone."""
+        if self.dead_zones is None:
+            return state
+        return replace(state, axes=self.dead_zones.positions(state.axes))
+
+    def _empty_queue(self, fd: int, *, forward: bool, read: list[bytes] | None = None) -> bool:
+        """Read all queued events, forward them if ``forward``, and append them to ``read``.
+
+        Return False after a loss; nothing that follows it is forwarded. Key repeats are not
+        forwarded either: the mirror may not have received the press yet.
+        """
+        while (data := _read(fd)) is not None:
+            self.counters.reads += 1
+            if self.before_next is not None:
+                self._call_before_next()
+            if read is not None:
+                read.append(data)
+            if self.dead_zones is not None:
+                data = self.dead_zones.events(data)
+            if forward and (at := lost_at(data)) >= 0:
+                self._write_before_loss(without_repeats(data[:at]))
+                self.losses += 1
+                forward = False
+            elif forward:
+                self._write_whole_frames(self._unfinished + without_repeats(data))
+        return forward
+
+    def _emit(self, current: State, target: State) -> None:
+        for frame in difference(current, target):
+            self._write(_ioctls.encode(frame))
+
+
+def lost_at(data: bytes) -> int:
+    """Return the offset of the first SYN_DROPPED event, or -1 without one."""
+    types, event_codes = data[_TYPES], data[_CODES]
+    at = event_codes.find(codes.SYN_DROPPED)
+    while at >= 0 and types[at] != codes.EV_SYN:
+        at = event_codes.find(codes.SYN_DROPPED, at + 1)
+    return at * SIZE if at >= 0 else -1
+
+
+def last_report(data: bytes) -> int:
+    """Return the offset after the last SYN_REPORT event, or 0 without one."""
+    types, event_codes = data[_TYPES], data[_CODES]
+    at = types.rfind(codes.EV_SYN)
+    while at >= 0 and event_codes[at] != codes.SYN_REPORT:
+        at = types.rfind(codes.EV_SYN, 0, at)
+    return (at + 1) * SIZE
+
+
+def without_repeats(data: bytes) -> bytes:
+    """Return the events without key repeats (value 2) and without frames of key repeats only."""
+    kept: list[bytes] = []
+    frame: list[bytes] = []
+    removed = False
+    for start in range(0, len(data), SIZE):
+        event = data[start : start + SIZE]
+        _, _, event_type, code, value = _ioctls.EVENT.unpack(event)
+        if event_type == codes.EV_KEY and value == _REPEATED:
+            removed = True
+            continue
+        frame.append(event)
+        if (event_type, code) == (codes.EV_SYN, codes.SYN_REPORT):
+            kept += [] if removed and len(frame) == 1 else frame
+            frame, removed = [], False
+    return b"".join(kept + frame)
+
+
+def _read(fd: int) -> bytes | None:
+    """Read one batch. Return None if nothing is queued or the device was removed."""
+    try:
+        return os.read(fd, BATCH_BYTES)
+    except BlockingIOError:
+        return None
+    except OSError as error:
+        if error.errno == errno.ENODEV:
+            return None
+        raise
+
+
+def _has_events(fd: int) -> bool:
+    poll = select.poll()
+    poll.register(fd, select.POLLIN)
+    return any(mask & select.POLLIN for _, mask in poll.poll(0))

@@ -1,0 +1,84 @@
+/*
+ * Copy whole frames from an input node to its mirror. `_thread.py` calls this.
+ *
+ * For nearly every frame there is nothing to decide, and running the Python interpreter takes longer
+ * than the copy. This function returns as soon as there is something to decide.
+ */
+#include <linux/input.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#define BATCH 64
+
+struct counters {
+	unsigned long long reads, events, frames;
+};
+
+/* Positions from `low` to `high` are reported as `centre`. Three zeros therefore change nothing. */
+struct dead_zone {
+	long long low, high, centre;
+};
+
+/* Return the number of frames, or 0 if events were lost or the last frame is unfinished. */
+static int whole_frames(const struct input_event *events, int count)
+{
+	int frames = 0;
+
+	for (int i = 0; i < count; i++) {
+		if (events[i].type != EV_SYN)
+			continue;
+		if (events[i].code == SYN_DROPPED)
+			return 0;
+		frames += events[i].code == SYN_REPORT;
+	}
+	return events[count - 1].type == EV_SYN && events[count - 1].code == SYN_REPORT ? frames : 0;
+}
+
+static void apply_dead_zones(const struct dead_zone *zones, struct input_event *events, int count)
+{
+	for (struct input_event *event = events; event < events + count; event++) {
+		if (event->type != EV_ABS || event->code >= ABS_CNT)
+			continue;
+		const struct dead_zone *zone = &zones[event->code];
+
+		if (zone->low <= event->value && event->value <= zone->high)
+			event->value = zone->centre;
+	}
+}
+
+/*
+ * `epoll` has the node, edge-triggered, and a descriptor that ends the copying. `zones` is NULL, or
+ * has ABS_CNT elements. `events` has room for BATCH events.
+ *
+ * Return the size in bytes of the events that were read but not copied. That is 0 if the other
+ * descriptor is readable, after a signal, and after an error, which the caller's next read repeats.
+ */
+int forward(int epoll, int node, int mirror, const struct dead_zone *zones,
+	    struct input_event *events, struct counters *counters)
+{
+	struct epoll_event ready[2];
+
+	/* No timeout: for each frame, the kernel would start a timer and cancel it. */
+	while (epoll_wait(epoll, ready, 2, -1) == 1 && ready[0].data.fd == node) {
+		ssize_t size = read(node, events, BATCH * sizeof *events);
+		int count = size / (ssize_t)sizeof *events;
+
+		if (count <= 0)
+			return 0;
+		if (zones)
+			apply_dead_zones(zones, events, count);
+		int frames = whole_frames(events, count);
+
+		if (!frames || write(mirror, events, size) != size)
+			return size;
+		counters->reads++;
+		counters->events += count;
+		counters->frames += frames;
+		/* More events may be queued, and the node would only be reported for new ones. */
+		if (count == BATCH) {
+			ready[0].events = EPOLLIN | EPOLLET;
+			epoll_ctl(epoll, EPOLL_CTL_MOD, node, &ready[0]);
+		}
+	}
+	return 0;
+}

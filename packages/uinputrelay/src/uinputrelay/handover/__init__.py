@@ -1,0 +1,1 @@
+"""Keep all descriptors while the relay restarts or is replaced. This package imports little."""

@@ -1,0 +1,1 @@
+"""Find input nodes, decide which device and which mirror each belongs to, and open them."""

@@ -1,0 +1,70 @@
+"""Match input nodes with mirrors by fingerprint.
+
+An input node is the same as an earlier one if it belongs to the same address and programs cannot
+tell the two apart: name, bus, vendor, product, version, properties, event codes and ranges of the
+axes are equal. A program that has opened a mirror relies on all of these; SDL, for example, chooses
+the layout of a gamepad by name and version. So a device has other nodes after a firmware update
+that changes its version, with another driver, or in another mode.
+
+Paths and device numbers do not identify a node. Identical nodes of one device have the same
+fingerprint and are distinguished by the order in which the driver registers them. A node that stays
+connected keeps its mirror while an identical one disconnects and reconnects.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import count
+
+from ..model import DesiredNode, DesiredPeripheral, MirrorId
+from ..snapshot import Snapshot
+from ._discovery import InputNode
+
+
+def mirror_ids(address: str, fingerprints: Iterable[str]) -> list[MirrorId]:
+    """Return the mirror ids for the nodes of one device, given their fingerprints in order."""
+    seen: Counter[str] = Counter()
+    ids = []
+    for fingerprint in fingerprints:
+        ids.append(MirrorId(address, fingerprint, seen[fingerprint]))
+        seen[fingerprint] += 1
+    return ids
+
+
+def nodes_by_id(peripheral: DesiredPeripheral) -> dict[MirrorId, DesiredNode]:
+    """Return the nodes of a desired peripheral by the ids of their mirrors, in order."""
+    fingerprints = (node.snapshot.fingerprint for node in peripheral.nodes)
+    return dict(zip(mirror_ids(peripheral.address, fingerprints), peripheral.nodes, strict=True))
+
+
+def assign(
+    address: str,
+    input_nodes: Sequence[tuple[InputNode, Snapshot | None]],
+    attached: Mapping[str, MirrorId],
+) -> list[tuple[MirrorId, InputNode, Snapshot]]:
+    """Return the mirror id of each input node of one device that can be assigned now.
+
+    ``input_nodes`` are in order of registration, each with its snapshot, or None while that cannot
+    be read. Such a node is left out, and so are later ones of the same name: they may be identical.
+    ``attached`` maps the sysfs path of each attached input node to the id of its mirror.
+    """
+    present = {node.sysfs_path for node, _ in input_nodes}
+    taken = {mirror_id for sysfs_path, mirror_id in attached.items() if sysfs_path in present}
+    unread: set[str] = set()
+    assigned = []
+    for node, snapshot in input_nodes:
+        if snapshot is None:
+            unread.add(node.name)
+        elif node.sysfs_path in attached:
+            assigned.append((attached[node.sysfs_path], node, snapshot))
+        elif node.name not in unread:
+            mirror = _first_free(address, snapshot.fingerprint, taken)
+            taken.add(mirror)
+            assigned.append((mirror, node, snapshot))
+    return assigned
+
+
+def _first_free(address: str, fingerprint: str, taken: set[MirrorId]) -> MirrorId:
+    candidates = (MirrorId(address, fingerprint, ordinal) for ordinal in count())
+    return next(candidate for candidate in candidates if candidate not in taken)

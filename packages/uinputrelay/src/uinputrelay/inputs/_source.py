@@ -1,0 +1,187 @@
+"""An open input node: its identity, event mask, axis settings and state.
+
+The kernel may have reused a path for another device before the relay opens it. The relay therefore
+reads uniq and phys from the open descriptor, and only uses the node if they are as expected.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+
+from inputid import codes
+
+from ..handover._store import Kept
+from ..kernel import _ioctls
+from ..kernel._state import State
+from ..kernel._statereader import StateReader
+from ..model import Axis
+from ..snapshot import AbsInfo, Snapshot
+
+_ROUNDS = 8  # corrections of a value that keeps changing; after that, the next report corrects it
+
+
+class WrongDeviceError(Exception):
+    """The node at a path belongs to another device than expected."""
+
+
+@dataclass(frozen=True)
+class Identity:
+    """The results of EVIOCGUNIQ and EVIOCGPHYS for an input node."""
+
+    uniq: str
+    phys: str
+
+
+def open_checked(path: str, expected: Identity) -> int:
+    """Open an input node read-only. Raises OSError or WrongDeviceError."""
+    fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
+    try:
+        identity = Identity(_ioctls.uniq(fd), _ioctls.phys(fd))
+        if identity != expected:
+            raise WrongDeviceError(
+                f"{path} is now another device: uniq {identity.uniq!r}, phys {identity.phys!r}"
+            )
+    except BaseException:
+        os.close(fd)
+        raise
+    return fd
+
+
+def _kept_fd(kept: Kept | None, expected: Identity) -> int | None:
+    """Return the descriptor that an earlier relay had, or None if that is of another device."""
+    if kept is None:
+        return None
+    with suppress(OSError):  # ENODEV: the device has disconnected
+        if Identity(_ioctls.uniq(kept.fd), _ioctls.phys(kept.fd)) == expected:
+            return kept.fd
+    os.close(kept.fd)
+    return None
+
+
+def snapshot_of(path: str, expected: Identity) -> Snapshot:
+    """Read the snapshot of an input node. Raises OSError or WrongDeviceError."""
+    fd = open_checked(path, expected)
+    try:
+        return _ioctls.snapshot(fd)
+    finally:
+        _ioctls.in_background(partial(os.close, fd))
+
+
+class Source:
+    """An open input node. ``fd`` is read by the forwarder.
+
+    ``is_continued`` means that the descriptor is that of an earlier relay. ``on_close`` is called
+    before it is closed, and ``on_exclusive`` when ``is_exclusive`` has changed.
+    """
+
+    def __init__(
+        self, path: str, expected: Identity, snapshot: Snapshot, kept: Kept | None = None
+    ) -> None:
+        """Open the node, or use the descriptor of an earlier relay with its queued events.
+
+        Raises OSError or WrongDeviceError.
+        """
+        self.path = path
+        self.on_close: Callable[[], None] = lambda: None
+        self.on_exclusive: Callable[[], None] = lambda: None
+        fd = _kept_fd(kept, expected)
+        self.is_continued = fd is not None
+        self.fd = open_checked(path, expected) if fd is None else fd
+        self._first_reported = snapshot.absinfo
+        self._reader = StateReader(snapshot.absinfo)
+        self.is_exclusive: bool | None = None  # unknown until it is set
+        try:
+            _ioctls.set_monotonic(self.fd)
+        except BaseException:
+            os.close(self.fd)
+            raise
+
+    def mask(self, types: frozenset[int] | None) -> None:
+        """Receive only these event types; None for all."""
+        _ioctls.set_mask(self.fd, types)
+
+    def set_exclusive(self, exclusive: bool) -> None:
+        """Receive the events alone, or let other programs receive them too. Raises OSError."""
+        if exclusive == self.is_exclusive:
+            return
+        with suppress(OSError):  # EINVAL: this descriptor has not grabbed the node
+            _ioctls.set_grab(self.fd, False)
+        try:
+            if exclusive:
+                _ioctls.set_grab(self.fd, True)
+        except OSError as error:
+            if error.errno != errno.EBUSY:
+                raise
+            raise OSError(errno.EBUSY, "another process has grabbed it (EVIOCGRAB)") from None
+        self.is_exclusive = exclusive
+        self.on_exclusive()
+
+    def keys(self) -> frozenset[int]:
+        """Return the pressed keys, and discard the queued key events."""
+        return _ioctls.keys(self.fd)
+
+    def state(self) -> State:
+        """Return the current state of the device."""
+        return self._reader.read(self.fd)
+
+    def set_axes(self, desired: Mapping[int, Axis], empty_queue: Callable[[], bytes]) -> None:
+        """Set fuzz and flat of all axes. Without a desired value, restore the first reported one.
+
+        ``empty_queue`` reads all queued events and returns them. EVIOCSABS also writes the value of
+        the axis, which may be outdated by then. It is therefore only called if fuzz or flat
+        changes, and the value is corrected afterwards. Otherwise the kernel would drop the next
+        report of the device if it equalled the outdated value.
+        """
+        for code, info in self._changed_axes(desired):
+            _ioctls.set_absinfo(self.fd, code, info)
+            self._correct_value(code, empty_queue)
+
+    def has_axes(self, desired: Mapping[int, Axis]) -> bool:
+        """Return whether ``set_axes`` would change nothing."""
+        return not any(self._changed_axes(desired))
+
+    def _changed_axes(self, desired: Mapping[int, Axis]) -> Iterator[tuple[int, AbsInfo]]:
+        """Yield each axis whose fuzz or flat has to change, with its present value."""
+        for code, first in self._first_reported.items():
+            if code == codes.ABS_MT_SLOT:
+                continue
+            axis = desired.get(code, Axis())
+            fuzz = first.fuzz if axis.fuzz is None else axis.fuzz
+            flat = first.flat if axis.flat is None else axis.flat
+            current = _ioctls.absinfo(self.fd, code)
+            if (current.fuzz, current.flat) != (fuzz, flat):
+                yield code, current._replace(fuzz=fuzz, flat=flat)
+
+    def _correct_value(self, code: int, empty_queue: Callable[[], bytes]) -> None:
+        """Set the value of an axis to that of its last queued event, until no newer one follows."""
+        for _ in range(_ROUNDS):
+            last = last_value(empty_queue(), code)
+            current = _ioctls.absinfo(self.fd, code)
+            if last is None or last == current.value:
+                return
+            _ioctls.set_absinfo(self.fd, code, current._replace(value=last))
+
+    def discard(self) -> bytes:
+        """Read and return all queued events without forwarding them."""
+        data = b""
+        with suppress(BlockingIOError):
+            while True:
+                data += os.read(self.fd, _ioctls.BATCH * _ioctls.EVENT_SIZE)
+        return data
+
+    def close(self) -> None:
+        """Close the descriptor."""
+        self.on_close()
+        _ioctls.in_background(partial(os.close, self.fd))
+
+
+def last_value(data: bytes, code: int) -> int | None:
+    """Return the last value of an axis in raw events, or None without one."""
+    axis = (codes.EV_ABS, code)
+    values = [value for *event, value in _ioctls.decode(data) if tuple(event) == axis]
+    return values[-1] if values else None

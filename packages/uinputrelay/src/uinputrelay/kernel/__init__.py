@@ -1,0 +1,13 @@
+"""The kernel's input interface: ioctls, the state of a node, and the rest positions of axes."""
+
+from __future__ import annotations
+
+from importlib import import_module
+
+
+def __getattr__(name: str) -> object:
+    """Return a name that this package had as a module. Its parts are imported only when needed."""
+    for part in ("._ioctls",):
+        if not name.startswith("_") and hasattr(module := import_module(part, __name__), name):
+            return getattr(module, name)
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -1,0 +1,1 @@
+"""Create mirrors, choose their numbers, and keep them from the console and programs of the host."""

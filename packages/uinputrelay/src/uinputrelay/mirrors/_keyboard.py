@@ -1,0 +1,131 @@
+"""The mirror of a keyboard, which the text console of the host does not receive.
+
+When an input device appears, the kernel connects it with its console, SysRq and Ctrl-Alt-Del if it
+has a keyboard key (drivers/input/input.c, input_attach_handler). It does not look again. The keys
+of a uinput device cannot be changed later, but a HID device has a keymap. Such a mirror is
+therefore a HID device without keyboard keys, which gets them afterwards. Events are written to its
+evdev node, so that readers receive them unchanged.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+import secrets
+import struct
+import time
+from pathlib import Path
+
+from inputid import codes
+
+from ..kernel import _ioctls
+from ._hiddescriptor import report_descriptor
+from ._spec import MirrorSpec
+from ._uinput import UINPUT, Mirror, node_of
+
+UHID = "/dev/uhid"
+TIMEOUT = 2.0  # s, until the kernel has created the input device; it takes milliseconds
+INTERVAL = 0.001  # s
+_DEVICES = Path("/sys/devices/virtual/misc/uhid")
+_INPUTS = Path("/sys/class/input")
+# include/uapi/linux/uhid.h: struct uhid_create2_req, which follows the type of the event.
+_DESTROY, _CREATE2 = 1, 11
+_EVENT = struct.Struct("<I128s64s64sHHIIII")
+# On BUS_BLUETOOTH, a driver for this product could use the mirror and expect answers from it.
+_BUS_VIRTUAL = 0x06
+_UHID_MINOR = 239  # include/linux/miscdevice.h
+
+
+class HidMirror(Mirror):
+    """A HID device whose input device has the keys and axes of a ``spec``.
+
+    Its bus is virtual, and it has no LEDs: the kernel would log a warning for each event that a
+    reader writes to them.
+    """
+
+    def __init__(
+        self,
+        spec: MirrorSpec,
+        phys: str,
+        path: str = UHID,
+        *,
+        owner: int | None = None,
+        sysname: str = "",
+    ) -> None:
+        """See ``Mirror``. ``owner`` needs the ``sysname`` of the input device, ``inputN``."""
+        self._sysname = sysname
+        super().__init__(spec, phys, path, owner=owner)
+
+    @property
+    def fd(self) -> int:
+        """Takes input_event bytes."""
+        return self._query_node()
+
+    def _create(self, spec: MirrorSpec, phys: str) -> tuple[str, ...]:
+        keys = spec.types[codes.EV_KEY]
+        relative, absolute = (spec.types.get(kind, ()) for kind in (codes.EV_REL, codes.EV_ABS))
+        descriptor = report_descriptor(len(keys), relative, absolute)
+        _, vendor, product, version = spec.ids
+        # For some time, a mirror and the one that replaces it have the same phys.
+        uniq = secrets.token_hex(8)
+        identity = (spec.name, phys.encode(), uniq.encode(), len(descriptor))
+        event = _EVENT.pack(_CREATE2, *identity, _BUS_VIRTUAL, vendor, product, version, 0)
+        os.write(self.owner, event + descriptor)
+        self._sysname = _wait_for_input(uniq)
+        path, *_ = node_of(self._sysfs())
+        node = os.open(path, os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
+        try:
+            for index, code in enumerate(keys):
+                _ioctls.set_keycode(node, index, code)
+            for code, axis in spec.absinfo.items():
+                _ioctls.set_absinfo(node, code, axis)
+        finally:
+            os.close(node)
+        return ()
+
+    def _sysfs(self) -> Path:
+        return _INPUTS / self._sysname
+
+    def _end(self) -> None:
+        os.write(self.owner, struct.pack("<I", _DESTROY))
+
+
+def _wait_for_input(uniq: str) -> str:
+    """Return the name of the input device, which the kernel creates in the background.
+
+    The file ``country`` appears last (drivers/hid/hid-core.c, hid_connect). With keys that are
+    assigned before that, the kernel could still connect the device with its console.
+    """
+    end = time.monotonic() + TIMEOUT
+    while time.monotonic() < end:
+        for file in _DEVICES.glob("*/input/input*/uniq"):
+            if _read(file) == uniq and (file.parents[2] / "country").exists():
+                return file.parent.name
+        time.sleep(INTERVAL)
+    raise FileNotFoundError(
+        errno.ENOENT,
+        "the kernel has created no input device for a HID device. Load the kernel module with "
+        '"modprobe hid-generic"',
+    )
+
+
+def _read(file: Path) -> str:
+    try:
+        return file.read_text().strip()
+    except OSError:  # the device was destroyed meanwhile
+        return ""
+
+
+def create_mirror(spec: MirrorSpec, phys: str, uinput: str = UINPUT) -> Mirror:
+    """Create the mirror that a spec requires. Raises OSError."""
+    return HidMirror(spec, phys) if spec.is_hid else Mirror(spec, phys, uinput)
+
+
+def continue_mirror(spec: MirrorSpec, phys: str, owner: int, sysname: str) -> Mirror:
+    """Return the mirror ``sysname`` that another process has created with ``owner``.
+
+    An earlier release created all mirrors with uinput. Raises OSError.
+    """
+    if os.minor(os.fstat(owner).st_rdev) == _UHID_MINOR:
+        return HidMirror(spec, phys, owner=owner, sysname=sysname)
+    return Mirror(spec, phys, owner=owner)

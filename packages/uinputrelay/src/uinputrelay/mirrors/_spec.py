@@ -1,0 +1,157 @@
+"""Derive the declaration of a mirror from its snapshot.
+
+A mirror never declares:
+
+* EV_FF: the relay does not forward force feedback to the device, and an upload without a response
+  blocks the game for 30 s.
+* EV_REP: the input node already repeats keys, and its repeats are forwarded (value 2).
+* fuzz: the kernel would filter the events of an axis a second time.
+* the keys and the switch with which the kernel turns radios off and on (net/rfkill/input.c,
+  rfkill_ids): the kernel has already received them from the input node. With a mirrored key it
+  would receive each press twice, and the second one reverts the first (seen with 7.2). A mirrored
+  switch is off when the mirror is created, which turns off every radio of the host.
+
+The mirror of a keyboard is a HID device (see ``_keyboard``). That has no properties, switches, LEDs
+and sounds, and only common axes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+from dataclasses import dataclass, replace
+
+from inputid import codes, name_of
+
+from .. import checks
+from ..kernel._restpositions import rest_positions
+from ..snapshot import AbsInfo, Snapshot
+from ._hiddescriptor import ABSOLUTE, RELATIVE
+
+_OMITTED_TYPES = frozenset({codes.EV_SYN, codes.EV_REP, codes.EV_FF})
+_RADIO_SWITCHES = frozenset(
+    {
+        (codes.EV_KEY, codes.KEY_BLUETOOTH),
+        (codes.EV_KEY, codes.KEY_WLAN),
+        (codes.EV_KEY, codes.KEY_UWB),
+        (codes.EV_KEY, codes.KEY_WWAN),
+        (codes.EV_KEY, codes.KEY_RFKILL),
+        (codes.EV_SW, codes.SW_RFKILL_ALL),
+    }
+)
+_HID_CODES: Mapping[int, Container[int]] = {
+    codes.EV_REL: RELATIVE,
+    codes.EV_ABS: ABSOLUTE,
+    codes.EV_MSC: {codes.MSC_SCAN},  # the kernel declares it for each HID device with keys
+}
+_MAX_NAME_BYTES = 80  # UINPUT_MAX_NAME_SIZE
+_MAX_SLOTS = 100  # drivers/input/misc/uinput.c, uinput_validate_absinfo
+
+
+@dataclass(frozen=True)
+class MirrorSpec:
+    """The declaration of a mirror, which is a uinput or a HID device.
+
+    ``differences`` lists differences from the snapshot.
+    """
+
+    name: bytes
+    ids: tuple[int, int, int, int]
+    props: tuple[int, ...]
+    types: Mapping[int, tuple[int, ...]]
+    absinfo: Mapping[int, AbsInfo]
+    differences: tuple[str, ...] = ()
+    is_hid: bool = False
+
+
+PLACEHOLDER = MirrorSpec(b"uinputrelay placeholder", (0x06, 0, 0, 0), (), {}, {})
+
+
+def mirror_spec(snapshot: Snapshot) -> MirrorSpec:
+    """Return the declaration of the mirror of ``snapshot``."""
+    differences: list[str] = []
+    types = {
+        event_type: _without_radio_switches(event_type, event_codes, differences)
+        for event_type, event_codes in snapshot.types.items()
+        if event_type not in _OMITTED_TYPES
+    }
+    if snapshot.has_keyboard_key:
+        types[codes.EV_KEY] = tuple(sorted({*types[codes.EV_KEY], codes.KEY_UNKNOWN}))
+    rests = rest_positions(snapshot)
+    axes = {
+        code: _axis(code, axis._replace(value=rests.get(code, axis.value)), differences)
+        for code, axis in snapshot.absinfo.items()
+    }
+    spec = MirrorSpec(
+        name=_name(snapshot.name, differences),
+        ids=(snapshot.bus, snapshot.vendor, snapshot.product, snapshot.version),
+        props=snapshot.props,
+        types=types,
+        absinfo=axes,
+        differences=tuple(differences),
+    )
+    return _as_hid(spec) if snapshot.can_type else spec
+
+
+def _as_hid(spec: MirrorSpec) -> MirrorSpec:
+    """Omit what a HID device cannot have. Lights and sounds are omitted without mention."""
+    types = {
+        event_type: tuple(code for code in spec.types[event_type] if code in possible)
+        for event_type, possible in _HID_CODES.items()
+        if event_type in spec.types
+    }
+    types[codes.EV_KEY] = spec.types[codes.EV_KEY]
+    omitted = [
+        name_of(event_type, code)
+        for event_type in (codes.EV_REL, codes.EV_ABS, codes.EV_SW)
+        for code in spec.types.get(event_type, ())
+        if code not in types.get(event_type, ())
+    ]
+    omitted += [f"property {prop}" for prop in spec.props]
+    return replace(
+        spec,
+        props=(),
+        types=types,
+        absinfo={code: axis for code, axis in spec.absinfo.items() if code in ABSOLUTE},
+        differences=(*spec.differences, *(f"{what}: omitted from a keyboard" for what in omitted)),
+        is_hid=True,
+    )
+
+
+def _name(text: str, differences: list[str]) -> bytes:
+    raw = text.encode("utf-8", "surrogateescape")
+    if not raw:
+        differences.append('name: "?" instead of an empty name, which uinput does not accept')
+        return b"?"
+    if len(raw) > _MAX_NAME_BYTES:
+        differences.append(f"name: shortened from {len(raw)} to {_MAX_NAME_BYTES} bytes")
+    return raw[:_MAX_NAME_BYTES]
+
+
+def _without_radio_switches(
+    event_type: int, event_codes: tuple[int, ...], differences: list[str]
+) -> tuple[int, ...]:
+    omitted = [code for code in event_codes if (event_type, code) in _RADIO_SWITCHES]
+    differences += [
+        f"{name_of(event_type, code)}: omitted, because the kernel turns radios off with it"
+        for code in omitted
+    ]
+    return tuple(code for code in event_codes if code not in omitted)
+
+
+def _axis(code: int, axis: AbsInfo, differences: list[str]) -> AbsInfo:
+    """Change one axis so that uinput accepts it (uinput.c, uinput_validate_absinfo)."""
+    changes = []
+    low, high, flat = axis.minimum, axis.maximum, axis.flat
+    if low > high:
+        changes.append(f"minimum {low} and maximum {high} exchanged")
+        low, high = high, low
+    if code == codes.ABS_MT_SLOT:
+        last = min(max(high, 0), _MAX_SLOTS - 1)
+        if last != high:
+            changes.append(f"maximum {last} instead of {high}")
+        low, high, flat, axis = min(low, last), last, 0, axis._replace(value=0)
+    elif high - low <= checks.INT32[1] and flat > high - low:
+        changes.append(f"flat {high - low} instead of {flat}")
+        flat = high - low
+    differences += [f"{name_of(codes.EV_ABS, code)}: {change}" for change in changes]
+    return AbsInfo(axis.value, low, high, 0, flat, axis.resolution)

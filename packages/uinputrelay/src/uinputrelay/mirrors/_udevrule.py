@@ -1,0 +1,129 @@
+"""The udev rule that keeps the programs of the host away from the devices of containers.
+
+The host sees each mirror as one more input device. Without this rule, logind turns the host off
+when KEY_POWER of a mirrored remote is pressed, and a desktop uses the mirrors like its own devices.
+Some programs read Bluetooth controllers through hidraw, which EVIOCGRAB does not affect.
+
+udevd looks for new rules when it handles an event, at most every three seconds (src/udev/udevd.c,
+event_queue_start). ``install`` therefore creates probe devices until one has the property that the
+rule sets. The rule stays when the relay ends, because the mirrors may outlive the process.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import logging
+import time
+from collections.abc import Iterable
+from contextlib import closing
+from pathlib import Path
+
+import pyudev
+
+from ._spec import PLACEHOLDER
+from ._uinput import Mirror
+
+_log = logging.getLogger(__name__)
+
+PROPERTY = "UINPUTRELAY_RULE"
+TIMEOUT = 10.0  # s, for udevd to use a new rule
+PROBE_TIMEOUT = 1.0  # s, for udevd to handle one probe
+INTERVAL = 0.02  # s
+_CONTROL = Path("/run/udev/control")
+
+# 0005 is BUS_BLUETOOTH (linux/input.h). The tags are added by 70-power-switch.rules,
+# 70-uaccess.rules and 71-seat.rules, and applied by 73-seat-late.rules. udevd does not tell logind
+# that a device has lost its last tag (src/libsystemd/sd-device/, device_properties_prepare), so it
+# gets another one.
+_RULE = """\
+# Written by uinputrelay. These devices belong to containers, not to this host.
+ACTION=="remove", GOTO="uinputrelay_end"
+SUBSYSTEM!="input|hidraw", GOTO="uinputrelay_end"
+ATTRS{phys}=="PREFIX/*", GOTO="uinputrelay_hide"
+SHARED
+SUBSYSTEMS=="hid", KERNELS=="0005:*", GOTO="uinputrelay_hide"
+GOTO="uinputrelay_end"
+LABEL="uinputrelay_hide"
+TAG-="power-switch", TAG-="seat", TAG-="master-of-seat", TAG-="uaccess"
+TAG+="uinputrelay"
+ENV{LIBINPUT_IGNORE_DEVICE}="1", ENV{UINPUTRELAY_RULE}="DIGEST"
+OWNER:="root", GROUP:="root", MODE:="0600"
+LABEL="uinputrelay_end"
+"""
+_SHARED = 'KERNELS=="0005:*", ATTRS{uevent}=="*HID_UNIQ=ADDRESS*", GOTO="uinputrelay_end"'
+
+
+def digest(prefix: str) -> str:
+    """Return the value of PROPERTY, which identifies the rule but not its exceptions."""
+    return hashlib.sha256(f"{_RULE}{_SHARED}{prefix}".encode()).hexdigest()[:16]
+
+
+def rule(prefix: str, shared: Iterable[str] = ()) -> str:
+    """Return the text of the rule.
+
+    It applies to the mirrors, whose phys starts with ``prefix``, and to all Bluetooth HID devices
+    except those with the addresses ``shared``, which the host uses too.
+    """
+    exceptions = (_SHARED.replace("ADDRESS", address.lower()) for address in sorted(shared))
+    return (
+        _RULE.replace("SHARED\n", "".join(f"{line}\n" for line in exceptions))
+        .replace("PREFIX", prefix)
+        .replace("DIGEST", digest(prefix))
+    )
+
+
+class UdevRule:
+    """The rule in the file ``path``. Nothing is done on a host without udev."""
+
+    def __init__(self, path: Path, prefix: str, control: Path = _CONTROL) -> None:
+        self._path = path
+        self._prefix = prefix
+        self._control = control
+
+    def install(self) -> None:
+        """Write the rule, and wait until udevd uses it. A failure is logged.
+
+        The file of an earlier relay is kept, because it has the exceptions.
+        """
+        if not self._control.exists():
+            return
+        if digest(self._prefix) not in self._read():
+            self.set_shared(())
+        end = time.monotonic() + TIMEOUT
+        try:
+            while not self._applies_to_probe():
+                if time.monotonic() > end:
+                    raise TimeoutError("udevd does not use it")
+        except OSError as error:
+            _log.warning("the host may use the mirrors, because of %s: %s", self._path, error)
+
+    def set_shared(self, addresses: Iterable[str]) -> None:
+        """Change the exceptions. They apply to devices that connect from now on."""
+        text = rule(self._prefix, addresses)
+        if not self._control.exists() or text == self._read():
+            return
+        temporary = self._path.with_suffix(".new")  # udevd ignores this suffix
+        try:
+            self._path.parent.mkdir(exist_ok=True)
+            temporary.write_text(text)
+            temporary.replace(self._path)
+        except OSError as error:
+            _log.warning("cannot write the udev rule: %s", error)
+
+    def _read(self) -> str:
+        try:
+            return self._path.read_text()
+        except OSError:
+            return ""
+
+    def _applies_to_probe(self) -> bool:
+        """Create a device, and return whether udevd applies the rule to it."""
+        context = pyudev.Context()
+        with closing(Mirror(PLACEHOLDER, f"{self._prefix}/probe")) as probe:
+            end = time.monotonic() + PROBE_TIMEOUT
+            while time.monotonic() < end:
+                device = pyudev.Devices.from_name(context, "input", Path(probe.path).name)
+                if device.is_initialized:
+                    return bool(device.properties.get(PROPERTY) == digest(self._prefix))
+                time.sleep(INTERVAL)
+        return False

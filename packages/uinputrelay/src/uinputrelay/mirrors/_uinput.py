@@ -1,0 +1,216 @@
+"""A mirror: a virtual input device that replaces an input node for its readers."""
+
+from __future__ import annotations
+
+import errno
+import os
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from inputid import name_of
+
+from ..kernel import _ioctls
+from ..kernel._state import UNKNOWN_SLOT, State
+from ..kernel._statereader import StateReader
+from ._spec import MirrorSpec
+
+UINPUT = "/dev/uinput"
+_VIRTUAL = Path("/sys/devices/virtual/input")
+_BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
+
+
+class Mirror:
+    """A uinput device. It exists as long as any process has ``owner`` open.
+
+    ``on_destroy`` is called before the device is destroyed.
+    """
+
+    def __init__(
+        self, spec: MirrorSpec, phys: str, path: str = UINPUT, *, owner: int | None = None
+    ) -> None:
+        """Create the device, or use the one that another process has created with ``owner``.
+
+        Raises an OSError that names the failed ioctl, or says that ``owner`` is another device.
+        That is destroyed then.
+        """
+        self.on_destroy: Callable[[], None] = lambda: None
+        self._query_fd = -1
+        self._reader = StateReader(spec.absinfo)
+        self.owner = open_device(path) if owner is None else owner
+        try:
+            self.differences = spec.differences
+            if owner is None:
+                self.differences += self._create(spec, phys)
+            sysfs = self._sysfs()
+            self.path, self.major, self.minor = node_of(sysfs)
+            if owner is not None:
+                self._check(spec, phys)
+        except BaseException:
+            self.destroy()
+            raise
+        # The kernel does not reuse an inputN before it reboots.
+        self.device = f"{_BOOT_ID.read_text().strip()}/{sysfs.name}"
+
+    @property
+    def fd(self) -> int:
+        """Takes input_event bytes, and returns what readers write to LEDs."""
+        return self.owner
+
+    def _create(self, spec: MirrorSpec, phys: str) -> tuple[str, ...]:
+        """Create the device. Return how it differs from ``spec``."""
+        differences = _declare(self.owner, spec, phys)
+        _ioctls.ioctl(self.owner, _ioctls.UI_DEV_CREATE, 0, "UI_DEV_CREATE")
+        return differences
+
+    def _sysfs(self) -> Path:
+        """Return the folder ``inputN`` of the device in sysfs."""
+        return _VIRTUAL / _ioctls.sysname(self.owner)
+
+    def _check(self, spec: MirrorSpec, phys: str) -> None:
+        """Raise OSError unless this is the device ``phys`` with the axes that forwarding needs."""
+        node = self._query_node()
+        axes = _ioctls.snapshot(node).absinfo.keys()
+        if _ioctls.phys(node) != phys or not spec.absinfo.keys() <= axes:
+            raise OSError(errno.ENODEV, f"{self.path} is not the expected mirror {phys}")
+
+    def state(self) -> State:
+        """Return the current state of the mirror. Raises OSError.
+
+        Its slot is UNKNOWN_SLOT: the kernel returns the slot that it reported to readers last,
+        which may not be the one that the next ABS_MT_* value changes.
+        """
+        return replace(self._reader.read(self._query_node()), slot=UNKNOWN_SLOT)
+
+    def set_flat(self, flats: Mapping[int, int]) -> None:
+        """Set the flat that readers of the mirror get for each axis. The kernel ignores it."""
+        for code, flat in flats.items():
+            current = _ioctls.absinfo(self._query_node(), code)
+            if current.flat != flat:
+                _ioctls.set_absinfo(self._query_node(), code, current._replace(flat=flat))
+
+    def drain(self) -> None:
+        """Discard events that readers wrote to LEDs and sounds. They are not forwarded.
+
+        The event loop does not poll for them: the kernel keeps only the last 15 events and
+        overwrites older ones (drivers/input/misc/uinput.c, uinput_dev_event). It also returns each
+        EV_MSC event that the relay has written, so polling would double the cost of forwarding a
+        frame.
+        """
+        with suppress(BlockingIOError):
+            os.read(self.fd, _ioctls.BATCH * _ioctls.EVENT_SIZE)
+
+    def destroy(self, *, wait: bool = True) -> None:
+        """Destroy the device, also if other processes have its descriptor. Readers get ENODEV.
+
+        With ``wait``, its number is free afterwards.
+        """
+        self.on_destroy()
+        if wait:
+            self._destroy()
+        else:
+            _ioctls.in_background(self._destroy)
+
+    def _destroy(self) -> None:
+        with suppress(OSError):  # it was never created, or is destroyed already
+            self._end()
+        self.close()
+
+    def _end(self) -> None:
+        _ioctls.ioctl(self.owner, _ioctls.UI_DEV_DESTROY, 0, "UI_DEV_DESTROY")
+
+    def close(self) -> None:
+        """Close the descriptors. This destroys the device unless another process has one."""
+        if self._query_fd >= 0:
+            os.close(self._query_fd)
+            self._query_fd = -1
+        os.close(self.owner)
+
+    def _query_node(self) -> int:
+        """Return a descriptor of the mirror's own evdev node that receives no events.
+
+        It stays open, since closing an evdev node waits for every processor (drivers/input/evdev.c,
+        evdev_detach_client, synchronize_rcu). If it were closed after each recovery from lost
+        events, the queue of the input node would overflow meanwhile and lose events again.
+        """
+        if self._query_fd < 0:
+            fd = os.open(self.path, os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
+            try:
+                _ioctls.set_mask(fd, frozenset())
+            except BaseException:
+                os.close(fd)
+                raise
+            self._query_fd = fd
+        return self._query_fd
+
+
+def open_device(path: str) -> int:
+    """Open /dev/uinput or /dev/uhid. The OSError says how to load the module if it is missing."""
+    try:
+        return os.open(path, os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
+    except OSError as error:
+        if error.errno not in (errno.ENOENT, errno.ENODEV, errno.ENXIO):
+            raise
+        module = Path(path).name
+        why = f'{os.strerror(error.errno)}. Load the kernel module with "modprobe {module}"'
+        raise OSError(error.errno, why, path) from None
+
+
+def uinput_problem(path: str = UINPUT) -> str:
+    """Return why no mirror can be created on this host and what to do, or an empty text."""
+    try:
+        os.close(open_device(path))
+    except OSError as error:
+        return f"No mirror can be created: {path}: {error.strerror}."
+    return ""
+
+
+def _declare(fd: int, spec: MirrorSpec, phys: str) -> tuple[str, ...]:
+    """Declare the device to uinput. Return a text for each code that this kernel does not know.
+
+    A snapshot may come from a newer kernel: switches have been added several times.
+    """
+    unknown = [
+        f"event type {event_type:#x}"
+        for event_type in spec.types
+        if not _set_bit(fd, _ioctls.UI_SET_EVBIT, event_type)
+    ]
+    unknown += [
+        name_of(event_type, code)
+        for event_type, event_codes in spec.types.items()
+        if event_type in _ioctls.UI_SET_CODE
+        for code in event_codes
+        if not _set_bit(fd, _ioctls.UI_SET_CODE[event_type], code)
+    ]
+    unknown += [
+        f"property {prop}" for prop in spec.props if not _set_bit(fd, _ioctls.UI_SET_PROPBIT, prop)
+    ]
+    _ioctls.ioctl(fd, _ioctls.UI_SET_PHYS, phys.encode() + b"\0", "UI_SET_PHYS")
+    _ioctls.setup(fd, spec.ids, spec.name)
+    for code, axis in spec.absinfo.items():
+        _ioctls.setup_axis(fd, code, axis)
+    return tuple(f"{what}: unknown to this kernel" for what in unknown)
+
+
+def _set_bit(fd: int, request: int, bit: int) -> bool:
+    """Declare one bit. Return False if this kernel does not know it."""
+    try:
+        _ioctls.ioctl(fd, request, bit, f"UI_SET_*BIT({bit:#x})")
+    except OSError as error:
+        if error.errno != errno.EINVAL:
+            raise
+        return False
+    return True
+
+
+def node_of(sysfs: Path) -> tuple[str, int, int]:
+    """Return the path, major and minor of an input device's evdev node."""
+    for node in sysfs.glob("event*"):
+        major, minor = (node / "dev").read_text().split(":")
+        return f"/dev/input/{node.name}", int(major), int(minor)
+    raise FileNotFoundError(
+        errno.ENOENT,
+        f"{sysfs.name} has no evdev node. Either the kernel module evdev is not loaded, "
+        "or all of its device numbers are in use",
+    )

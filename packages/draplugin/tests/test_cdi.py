@@ -47,6 +47,7 @@ def test_the_file_has_the_format_of_the_specification(store: cdi.Store) -> None:
             "pads.example.com/claim-name": "claim-1",
             "pads.example.com/claim-namespace": "default",
             "pads.example.com/claim-uid": claim.uid,
+            "pads.example.com/format": "2",
         },
         "devices": [
             {

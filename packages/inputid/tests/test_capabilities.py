@@ -36,7 +36,7 @@ GAMEPAD = Capabilities(
 )
 GAMEPAD_JSON = (
     '{"ev":"b","key":"7cdb000000000000 0 0 0 0","abs":"3003f","id":[3,1118,654,276],'
-    '"x":[-32768,32767,0],"y":[-32768,32767,0]}'
+    '"x":[-32768,32767,0],"y":[-32768,32767,0],"format":2}'
 )
 
 
@@ -44,7 +44,7 @@ def test_the_json_form() -> None:
     assert GAMEPAD.to_json() == GAMEPAD_JSON
     assert Capabilities.from_json(GAMEPAD_JSON) == GAMEPAD
     assert Capabilities.from_json(GAMEPAD_JSON.encode()) == GAMEPAD
-    assert Capabilities().to_json() == '{"id":[0,0,0,0]}'
+    assert Capabilities().to_json() == '{"id":[0,0,0,0],"format":2}'
 
 
 @given(capabilities)

@@ -3,6 +3,7 @@
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from bluezclient._deprecated import ALIASES as _ALIASES
 from bluezclient.address import Address, AddressError
 from bluezclient.battery import kernel_battery
 from bluezclient.classify import sleeps_when_idle
@@ -67,11 +68,11 @@ else:
     def __getattr__(name: str) -> object:
         """Import a name of `_MODULES` when it is first used."""
         if name not in _MODULES:
-            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+            return _ALIASES.lookup(__name__, name)
         return getattr(import_module(f"{__name__}.{_MODULES[name]}"), name)
 
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 __all__ = [
     "Adapter",

@@ -15,6 +15,8 @@ command `draplugin` needs neither the time nor the memory for gRPC.
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from ._deprecated import ALIASES as _ALIASES
+
 if TYPE_CHECKING:
     from . import kube, parameters
     from .driver import cdi
@@ -58,18 +60,18 @@ else:
         "kube": ("Api", "Reflector"),
     }
     _MODULE_OF = {name: module for module, names in _NAMES.items() for name in names}
-    _MODULES = {"cdi": "driver.cdi", "kube": "kube", "parameters": "parameters"}
+    _MODULES = {"api": "api", "cdi": "driver.cdi", "kube": "kube", "parameters": "parameters"}
 
     def __getattr__(name: str) -> object:
         """Import a public name or a module when it is first used."""
         if name in _MODULES:
             return import_module(f"{__name__}.{_MODULES[name]}")
         if name not in _MODULE_OF:
-            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+            return _ALIASES.lookup(__name__, name)
         return getattr(import_module(f"{__name__}.{_MODULE_OF[name]}"), name)
 
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 __all__ = [
     "Allocation",

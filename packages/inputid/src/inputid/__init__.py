@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from . import _deprecated  # noqa: F401 - before the modules that it changes
 from .capabilities import Capabilities
 from .eventtypes import event_types
 from .names import AXES, code_of, name_of
@@ -28,4 +29,4 @@ __all__ = [
     "properties",
 ]
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"

@@ -25,6 +25,9 @@ if TYPE_CHECKING:
 
 _INT32 = range(-(1 << 31), 1 << 31)
 
+# The marker in the JSON text. It rises only if an earlier release would misread the text.
+_FORMAT = 2
+
 
 class Capabilities:
     """The capabilities that an evdev node reports. Immutable, comparable and hashable.
@@ -204,6 +207,8 @@ class Capabilities:
         Raises ValueError, which names the member, for an invalid value. Invalid sysfs attributes
         count as empty because udev treats them so, but an invalid stored value is an error.
         """
+        if mapping.get("format", _FORMAT) not in range(1, _FORMAT + 1):
+            raise ValueError(f"format: this release of inputid reads only 1 to {_FORMAT}")
         fields: dict[str, int] = {n: _bits(n, mapping[n]) for n in bitmap.NAMES if n in mapping}
         fields.update(_identity(mapping))
         return cls(**fields, x=_axis("x", mapping.get("x")), y=_axis("y", mapping.get("y")))
@@ -223,7 +228,7 @@ class Capabilities:
         """Return the JSON form as text on one line."""
         import json
 
-        return json.dumps(self.to_mapping(), separators=(",", ":"))
+        return json.dumps({**self.to_mapping(), "format": _FORMAT}, separators=(",", ":"))
 
     @classmethod
     def from_json(cls, text: str | bytes) -> Capabilities:

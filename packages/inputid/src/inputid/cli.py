@@ -8,6 +8,7 @@ import stat
 import sys
 
 from . import __version__, dumps, props, rules, sources
+from ._deprecated import STEP_KEYS
 from .capabilities import Capabilities
 from .device import Device
 
@@ -69,6 +70,9 @@ def _parser() -> argparse.ArgumentParser:
         type=int,
         choices=(32, 64),
         help="word size of the machine that a copy or dump comes from (default: detected)",
+    )
+    parser.add_argument(  # deprecated
+        "--words", dest="word_bits", type=int, choices=(32, 64), help=argparse.SUPPRESS
     )
     parser.add_argument("--json", action="store_true", help="print one JSON object per line")
     parser.add_argument("--explain", action="store_true", help="print the effect of each rule")
@@ -225,7 +229,7 @@ def _object(device: Device, systemd: int, explain: bool) -> dict[str, object]:
 
 
 def _step(step: rules.Step) -> dict[str, object]:
-    return {
+    form: dict[str, object] = {
         "rule": step.rule.name,
         "summary": step.rule.summary,
         "example": step.rule.example,
@@ -234,6 +238,7 @@ def _step(step: rules.Step) -> dict[str, object]:
         "removed": step.removed,
         "facts": dict(step.facts),
     }
+    return form | {old: form[new] for old, new in STEP_KEYS.items()}
 
 
 def _printable(line: str) -> str:

@@ -142,6 +142,13 @@ def _parser() -> argparse.ArgumentParser:
         metavar="SECONDS",
         help="time limit for finding and pairing the device (default: %(default)g)",
     )
+    pair.add_argument(  # deprecated
+        "--seconds",
+        dest="timeout",
+        type=_seconds,
+        default=argparse.SUPPRESS,
+        help=argparse.SUPPRESS,
+    )
     pair.add_argument(
         "--capability",
         type=Capability,

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from .codec import REQUIRED, QuantityText, RawJson, named, required
 from .deviceclass import DeviceSelector, OpaqueDeviceConfiguration
-from .meta import Condition, ObjectMeta
+from .meta import Condition, ListMeta, ObjectMeta
 from .nodes import NodeSelector
 from .slice import DeviceTaint
 
@@ -277,3 +277,23 @@ class ResourceClaimTemplate:
     )
     api_version: str = "resource.k8s.io/v1"
     kind: str = "ResourceClaimTemplate"
+
+
+@dataclass(frozen=True, slots=True)
+class ResourceClaimList:
+    """A list of claims with its resource version."""
+
+    metadata: ListMeta = field(default_factory=ListMeta)
+    items: tuple[ResourceClaim, ...] = field(default=(), metadata=REQUIRED)
+    api_version: str = "resource.k8s.io/v1"
+    kind: str = "ResourceClaimList"
+
+
+@dataclass(frozen=True, slots=True)
+class ResourceClaimTemplateList:
+    """A list of templates with its resource version."""
+
+    metadata: ListMeta = field(default_factory=ListMeta)
+    items: tuple[ResourceClaimTemplate, ...] = field(default=(), metadata=REQUIRED)
+    api_version: str = "resource.k8s.io/v1"
+    kind: str = "ResourceClaimTemplateList"

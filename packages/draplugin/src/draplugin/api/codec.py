@@ -70,6 +70,7 @@ class _Field:
     type: Any
     required: bool
     default: bool
+    named: bool
 
 
 @cache
@@ -82,7 +83,8 @@ def fields_of(cls: type) -> dict[str, _Field]:
         none = dataclasses.MISSING
         default = item.default is not none or item.default_factory is not none
         required = item.metadata.get("required", False)
-        fields[name] = _Field(item.name, name, hints[item.name], required, default)
+        is_named = "json" in item.metadata
+        fields[name] = _Field(item.name, name, hints[item.name], required, default, is_named)
     return fields
 
 
@@ -116,6 +118,8 @@ class _Decoder:
     problems: list[DecodeProblem] = field(default_factory=list)
 
     def value(self, annotation: Any, value: Any, path: str) -> Any:
+        if annotation is RawJson and isinstance(value, RawJson):
+            return value
         if annotation is RawJson:
             return RawJson(json.dumps(value, ensure_ascii=False, separators=(",", ":")))
         if annotation is Any:
@@ -124,10 +128,7 @@ class _Decoder:
             return self._object(annotation, value, path)
         origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
         if origin in (typing.Union, types.UnionType):
-            # The only unions are those with None.
-            (member,) = (argument for argument in arguments if argument is not type(None))
-            is_unset = value is None and self.null_is_unset
-            return None if is_unset else self.value(member, value, path)
+            return self._union(arguments, value, path)
         if origin is typing.Literal:
             return self._literal(arguments, value, path)
         kind = origin or annotation
@@ -141,6 +142,18 @@ class _Decoder:
     def _add(self, path: str, message: str, *, unknown: bool = False) -> None:
         self.problems.append(DecodeProblem(path, message, unknown))
 
+    def _union(self, members: tuple[Any, ...], value: Any, path: str) -> Any:
+        """Return the value as the first member that it fits, or with the problems of the first."""
+        if value is None and self.null_is_unset:
+            return None
+        first, *others = (member for member in members if member is not type(None))
+        for member in (first, *others) if others else ():
+            trial = _Decoder(self.strict, self.null_is_unset)
+            decoded = trial.value(member, value, path)
+            if not trial.problems:
+                return decoded
+        return self.value(first, value, path)
+
     def _object(self, cls: Any, value: Any, path: str) -> Any:
         if not isinstance(value, Mapping):
             if value is not None or self.strict:
@@ -149,12 +162,14 @@ class _Decoder:
                     return None
             value = {}
         fields, arguments = fields_of(cls), {}
+        # A driver's parameters may also be written with the Python names of its fields.
+        spelled = {f.name: f for f in fields.values() if self.strict and not f.named} | fields
         for name, item in value.items():
-            if name not in fields:
+            if name not in spelled:
                 accepted = f"; accepted: {', '.join(sorted(fields))}" if self.strict else ""
                 self._add(_join(path, name), f"unknown field{accepted}", unknown=True)
             elif item is not None or not self.null_is_unset:
-                target = fields[name]
+                target = spelled[name]
                 arguments[target.name] = self.value(target.type, item, _join(path, name))
         missing = [f for f in fields.values() if not f.default and f.name not in arguments]
         for item in missing:

@@ -10,11 +10,15 @@ from . import claim, versions
 from .claim import RequestSpec, ResourceClaim, ResourceClaimTemplate
 from .codec import DecodeError, DecodeProblem, decode, encode
 from .deviceclass import DeviceClass, DeviceClassList
-from .slice import ResourceSlice
+from .slice import ResourceSlice, ResourceSliceList
 from .versions import Converted
 
 Options = TypeVar("Options", bound=RequestSpec)
-_CLASSES = (DeviceClass, DeviceClassList, ResourceClaim, ResourceClaimTemplate, ResourceSlice)
+_CLAIM_LISTS = (claim.ResourceClaimList, claim.ResourceClaimTemplateList)
+_CLASSES = (
+    *(DeviceClass, DeviceClassList, ResourceClaim, ResourceClaimTemplate),
+    *(*_CLAIM_LISTS, ResourceSlice, ResourceSliceList),
+)
 #: The classes by kind.
 KINDS: dict[str, type[Any]] = {cls.__name__: cls for cls in _CLASSES}
 
@@ -63,6 +67,9 @@ def _with_defaults(value: Any, version: str) -> Any:
 
     These are one device (ExactCount) and the operator Equal (pkg/apis/resource/v1/defaults.go).
     """
+    if isinstance(value, _CLAIM_LISTS):
+        items: Any = tuple(_with_defaults(item, version) for item in value.items)
+        return replace(value, items=items)
     if isinstance(value, ResourceClaimTemplate):
         return replace(value, spec=_with_defaults(value.spec, version))
     if isinstance(value, (ResourceClaim, claim.ResourceClaimTemplateSpec)):

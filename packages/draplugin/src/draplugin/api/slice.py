@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .codec import REQUIRED, QuantityText, named, required
-from .meta import ObjectMeta
+from .meta import ListMeta, ObjectMeta
 from .nodes import NodeSelector
 
 _NO_QUANTITY = QuantityText()
@@ -157,3 +157,13 @@ class ResourceSlice:
     spec: ResourceSliceSpec = field(default_factory=ResourceSliceSpec, metadata=REQUIRED)
     api_version: str = "resource.k8s.io/v1"
     kind: str = "ResourceSlice"
+
+
+@dataclass(frozen=True, slots=True)
+class ResourceSliceList:
+    """A list of slices with its resource version."""
+
+    metadata: ListMeta = field(default_factory=ListMeta)
+    items: tuple[ResourceSlice, ...] = field(default=(), metadata=REQUIRED)
+    api_version: str = "resource.k8s.io/v1"
+    kind: str = "ResourceSliceList"

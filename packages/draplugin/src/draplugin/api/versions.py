@@ -37,7 +37,6 @@ _RESULT, _DEVICE = "status.allocation.devices.results[]", "spec.devices[]"
 # Fields that v1alpha3 of 1.31 does not have, by kind, in v1 form.
 _NOT_IN_V1ALPHA3: dict[str, tuple[str, ...]] = {
     "DeviceClass": ("spec.extendedResourceName",),
-    "DeviceClassList": ("items[].spec.extendedResourceName",),
     "ResourceClaim": (
         "spec.devices.requests[].firstAvailable",
         *_paths("spec.devices.requests[].exactly", "tolerations capacity derivedAttributes"),
@@ -60,7 +59,6 @@ _NOT_IN_V1ALPHA3: dict[str, tuple[str, ...]] = {
 # Fields that only v1alpha3 of 1.31 has.
 _ONLY_IN_V1ALPHA3: dict[str, tuple[str, ...]] = {
     "DeviceClass": ("spec.suitableNodes",),
-    "DeviceClassList": ("items[].spec.suitableNodes",),
     "ResourceClaim": (
         "spec.controller",
         "status.deallocationRequested",
@@ -120,13 +118,14 @@ def _take_unsupported(obj: Object, version: str) -> Iterator[str]:
     """Remove the fields that a version does not have; iterate over the paths of non-empty ones."""
     table = _NOT_IN_V1ALPHA3 if version == "v1alpha3" else _ONLY_IN_V1ALPHA3
     kind = str(obj.get("kind", ""))
+    items, kind = ["items", "[]"] * kind.endswith("List"), kind.removesuffix("List")
     is_template = kind == "ResourceClaimTemplate"
     for pattern in table.get("ResourceClaim" if is_template else kind, ()):
         steps = pattern.replace("[]", ".[]").split(".")
         if is_template and steps[0] == "spec":
-            yield from _take(obj, ["spec", *steps], "")
+            yield from _take(obj, [*items, "spec", *steps], "")
         elif not is_template:
-            yield from _take(obj, steps, "")
+            yield from _take(obj, [*items, *steps], "")
 
 
 def _take(node: Any, steps: list[str], path: str) -> Iterator[str]:
@@ -150,7 +149,7 @@ def _take(node: Any, steps: list[str], path: str) -> Iterator[str]:
 
 def to_v1(obj: Object, version: str) -> Object:
     """Convert an object from `version` to v1 form; objects of other groups are unchanged."""
-    spec = obj.get("spec")
+    obj, spec = _with_list_items(obj, to_v1, version), obj.get("spec")
     if version in _OLD_FORM and obj.get("kind") == "ResourceSlice" and isinstance(spec, Mapping):
         spec = {name: value for name, value in spec.items() if name not in _NODE_SELECTION or value}
         obj = {**obj, "spec": spec}
@@ -161,7 +160,21 @@ def to_v1(obj: Object, version: str) -> Object:
 def from_v1(obj: Object, version: str) -> Object:
     """Convert an object from v1 form to `version`; fields that it lacks are not removed."""
     converters = {"devices": _device_from_v1, "requests": lambda it, _: _unwrapped(it, "exactly")}
-    return _converted(obj, version, version, converters)
+    return _converted(_with_list_items(obj, from_v1, version), version, version, converters)
+
+
+def _with_list_items(obj: Object, convert: Callable[[Object, str], Object], version: str) -> Object:
+    """Convert the items of a list such as ResourceClaimList, which need not repeat their kind."""
+    kind = str(obj.get("kind", ""))
+    if version not in _OLD_FORM or not kind.endswith("List") or kind[:-4] not in _ITEMS:
+        return obj
+
+    def converted(item: Mapping[str, Any]) -> Object:
+        whole = convert({"kind": kind[:-4], **item}, version)
+        return {name: whole[name] for name in item}
+
+    result: Object = _with_items(obj, ["items"], converted)
+    return result
 
 
 # Converts a device or request between v1 and an older version.

@@ -69,12 +69,14 @@ def parse_version(text: str) -> Version:
 
 
 @cache
-def environment(*, stored: bool, server: Version = NEWEST) -> Environment:
-    """Return an environment of a Kubernetes version."""
+def environment(
+    *, stored: bool, server: Version = NEWEST, list_attributes: bool = False
+) -> Environment:
+    """Return an environment of a Kubernetes version; see `compile_new` for `list_attributes`."""
     supported = server if stored else (server[0], server[1] - 1)
     libraries = [functions.STANDARD]
     libraries += [library for since, library in _LIBRARIES if since <= supported]
-    if stored and server == (1, 36):
+    if (stored or list_attributes) and server >= (1, 36) and functions.INCLUDES not in libraries:
         # Selectors can use this function earlier than other expressions can.
         libraries.append(functions.INCLUDES)
     overloads: dict[str, tuple[Overload, ...]] = {}
@@ -85,7 +87,8 @@ def environment(*, stored: bool, server: Version = NEWEST) -> Environment:
     for since, definitions in _MACROS:
         supported_macros |= definitions if since <= supported else {}
     # Stored expressions use the newest declaration of the device, regardless of feature gates.
-    attribute = types.DYN if stored and server >= (1, 36) else types.ANY
+    has_lists = server >= (1, 36) if stored else list_attributes
+    attribute = types.DYN if has_lists else types.ANY
     by_name = types.map_of(types.STRING, attribute)
     device = {
         "driver": types.STRING,

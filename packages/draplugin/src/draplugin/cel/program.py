@@ -34,13 +34,17 @@ class Selector:
     expression: str
     root: Node
 
-    def matches(self, device: Mapping[str, Any]) -> bool:
+    def matches(self, device: Mapping[str, Any] | Map) -> bool:
         """Whether the selector matches the device, a mapping as in a ResourceSlice with its driver.
 
         Raises `EvaluationError` or `AbortedError` if the scheduler would abort the allocation.
         """
+        return self._matches(device, Meter(COST_LIMIT))
+
+    def _matches(self, device: Mapping[str, Any] | Map, meter: Meter) -> bool:
         with _deep_recursion():
-            result = evaluate(self.root, Frame(Meter(COST_LIMIT), {"device": device_value(device)}))
+            value = device if isinstance(device, Map) else device_value(device)
+            result = evaluate(self.root, Frame(meter, {"device": value}))
         if not isinstance(result, bool):
             raise EvaluationError(f"the result is of type {type_name(result)}, not bool")
         return result
@@ -66,15 +70,19 @@ def compile_stored(expression: str, server: Version = NEWEST) -> Selector:
 
 
 @lru_cache(maxsize=512)
-def compile_new(expression: str, server: Version = NEWEST) -> Selector:
+def compile_new(
+    expression: str, server: Version = NEWEST, list_attributes: bool = False
+) -> Selector:
     """Compile a selector of a new object, as the API server of this version does.
 
     Raises `CompileError`, also if the expression is too long. The API server also refuses a few
     unusual expressions because their cost could be too high; this function accepts them.
+    `list_attributes` is the server's feature gate DRAListTypeAttributes.
     """
     if server >= (1, 32) and len(expression.encode()) > LENGTH_LIMIT:
         raise CompileError([Issue(-1, 0, f"longer than {LENGTH_LIMIT} bytes")])
-    selector = _compile(expression, environment(stored=False, server=server))
+    allowed = environment(stored=False, server=server, list_attributes=list_attributes)
+    selector = _compile(expression, allowed)
     if server >= (1, 32):
         _raise_problems(Source(expression), find_unbounded(selector.root))
     return selector

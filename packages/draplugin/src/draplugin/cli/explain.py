@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from draplugin._deprecated.explain import json_keys as deprecated_keys
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceAllocationConfiguration, ResourceClaimSpec
 from draplugin.api.meta import ObjectMeta
@@ -78,7 +79,7 @@ def run(options: argparse.Namespace) -> int:
     if not explanations:
         raise UsageError("there is no claim to explain")
     if options.json:
-        print("\n".join(json.dumps(explanation.as_json()) for explanation in explanations))
+        print("\n".join(json.dumps(e.as_json() | deprecated_keys(e)) for e in explanations))
     else:
         print("\n\n".join(map(render, explanations)))
     verdicts = {explanation.verdict for explanation in explanations}

@@ -44,7 +44,7 @@ def run(options: argparse.Namespace) -> int:
     if not reports:
         raise common.UsageError(f"the files contain no {', '.join(KINDS)} and no pod with claims")
     for report in reports:
-        print(json.dumps(report.as_json(), ensure_ascii=False) if options.json else _text(report))
+        print(_json(report) if options.json else _text(report))
     failed = any(not r.accepted or (options.strict and r.warnings) for r in reports)
     return 1 if failed else 0
 
@@ -56,6 +56,11 @@ def _reports(documents: list[Document], context: Context) -> Iterator[Report]:
             yield Report(file, line, "", "", False, (Cause("", "Unreadable", document.problem),))
         elif is_checked(document.object):
             yield lint(document.object, context, file=file, line=line)
+
+
+def _json(report: Report) -> str:
+    members = report.as_json()
+    return json.dumps(members | {"causes": members["errors"]}, ensure_ascii=False)  # deprecated
 
 
 def _text(report: Report) -> str:

@@ -31,6 +31,12 @@ from .model import ClaimRef, Prepared, PreparedClaim
 CDI_VERSION = "0.6.0"
 DEFAULT_DIRECTORY = Path("/var/run/cdi")
 UNPREPARING = ".unpreparing"
+# The marker in each file. It rises only if an earlier release would misread the file. Files without
+# one are of format 1 or 2, which have the same content.
+_FORMAT = 2
+# The ends of the names of files that the container runtime ignores. Format 1 had another word for
+# UNPREPARING, and renamed the files that it could not parse.
+_HIDDEN = (UNPREPARING, ".releasing", ".unreadable", ".releasing.unreadable")
 
 # The container runtime rejects a file with a device that has no edits. Such a device gets this
 # edit, and its ID is not returned to the kubelet.
@@ -134,12 +140,12 @@ class Store:
 
         Files that cannot be parsed are logged and left out; see `corrupt_files()`.
         """
-        yield from (claim for _, claim in self._scan(".json") if claim is not None)
+        yield from (claim for _, claim in self._scan("") if claim is not None)
 
     def prepared(self) -> Iterator[PreparedClaim]:
         """Return all claims whose devices are in use: `claims()` and those being unprepared."""
         yield from self.claims()
-        for _, claim in self._scan(".json" + UNPREPARING):
+        for _, claim in self._scan(*_HIDDEN):
             if claim is not None and not self.path(claim.ref.uid).exists():
                 yield claim
 
@@ -149,7 +155,7 @@ class Store:
         They stay in place until their claim is prepared again or unprepared. Container runtimes
         ignore them (containerd, WithCDIDevices: a failed refresh does not affect other files).
         """
-        files = (*self._scan(".json"), *self._scan(".json" + UNPREPARING))
+        files = self._scan("", *_HIDDEN)
         prefix = len(self.vendor) + 1
         return {
             path.name[prefix:].partition(".json")[0]: path for path, claim in files if claim is None
@@ -195,8 +201,11 @@ class Store:
         return {
             "cdiVersion": CDI_VERSION,
             "kind": self.kind,
-            # The claim's namespace, name and UID.
-            "annotations": {f"{self.vendor}/claim-{k}": v for k, v in asdict(claim.ref).items()},
+            "annotations": {
+                f"{self.vendor}/format": str(_FORMAT),
+                # The claim's namespace, name and UID.
+                **{f"{self.vendor}/claim-{k}": v for k, v in asdict(claim.ref).items()},
+            },
             "devices": [self._device(claim.ref.uid, device) for device in claim.devices],
         }
 
@@ -232,6 +241,8 @@ class Store:
     def _decode(self, path: Path) -> PreparedClaim:
         try:
             body = json.loads(path.read_bytes())
+            if int(body["annotations"].get(f"{self.vendor}/format", _FORMAT)) > _FORMAT:
+                raise ValueError("a later release of the driver has written this file")
             names = ("claim-namespace", "claim-name", "claim-uid")
             ref = ClaimRef(*(str(body["annotations"][f"{self.vendor}/{name}"]) for name in names))
             return PreparedClaim(ref, tuple(self._prepared(entry) for entry in body["devices"]))
@@ -254,20 +265,21 @@ class Store:
             raise ValueError(wrong[0])
         return device
 
-    def _files(self, suffix: str) -> list[Path]:
+    def _files(self, suffixes: Sequence[str]) -> list[Path]:
         try:
             paths = sorted(self.directory.iterdir())
         except FileNotFoundError:
             return []
-        name_format = re.compile(rf"{re.escape(self.vendor)}-{_UID}{re.escape(suffix)}")
+        ends = "|".join(map(re.escape, suffixes))
+        name_format = re.compile(rf"{re.escape(self.vendor)}-{_UID}\.json({ends})")
         return [path for path in paths if name_format.fullmatch(path.name)]
 
-    def _scan(self, suffix: str) -> Iterator[tuple[Path, PreparedClaim | None]]:
-        """Read all files with this suffix; corrupt ones have no claim.
+    def _scan(self, *suffixes: str) -> Iterator[tuple[Path, PreparedClaim | None]]:
+        """Read all files with one of these suffixes after `.json`; corrupt ones have no claim.
 
         Files that cannot be read are left out, because that does not make them corrupt.
         """
-        for path in self._files(suffix):
+        for path in self._files(suffixes):
             try:
                 claim = self._parse(path)
             except FileNotFoundError:
@@ -284,7 +296,7 @@ class Store:
 
 
 def _leftovers(path: Path) -> tuple[Path, ...]:
-    return _unpreparing(path), _temporary(path)
+    return *(path.with_name(path.name + suffix) for suffix in _HIDDEN), _temporary(path)
 
 
 def _temporary(path: Path) -> Path:

@@ -7,7 +7,7 @@ import os
 import signal
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from draplugin.kube import Api
@@ -24,7 +24,8 @@ class NodeEnvironment:
     `kubelet_root` is the kubelet's option `--root-dir`. Its directories `plugins` and
     `plugins_registry` must have the same paths in the driver's container as on the host. With
     `pod_uid`, the names of the plugin's sockets contain the UID, so that two instances can run
-    during a rolling update (kubelet 1.33 or later, DaemonSet with `maxSurge: 1`).
+    during a rolling update (kubelet 1.33 or later, DaemonSet with `maxSurge: 1`). `plugins` and
+    `registry` replace the two directories, if they are not in `kubelet_root`.
     """
 
     api: Api
@@ -32,6 +33,18 @@ class NodeEnvironment:
     kubelet_root: Path = KUBELET_ROOT
     cdi_dir: Path = cdi.DEFAULT_DIRECTORY
     pod_uid: str | None = None
+    plugins: Path | None = field(default=None, kw_only=True)
+    registry: Path | None = field(default=None, kw_only=True)
+
+    @property
+    def plugins_dir(self) -> Path:
+        """The directory in which each driver has a directory for its DRA socket."""
+        return self.plugins or self.kubelet_root / "plugins"
+
+    @property
+    def registry_dir(self) -> Path:
+        """The directory in which the kubelet looks for registration sockets."""
+        return self.registry or self.kubelet_root / "plugins_registry"
 
     @classmethod
     @asynccontextmanager
@@ -45,13 +58,17 @@ class NodeEnvironment:
         """
         if not environment.get("NODE_NAME"):
             raise KeyError("NODE_NAME is not set; in a pod, use a fieldRef to spec.nodeName")
+        # These two variables are deprecated.
+        plugins, registry = environment.get("KUBELET_PLUGINS"), environment.get("KUBELET_REGISTRY")
         async with await Api.connect(environment.get("KUBECONFIG")) as api:
             yield cls(
                 api,
                 environment["NODE_NAME"],
-                Path(environment.get("KUBELET_ROOT", KUBELET_ROOT)),
-                Path(environment.get("CDI_DIR", cdi.DEFAULT_DIRECTORY)),
-                environment.get("POD_UID"),
+                kubelet_root=Path(environment.get("KUBELET_ROOT", KUBELET_ROOT)),
+                cdi_dir=Path(environment.get("CDI_DIR", cdi.DEFAULT_DIRECTORY)),
+                pod_uid=environment.get("POD_UID"),
+                plugins=Path(plugins) if plugins else None,
+                registry=Path(registry) if registry else None,
             )
 
 

@@ -60,6 +60,7 @@ class PrometheusRecorder(Recorder):
             "published_devices": "Devices in the node's ResourceSlices",
             "published_slices": "ResourceSlices of the node's pool",
             "omitted_items": "Devices, attributes, capacities and taints not published",
+            "dropped_items": "Deprecated: the same as draplugin_omitted_items",
         }
         self._gauges = {
             name: Gauge(f"draplugin_{name}", text, ["driver"], registry=registry).labels(driver)
@@ -96,3 +97,4 @@ class PrometheusRecorder(Recorder):
     def omitted(self, items: int) -> None:
         """See Recorder."""
         self._gauges["omitted_items"].set(items)
+        self._gauges["dropped_items"].set(items)

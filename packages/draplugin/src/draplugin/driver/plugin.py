@@ -71,8 +71,8 @@ class Plugin:
         self.driver = check_driver_name(driver)
         self.store = store
         self._node, self._api = environment.node, environment.api
-        root = environment.kubelet_root.absolute()
-        self._directory, self._registry = root / "plugins" / driver, root / "plugins_registry"
+        self._directory = environment.plugins_dir.absolute() / driver
+        self._registry = environment.registry_dir.absolute()
         self._sockets = socket_paths(driver, self._directory, self._registry, environment.pod_uid)
         self._recorder = recorder or Recorder()
         self._events = events

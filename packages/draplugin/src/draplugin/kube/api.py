@@ -148,15 +148,17 @@ class Api:
         resource: Resource,
         body: Object,
         *,
+        force: bool = True,
         subresource: str | None = None,
         manager: str | None = None,
     ) -> Object:
         """Create or update an object with server-side apply.
 
         Removes fields of this manager that `body` lacks, and takes over those of other managers.
+        Without `force`, a field of another manager raises Conflict.
         """
         body = {"apiVersion": resource.api_version, "kind": resource.kind, **body}
-        query = [("fieldManager", manager or self.manager), ("force", "true")]
+        query = [("fieldManager", manager or self.manager), ("force", str(force).lower())]
         return await self._call(
             "PATCH",
             resource,
@@ -169,10 +171,10 @@ class Api:
         )
 
     async def apply_status(
-        self, resource: Resource, body: Object, *, manager: str | None = None
+        self, resource: Resource, body: Object, *, force: bool = True, manager: str | None = None
     ) -> Object:
         """Update the status with server-side apply; `body` has `metadata` and `status`."""
-        return await self.apply(resource, body, subresource="status", manager=manager)
+        return await self.apply(resource, body, force=force, subresource="status", manager=manager)
 
     async def patch(
         self,
@@ -196,11 +198,21 @@ class Api:
         )
 
     async def delete(
-        self, resource: Resource, name: str, namespace: str | None = None, *, uid: str | None = None
+        self,
+        resource: Resource,
+        name: str,
+        namespace: str | None = None,
+        *,
+        uid: str | None = None,
+        resource_version: str | None = None,
     ) -> bool:
-        """Delete an object and return whether it existed; raises Conflict if its `uid` differs."""
-        options = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": uid}}
-        body = options if uid else None
+        """Delete an object and return whether it existed.
+
+        Raises Conflict if `uid` or `resource_version` is given and is not that of the object.
+        """
+        given = {k: v for k, v in (("uid", uid), ("resourceVersion", resource_version)) if v}
+        options = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": given}
+        body = options if given else None
         try:
             await self._call("DELETE", resource, namespace, name, body=body)
         except NotFound:
@@ -367,7 +379,12 @@ def _is_dra(resource: Resource) -> bool:
 
 
 def _received(resource: Resource, obj: Object) -> Object:
-    """Remove the managedFields, and convert objects of resource.k8s.io to v1."""
+    """Remove the managedFields, and convert objects of resource.k8s.io to v1.
+
+    The items of a list are converted one by one, once they have their kind.
+    """
+    if str(obj.get("kind")).endswith("List") and "items" in obj:
+        return obj
     metadata = obj.get("metadata")
     if isinstance(metadata, dict):
         metadata.pop("managedFields", None)

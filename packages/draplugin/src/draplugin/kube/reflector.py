@@ -76,6 +76,7 @@ class Reflector(BackgroundTask):
     """Keeps a copy of all objects of one resource that match the selectors.
 
     `items` remains while the server is unavailable and after `stop()`; `problem` is the error.
+    `restarts` counts why a list or watch ended: closed, gone, or the error's class in lower case.
     """
 
     def __init__(
@@ -91,6 +92,7 @@ class Reflector(BackgroundTask):
     ) -> None:
         self.resource = resource
         self.problem: str | None = None
+        self.restarts: dict[str, int] = {}
         self._api = api
         self._namespace = namespace
         self._selectors = selectors(label_selector, field_selector)
@@ -148,14 +150,20 @@ class Reflector(BackgroundTask):
         except Gone as error:
             # This is no failure of the server; only a new list is needed.
             self._version = None
+            self._count("gone")
             return self._backoff.next(error.retry_after)
         except ApiError as error:
+            self._count(type(error).__name__.lower())
             return self._failed(error)
         except Exception as error:
             # An unexpected object must not end the task; a new list restores a complete copy.
             _log.exception("%s: unexpected", self.resource.plural)
             self._version = None
+            self._count("unexpected")
             return self._failed(ApiError(repr(error)))
+
+    def _count(self, cause: str) -> None:
+        self.restarts[cause] = self.restarts.get(cause, 0) + 1
 
     def _failed(self, error: ApiError) -> float:
         if self.problem is None:
@@ -207,6 +215,7 @@ class Reflector(BackgroundTask):
         ) as events:
             self._mark_available()
             await self._consume(events)
+        self._count("closed")
         if clock() - opened < LONG_WATCH:
             return self._backoff.next()
         self._backoff.reset()

@@ -75,6 +75,7 @@ class FakeKubelet:
 
     `supported` are the services that it knows. `wipe` is called to delete the node's slices, with
     the name of a driver or None for all. `log` has messages about registrations and streams.
+    Without `health`, it does not watch the health of devices.
     """
 
     def __init__(
@@ -82,6 +83,7 @@ class FakeKubelet:
         root: Path,
         *,
         supported: Sequence[str] = tuple(wire.DRA_SERVICES),
+        health: bool = True,
         timings: Timings | None = None,
         wipe: Callable[[str | None], Awaitable[None]] | None = None,
     ) -> None:
@@ -91,7 +93,7 @@ class FakeKubelet:
         self.timings = timings or Timings()
         self.log: list[str] = []
         self.supported = tuple(supported)
-        self._wipe = wipe
+        self._health, self._wipe = health, wipe
         # The task of each socket registers its plugin and watches the health of its devices.
         self._sockets: dict[Path, tuple[Identity, asyncio.Task[None]]] = {}
         self._plugins: list[RegisteredPlugin] = []
@@ -226,7 +228,7 @@ class FakeKubelet:
                 self._plugins.append(plugin)
                 await self._notify(f"registered {info.name} with {service}")
                 await client.notify(True, "", self.timings.notify)
-            await self._watch_health(plugin)
+            await (self._watch_health(plugin) if self._health else asyncio.Event().wait())
         finally:
             if plugin is not None:
                 await self._disconnect(plugin)

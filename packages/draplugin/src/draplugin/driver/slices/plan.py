@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from draplugin.api.codec import encode
-from draplugin.api.limits import MAX_DEVICES_WITH_TAINTS
+from draplugin.api.limits import MAX_DEVICES, MAX_DEVICES_WITH_TAINTS
 from draplugin.api.versions import Object
 from draplugin.kube.resources import RESOURCESLICES
 
@@ -23,14 +23,24 @@ from ..model import AttributeValue, Device, Semver, Taint
 
 @dataclass(frozen=True, slots=True)
 class Pool:
-    """The pool of one driver on one node; it has the name of the node."""
+    """The pool of one driver on one node.
+
+    Its `name` is by default that of the node, and `prefix`, the name of its first slice,
+    `<node>-<driver>`.
+    """
 
     driver: str
     node: str
+    name: str = ""
+    prefix: str = ""
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "name", self.name or self.node)
+        object.__setattr__(self, "prefix", self.prefix or f"{self.node}-{self.driver}")
 
     def slice_name(self, index: int = 0) -> str:
-        """Return `<node>-<driver>` for the first slice, `<node>-<driver>-2` for the second."""
-        return f"{self.node}-{self.driver}" + (f"-{index + 1}" if index else "")
+        """Return `<prefix>` for the first slice, `<prefix>-2` for the second."""
+        return self.prefix + (f"-{index + 1}" if index else "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,14 +60,14 @@ class Plan:
 LastWrites = Mapping[str, tuple[Any, Any]]
 
 
-def split(devices: Sequence[Device]) -> list[Sequence[Device]]:
-    """Distribute the devices over slices with at most 64, in their order.
+def split(devices: Sequence[Device], most: int = MAX_DEVICES_WITH_TAINTS) -> list[Sequence[Device]]:
+    """Distribute the devices over slices with at most `most`, in their order.
 
-    That is the limit for a slice with a tainted device; with the higher limit for others, the first
-    taint would rewrite all slices. An empty slice shows that the driver runs on the node.
+    The default is the limit for a slice with a tainted device; with the higher limit for others,
+    the first taint would rewrite all slices. An empty slice shows that the driver runs there.
     """
-    starts = range(0, max(len(devices), 1), MAX_DEVICES_WITH_TAINTS)
-    return [devices[start : start + MAX_DEVICES_WITH_TAINTS] for start in starts]
+    size = min(most, MAX_DEVICES_WITH_TAINTS if any(d.taints for d in devices) else MAX_DEVICES)
+    return [devices[start : start + size] for start in range(0, max(len(devices), 1), size)]
 
 
 def plan(
@@ -126,7 +136,7 @@ def slice_object(
         "spec": {
             "driver": pool.driver,
             "nodeName": pool.node,
-            "pool": {"name": pool.node, "generation": generation, "resourceSliceCount": count},
+            "pool": {"name": pool.name, "generation": generation, "resourceSliceCount": count},
             "devices": list(devices),
         },
     }
@@ -196,7 +206,7 @@ def _can_update(slice_: Object, pool: Pool) -> bool:
     spec = slice_["spec"]
     fields = (spec["driver"], spec.get("nodeName"), spec["pool"]["name"])
     is_deleted = bool(slice_["metadata"].get("deletionTimestamp"))
-    return fields == (pool.driver, pool.node, pool.node) and not is_deleted
+    return fields == (pool.driver, pool.node, pool.name) and not is_deleted
 
 
 def _is_current(

@@ -15,6 +15,7 @@ import logging
 from collections.abc import Awaitable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
+from draplugin.api.limits import MAX_DEVICES_WITH_TAINTS
 from draplugin.api.versions import Object
 from draplugin.kube import NODES, RESOURCESLICES, Api, ApiError, Backoff, Change, Reflector
 from draplugin.kube.api import selectors
@@ -56,8 +57,10 @@ class Publication:
 
 
 class SlicePublisher(BackgroundTask):
-    """Publishes the devices of one driver on one node, as slices of the pool with the node's name.
+    """Publishes the devices of one driver on one node, as the slices of one pool.
 
+    `pool` is its name, by default the node's, and `prefix` the name of its first slice. A driver
+    that never taints a device can raise `max_devices`, the size of a slice, to 128.
     Nothing is written before `set_devices()` or `publish()` is called. `stop()` keeps the slices.
     """
 
@@ -66,11 +69,15 @@ class SlicePublisher(BackgroundTask):
         api: Api,
         driver: str,
         node: str,
+        pool: str | None = None,
+        prefix: str | None = None,
         *,
+        max_devices: int = MAX_DEVICES_WITH_TAINTS,
         recorder: Recorder | None = None,
         backoff: Backoff | None = None,
     ) -> None:
-        self.pool = Pool(driver, node)
+        self.pool = Pool(driver, node, pool or "", prefix or "")
+        self._max_devices = max_devices
         self._api = api
         self._recorder = recorder or Recorder()
         self._backoff = backoff or Backoff()
@@ -182,7 +189,7 @@ class SlicePublisher(BackgroundTask):
         """Plan and write until the server's slices match the desired devices."""
         for _ in range(MAX_PASSES):
             desired, omissions = self._valid_devices()
-            chunks = None if desired is None else split(desired)
+            chunks = None if desired is None else split(desired, self._max_devices)
             current = await self._current()
             owner = await self._owner() if chunks is not None else None
             writes = plan(

@@ -154,9 +154,9 @@ def taint_problem(taint: Taint) -> str:
     return ""
 
 
-def cut_string(text: str) -> str:
-    """Cut text at a character boundary to 64 bytes of UTF-8, the limit of a string attribute.
+def cut_string(text: str, limit: int = limits.MAX_VALUE_BYTES) -> str:
+    """Cut text at a character boundary to `limit` bytes of UTF-8, by default as for an attribute.
 
     For drivers that publish names they did not choose, such as the name of a remote device.
     """
-    return formats.cut(text, limits.MAX_VALUE_BYTES)
+    return formats.cut(text, limit)

@@ -1,0 +1,234 @@
+"""The names of earlier releases. `_aliases` explains the tables."""
+
+from draplugin._aliases import Aliases, Code
+
+_HERE = "draplugin._deprecated"
+_DRIVER, _VALUES, _EXPLAIN = f"{_HERE}.driver", f"{_HERE}.values", f"{_HERE}.explain"
+
+
+def _in(module: str, names: str) -> dict[str, str | Code]:
+    """Return the rows for names that have only moved to another module."""
+    return {name: f"draplugin.{module}:{name}" for name in names.split()}
+
+
+def has_old_recorder(recorder: object) -> bool:
+    """Whether a program's own recorder has the method `dropped`."""
+    classes = type(recorder).__mro__
+    return any("dropped" in vars(c) for c in classes if not c.__module__.startswith("draplugin."))
+
+
+_EFFECTS = ("NoSchedule", "NoExecute", "None")
+_OMISSION = {"what": "item", "why": "reason"}
+_TIMINGS = {
+    "retry_first": "retry_initial",
+    "retry_most": "retry_maximum",
+    "health_redial": "health_reconnect",
+}
+
+MODULES = {
+    "draplugin.api.validation": "draplugin.validation",
+    "draplugin.cdi": "draplugin.driver.cdi",
+    "draplugin.kube.versions": "draplugin.api.versions",
+    "draplugin.metrics": "draplugin.driver.metrics",
+    "draplugin.slices": "draplugin.driver.slices",
+}
+NAMES: dict[str, dict[str, str | Code]] = {
+    "draplugin": {
+        "Drop": "draplugin:Omission",
+        "NoRecorder": "draplugin:Recorder",
+        "Site": Code(f"{_DRIVER}:Site", "draplugin.NodeEnvironment"),
+        "terminated": "draplugin:wait_for_termination",
+    },
+    "draplugin.api": {
+        **_in("api.claim", "AllocatedDeviceStatus AllocationResult CapacityRequirements"),
+        **_in("api.claim", "DeviceAllocationConfiguration DeviceAllocationResult DeviceClaim"),
+        **_in("api.claim", "DeviceClaimConfiguration DeviceConstraint DeviceDerivedAttribute"),
+        **_in("api.claim", "DeviceRequest DeviceRequestAllocationResult DeviceSubRequest"),
+        **_in("api.claim", "DeviceToleration ExactDeviceRequest NetworkDeviceData"),
+        **_in("api.claim", "ResourceClaimConsumerReference ResourceClaimList ResourceClaimSpec"),
+        **_in("api.claim", "ResourceClaimStatus ResourceClaimTemplateList"),
+        **_in("api.claim", "ResourceClaimTemplateSpec"),
+        **_in("api.codec", "QuantityText RawJson"),
+        **_in("api.deviceclass", "CELDeviceSelector DeviceClassConfiguration DeviceClassSpec"),
+        **_in("api.deviceclass", "DeviceSelector OpaqueDeviceConfiguration"),
+        **_in("api.files", "FileError"),
+        **_in("api.meta", "Condition ListMeta ObjectMeta OwnerReference"),
+        **_in("api.nodes", "NodeSelector NodeSelectorRequirement NodeSelectorTerm"),
+        **_in("api.slice", "CapacityRequestPolicy CapacityRequestPolicyRange Counter CounterSet"),
+        **_in("api.slice", "Device DeviceAttribute DeviceCapacity DeviceCounterConsumption"),
+        **_in("api.slice", "DeviceTaint ResourcePool ResourceSliceList ResourceSliceSpec"),
+        **_in("api.versions", "from_v1 to_v1"),
+        **_in("validation", "Cause validate"),
+        "Misfit": "draplugin.api:DecodeProblem",
+        "Verdict": "draplugin.validation:ValidationResult",
+        "dumps": Code(f"{_HERE}.rawjson:dumps", "json.dumps"),
+        "loads": Code(f"{_HERE}.rawjson:loads", "json.loads"),
+        "merge": Code(f"{_HERE}.merge:merge", "Api.patch"),
+        "read_as": Code(f"{_VALUES}:read_as", "draplugin.api.read"),
+        "read_documents": Code(f"{_VALUES}:read_documents", "draplugin.api.files.read_documents"),
+        "read_file": Code(f"{_VALUES}:read_file", "draplugin.api.files.read_documents"),
+        "read_known": Code(f"{_VALUES}:read_known", "draplugin.api.reading.read_lenient"),
+        "with_defaults": Code(f"{_HERE}.defaults:with_defaults", "draplugin.api.read"),
+    },
+    "draplugin.api.versions": {
+        "SUPPORTED": "draplugin.api.versions:VERSIONS",
+        "choose": "draplugin.api.versions:newest",
+    },
+    "draplugin.cel": {"Result": Code(f"{_HERE}.cel:Result", "Selector.matches")},
+    "draplugin.cel.program": {
+        "PatternError": "draplugin.cel.regex:PatternError",
+        "Result": Code(f"{_HERE}.cel:Result", "Selector.matches"),
+        "compiled": "draplugin.cel.regex:compile_pattern",
+    },
+    "draplugin.conformance.conftest": {"on_bench": "draplugin.conformance.conftest:harness"},
+    "draplugin.driver.cdi": {
+        "CorruptRecord": "draplugin.driver.cdi:CorruptFile",
+        "Problem": Code(f"{_DRIVER}:Problem", "Store.corrupt_files"),
+        "RELEASING": "draplugin.driver.cdi:UNPREPARING",
+        "UNREADABLE": Code(f"{_DRIVER}:UNREADABLE", "Store.corrupt_files"),
+        "with_requests": "draplugin.driver.claimservice:with_requests",
+    },
+    "draplugin.driver.metrics": {"NoRecorder": "draplugin:Recorder"},
+    "draplugin.driver.slices": {"Drop": "draplugin:Omission", "cut": "draplugin:cut_string"},
+    "draplugin.explain": {
+        **_in("explain.cluster", "Node Pod PodClaim"),
+        **_in("explain.eviction", "Eviction"),
+        **_in("explain.matching", "DeviceId Status"),
+        **_in("explain.rows", "Row"),
+        "Asked": "draplugin.explain.report:RequestSummary",
+        "Block": Code(f"{_EXPLAIN}:Block", "draplugin.api.claim.DeviceAllocationConfiguration"),
+        "Explanation": Code(f"{_EXPLAIN}:Explanation", "draplugin.explain.report.Explanation"),
+        "Given": Code(f"{_EXPLAIN}:Given", "draplugin.Allocation"),
+        "Matcher": Code(f"{_EXPLAIN}:Matcher", "ClusterState.match"),
+        "Outcome": Code(f"{_EXPLAIN}:Outcome", "draplugin.explain.allocator.Outcome"),
+        "World": "draplugin.explain.cluster:ClusterState",
+        "allocate": Code(f"{_EXPLAIN}:allocate", "draplugin.explain.allocator.allocate"),
+        "explain": Code(f"{_EXPLAIN}:explain", "draplugin.explain.report.explain"),
+        "explain_pod": Code(f"{_EXPLAIN}:explain_pod", "draplugin.explain.pod.explain_pod"),
+        "world_of": "draplugin.explain.cluster:read_cluster",
+    },
+    "draplugin.testing": {
+        "Answer": "draplugin.testing:PrepareResult",
+        "Dialer": "draplugin.testing:PluginClient",
+        "Info": "draplugin.testing:PluginInfo",
+        "KubeletDevice": "draplugin.testing:PreparedDevice",
+    },
+    "draplugin.validation": {"Verdict": "draplugin.validation:ValidationResult"},
+}
+MEMBERS: dict[str, dict[str, str | Code]] = {
+    "draplugin.api.claim:DeviceRequestAllocationResult": {
+        "base_request": Code(f"{_VALUES}:Allocation", 'request.partition("/")[0]')
+    },
+    "draplugin.api.claim:DeviceToleration": {"seconds": "toleration_seconds"},
+    "draplugin.api.codec:DecodeError": {"misfits": "problems"},
+    "draplugin.api.codec:RawJson": {"of": Code(f"{_VALUES}:Raw", "RawJson(json.dumps(value))")},
+    "draplugin.cel.program:Selector": {"evaluate": Code(f"{_HERE}.cel:Selector", "matches")},
+    "draplugin.conformance.harness:Harness": {
+        "cdi_names": "cdi_edits",
+        "claim": "create_claim",
+        "site": "environment",
+    },
+    "draplugin.driver.cdi:Store": {
+        "begin_release": "begin_unprepare",
+        "device_id": Code(f"{_DRIVER}:Store", "ids"),
+        "finish_release": "finish_unprepare",
+        "held": "prepared",
+        "problems": Code(f"{_DRIVER}:Store", "corrupt_files"),
+        "unreadable": "corrupt_files",
+    },
+    "draplugin.driver.metrics:Recorder": {"dropped": "omitted"},
+    "draplugin.driver.model:Claim": {
+        "raw": Code(f"{_DRIVER}:Claim", "resource_claim"),
+        "value": "resource_claim",
+    },
+    "draplugin.driver.plugin:Plugin": {
+        "at": Code(f"{_DRIVER}:Plugin", "the constructor"),
+        "cdi": "store",
+        "info": Code(f"{_DRIVER}:Plugin", "draplugin.testing.PluginClient.get_info"),
+        "node": Code(f"{_DRIVER}:Plugin", "NodeEnvironment.node"),
+        "notified": Code(f"{_DRIVER}:Plugin", "draplugin.testing.PluginClient.notify"),
+    },
+    "draplugin.driver.slices.publisher:Publication": {"drops": "omissions"},
+    "draplugin.driver.slices.publisher:SlicePublisher": {
+        "retract": Code(f"{_DRIVER}:SlicePublisher", "publish(None)"),
+        "wish": "set_devices",
+    },
+    "draplugin.driver.slices.validate:Omission": {**_OMISSION},
+    "draplugin.explain.cluster:ClusterState": {"places": "known_nodes"},
+    "draplugin.explain.matching:Status": {
+        "CAPACITY": "TOO_SMALL",
+        "ELSEWHERE": "OTHER_NODE",
+        "FREE": "AVAILABLE",
+        "POOL": "BAD_POOL",
+        "TAKEN": "IN_USE",
+    },
+    "draplugin.kube.api:Api": {"list_at": Code(f"{_HERE}.kube:Api", "list_with_version")},
+    "draplugin.kube.errors:ApiError": {"message": Code(f"{_HERE}.kube:ApiError", "str(error)")},
+    "draplugin.kube.resources:Resource": {"at": "with_version"},
+    "draplugin.testing.kubelet:FakeKubelet": {"healthy": "device_health"},
+    "draplugin.testing.kubelet:RegisteredPlugin": {"dialer": "client"},
+    "draplugin.testing.kubelet:Timings": {
+        **_TIMINGS,
+        "scaled": Code(f"{_DRIVER}:Timings", "dataclasses.replace"),
+    },
+}
+CALLS: dict[str, dict[str, str] | Code] = {
+    "draplugin.api.claim:DeviceRequestAllocationResult.__init__": Code(
+        f"{_VALUES}:allocation",
+        "keywords for all arguments after `device`",
+        lambda args, _: (
+            len(args) > 5 and (isinstance(args[5], str) or any(type(a) is bool for a in args[6:7]))
+        ),
+    ),
+    "draplugin.api.claim:DeviceSubRequest.__init__": Code(
+        f"{_VALUES}:subrequest",
+        "keywords",
+        lambda args, kwargs: (
+            isinstance(args[2], str) if len(args) > 2 else len(args) > 1 and "name" not in kwargs
+        ),
+    ),
+    "draplugin.api.claim:ExactDeviceRequest.__init__": Code(
+        f"{_VALUES}:exact_request",
+        "keywords for all arguments after `count`",
+        lambda args, _: len(args) > 5 and not isinstance(args[5], tuple),
+    ),
+    "draplugin.api.claim:DeviceToleration.__init__": {"seconds": "toleration_seconds"},
+    "draplugin.api.claim:DeviceToleration.tolerates": Code(
+        f"{_VALUES}:tolerates",
+        "a DeviceTaint",
+        lambda args, kwargs: len(args) + len(kwargs) == 4,
+    ),
+    "draplugin.api.codec:DecodeError.__init__": {"misfits": "problems"},
+    "draplugin.api.slice:DeviceTaint.__init__": Code(
+        f"{_VALUES}:taint",
+        "the order key, effect, value",
+        lambda args, kwargs: (
+            (len(args) == 3 and "effect" in kwargs)
+            or (len(args) > 3 and args[3] in _EFFECTS and args[2] not in _EFFECTS)
+        ),
+    ),
+    "draplugin.driver.model:Claim.__init__": Code(
+        f"{_DRIVER}:claim",
+        "the keyword resource_claim",
+        lambda args, kwargs: (
+            kwargs.keys() & {"raw", "value"} or (len(args) > 7 and isinstance(args[7], dict))
+        ),
+    ),
+    "draplugin.driver.plugin:Plugin.__init__": Code(
+        f"{_DRIVER}:plugin",
+        "Plugin(environment, driver, handler, store)",
+        lambda _, kwargs: "cdi" in kwargs,
+    ),
+    "draplugin.driver.slices.publisher:Publication.__init__": {"drops": "omissions"},
+    "draplugin.driver.slices.publisher:SlicePublisher.__init__": Code(
+        f"{_DRIVER}:publisher",
+        "a subclass of draplugin.Recorder with the method omitted",
+        lambda _, kwargs: has_old_recorder(kwargs.get("recorder")),
+    ),
+    "draplugin.driver.slices.validate:Omission.__init__": _OMISSION,
+    "draplugin.kube.reflector:Backoff.__init__": {"least": "minimum", "most": "maximum"},
+    "draplugin.testing.kubelet:Timings.__init__": _TIMINGS,
+}
+
+ALIASES = Aliases(MODULES, NAMES, MEMBERS, CALLS)
+ALIASES.install()

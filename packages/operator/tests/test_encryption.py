@@ -113,7 +113,7 @@ def test_a_node_without_the_key_does_not_replace_the_secret(build: Any, keyring:
     facts = {"device": build.pad(), "bond_files": files}
     world = build.world(cluster=build.cluster(bonds=[stored]), **facts)
     assert list(secrets(world)) == []
-    plain = build.world(cluster=build.cluster(bonds=[replace(stored, key="")]), **facts)
+    plain = build.world(cluster=build.cluster(bonds=[replace(stored, key="", problem="")]), **facts)
     assert [type(action) for action in secrets(plain)] == [SaveBond]
 
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from bluetooth_operator.kinds.adapter import Adapter, AdapterSpec, AdapterStatus
+from bluetooth_operator.kinds.adapter import Adapter, AdapterStatus
 from bluetooth_operator.kinds.bond_secret import (
     parse_secret,
     read_snapshots,
@@ -123,11 +123,10 @@ def test_an_object_without_a_valid_name_is_refused(kind: Any, raw: Any) -> None:
         kind.parse(RawObject(raw))
 
 
-def test_a_malformed_status_is_read_as_an_empty_one(build: Any) -> None:
-    raw = {**build.adapter_object(), "status": {"powered": "yes"}}
-    assert Adapter.parse(RawObject(raw)) == Adapter(
-        RADIO, Adapter.parse(RawObject(raw)).metadata, AdapterSpec(), AdapterStatus()
-    )
+def test_a_malformed_member_of_a_status_has_its_default_and_is_named(build: Any) -> None:
+    raw = {**build.adapter_object(), "status": {"powered": "yes", "node": "one"}}
+    adapter = Adapter.parse(RawObject(raw))
+    assert (adapter.status, adapter.malformed) == (AdapterStatus(node="one"), ("powered",))
 
 
 # -- conditions and times
@@ -166,7 +165,7 @@ def test_a_bond_is_read_back_from_its_secret(build: Any) -> None:
             "bluetooth.liken.sh/adapter": "04-4a-69-66-92-27",
             "bluetooth.liken.sh/namespace": "games",
         },
-        "annotations": {"bluetooth.liken.sh/request": "uid-pad"},
+        "annotations": {"bluetooth.liken.sh/format": "2", "bluetooth.liken.sh/request": "uid-pad"},
     }
     assert manifest["type"] == "bluetooth.liken.sh/bond"
     assert parse_secret(RawObject(manifest)) == bond

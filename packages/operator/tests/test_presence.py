@@ -95,7 +95,10 @@ async def test_a_lease_lists_the_radios_of_the_node_and_is_deleted_with_it() -> 
         "namespace": "bluetooth-system",
         "ownerReferences": [{"apiVersion": "v1", "kind": "Node", "name": "one", "uid": "uid-one"}],
         "labels": {"app.kubernetes.io/name": "bluetooth-operator"},
-        "annotations": {"bluetooth.liken.sh/adapters": "04-4a-69-66-92-27"},
+        "annotations": {
+            "bluetooth.liken.sh/adapters": "04-4a-69-66-92-27",
+            "bluetooth.liken.sh/format": "2",
+        },
     }
     assert operator.presence.operators == {"one": frozenset({RADIO})}
     operator.radios.clear()

@@ -102,14 +102,10 @@ def test_the_bond_of_a_deleted_peripheral_is_not_stored(build: Any) -> None:
     assert saved(world) == []
 
 
-def test_a_secret_that_cannot_be_read_stays_until_there_are_files_to_replace_it(
-    build: Any,
-) -> None:
-    unreadable = build.stored(files=WHOLE, problem="nodes.json: not JSON")
-    cluster = build.cluster(bonds=[unreadable])
-    assert saved(build.world(device=build.pad(), cluster=cluster)) == []
-    world = build.world(device=build.pad(), cluster=cluster, bond_files={(RADIO, PAD): bond("1")})
-    assert saved(world) == [StoredBond(RADIO, PAD, bond("1"), (build.pad_node,), "games")]
+def test_a_secret_that_cannot_be_read_is_never_written(build: Any) -> None:
+    cluster = build.cluster(bonds=[build.stored(files=WHOLE, problem="nodes.json: not JSON")])
+    for on_disk in ({}, {(RADIO, PAD): WHOLE}, {(RADIO, PAD): bond("1")}):
+        assert saved(build.world(device=build.pad(), cluster=cluster, bond_files=on_disk)) == []
 
 
 def test_new_keys_without_a_request_keep_the_owner(build: Any) -> None:
@@ -122,13 +118,9 @@ def test_new_keys_without_a_request_keep_the_owner(build: Any) -> None:
     assert [(found.namespace, found.request) for found in saved(world)] == [("media", "")]
 
 
-def test_a_secret_that_cannot_be_read_is_repaired_while_bluetoothd_has_the_bond(build: Any) -> None:
-    unreadable = build.stored(files=WHOLE, problem="nodes.json: not JSON")
-    world = build.world(
-        device=build.pad(),
-        cluster=build.cluster(bonds=[unreadable]),
-        bond_files={(RADIO, PAD): WHOLE},
-    )
+def test_snapshots_that_a_user_has_removed_from_a_secret_are_written_again(build: Any) -> None:
+    cluster = build.cluster(bonds=[build.stored(files=WHOLE)])
+    world = build.world(device=build.pad(), cluster=cluster, bond_files={(RADIO, PAD): WHOLE})
     assert saved(world) == [build.stored(build.pad_node, files=WHOLE)]
 
 

@@ -142,6 +142,8 @@ class Request:
         """Parse a PairingRequest."""
         status = item.get("status", {})
         passkey = status.get("passkey") or {}
+        if not isinstance(passkey, dict):  # format 1 has only the digits
+            passkey = {"digits": str(passkey)}
         return cls(
             name=item["metadata"]["name"],
             phase=status.get("phase", ""),

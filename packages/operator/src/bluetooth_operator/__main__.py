@@ -19,7 +19,7 @@ import draplugin
 import inputid
 import uinputrelay
 
-from . import __version__, config, logs
+from . import __version__, _deprecated, config, logs
 
 FAILED, INTERRUPTED = 1, 130
 
@@ -85,6 +85,7 @@ def _parser() -> argparse.ArgumentParser:
         )
     for command in (running, diagnosing):
         config.add_run_arguments(command)
+    _deprecated.add_flags(running, restoring)
     # Outside a pod: the kubelet names its node after the host, if it has no other name.
     diagnosing.set_defaults(node=os.environ.get("NODE_NAME") or socket.gethostname().lower())
     return parser

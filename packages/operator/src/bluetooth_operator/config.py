@@ -15,6 +15,7 @@ class Config:
     """Names and paths. The kubelet's directories have the same path inside and outside the pod.
 
     The container of bluetoothd writes to the file `refused` why it does not start bluetoothd.
+    `plugins` and `registry` replace two directories in `kubelet`; their flags are deprecated.
     `restore`: write the bonds to disk first, see `bonds.restore`.
     `metrics_address` is the host and port at which metrics are served, None if they are off.
     """
@@ -28,6 +29,8 @@ class Config:
     relay: Path = Path("/run/bluetooth.liken.sh/relay.sock")
     cdi: Path = Path("/var/run/cdi")
     kubelet: Path = Path("/var/lib/kubelet")
+    plugins: Path | None = None
+    registry: Path | None = None
     health: Path = Path("/run/health")
     bond_keys: Path | None = None
     restore: bool = False

@@ -25,6 +25,8 @@ NAMESPACE_LABEL = f"{GROUP}/namespace"
 REQUEST_ANNOTATION = f"{GROUP}/request"
 # On an encrypted bond Secret: the name of the key, so that a selector finds those with an old key.
 KEY_LABEL = f"{GROUP}/key"
+# On a bond Secret and on a Lease: see kinds/formats.py.
+FORMAT_ANNOTATION = f"{GROUP}/format"
 SECRET_TYPE = f"{GROUP}/bond"
 SECRET_PREFIX = "bluetooth-bond-"  # noqa: S105 - a name, not a secret
 NODES_KEY = "nodes.json"

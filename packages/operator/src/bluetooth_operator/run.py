@@ -220,7 +220,8 @@ def _plugin(
     # A new name for each process: the kubelet waits up to two minutes before it tries a socket
     # again that did not answer (pkg/kubelet/pluginmanager/reconciler, Kubernetes 1.37).
     unique = str(uuid.uuid4())
-    environment = NodeEnvironment(api, config.node, config.kubelet, config.cdi, unique)
+    folders = {"plugins": config.plugins, "registry": config.registry}
+    environment = NodeEnvironment(api, config.node, config.kubelet, config.cdi, unique, **folders)
     return Plugin(environment, names.DRIVER, ControllerHandler(observe), store, recorder=recorder)
 
 

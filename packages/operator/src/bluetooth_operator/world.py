@@ -80,6 +80,7 @@ class World:
 
     `bond_files` are the complete bonds on this node's disk, `windows` the pairing windows by the
     UID of their request. `claimed_buses` are the radios whose media buses are in a prepared claim.
+    `corrupt_files` are the CDI files that cannot be parsed, so that their devices are unknown.
     `operators` are the nodes with a running operator, and the radios of each; None until they are
     known. `taints_kept`: the API server keeps device taints.
     `batteries`: the charge of connected devices, in percent, that only the kernel knows.
@@ -96,6 +97,7 @@ class World:
     bond_files: Mapping[BondKey, Mapping[str, bytes]] = field(default_factory=dict, repr=False)
     prepared: tuple[PreparedController, ...] = ()
     claimed_buses: frozenset[Address] = frozenset()
+    corrupt_files: tuple[str, ...] = ()
     windows: Mapping[str, WindowState] = field(default_factory=dict)
     operators: Mapping[str, frozenset[Address]] | None = None
     taints_kept: bool = True

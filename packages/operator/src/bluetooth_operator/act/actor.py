@@ -26,6 +26,7 @@ from ..plan.actions import (
     Delete,
     Disconnect,
     RemoveFinalizer,
+    RepairStatus,
     SaveBond,
     SetAdapterAlias,
     SetBlocked,
@@ -71,7 +72,9 @@ class Actor:
     async def execute(self, action: Action) -> None:
         """Execute one action; raises what the call raises."""
         match action:
-            case Adopt() | WriteStatus() | SaveBond() | Delete() | RemoveFinalizer():
+            case (
+                Adopt() | WriteStatus() | RepairStatus() | SaveBond() | Delete() | RemoveFinalizer()
+            ):
                 await self._call_api(action)
             case CheckUninstall(deleted):
                 self.uninstall = Uninstall(deleted, await self._is_being_uninstalled())
@@ -104,6 +107,13 @@ class Actor:
                 await api.apply_status(resource, {"metadata": place, "status": render(status)})
                 about = regarding(resource, metadata.name, metadata.namespace, metadata.uid)
                 await self._events.record(about, events)
+            case RepairStatus(resource, known, members):
+                repair = {
+                    "metadata": {"resourceVersion": known.resource_version},
+                    "status": members,
+                }
+                namespace = known.namespace or None
+                await api.patch(resource, known.name, repair, namespace, subresource="status")
             case SaveBond(bond):
                 manifest = secret_manifest(bond, self._namespace)
                 await api.apply(SECRETS, self._keyring.encrypt(bond, manifest))

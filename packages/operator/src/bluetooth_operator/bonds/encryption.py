@@ -5,7 +5,8 @@ AES-256-GCM authenticates each value together with the name of that key, the add
 and of the device, and the name of the value. So no value is accepted in another place.
 
 The key file has one key in each line: a name, a space, and 32 bytes in base64. The first key
-encrypts, and all of them decrypt. A first line with the word `plain` ends the encryption.
+encrypts, and all of them decrypt. A first line with the word `plain` ends the encryption. Lines
+that start with `#` are comments, and `# format 2` is the format marker.
 """
 
 from __future__ import annotations
@@ -22,12 +23,15 @@ from typing import Any, Self, cast
 from .. import names
 from ..kinds.bond_secret import StoredBond, parse_secret
 from ..kinds.form import RawObject
+from ..kinds.formats import format_problem
 
 DATA_KEY = "data-key"
 PLAIN = "plain"
 _NONCE, _KEY = 12, 32  # bytes
 # The name of a key is also the value of a label.
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?")
+_MARKER = re.compile(r"# *format +(\d+) *")
+_REMEDY = "Add the key to the key file of the node, or delete the Secret and pair the device again."
 
 
 class KeyFileError(ValueError):
@@ -48,6 +52,9 @@ class Keyring:
         Raises KeyFileError or OSError.
         """
         lines = path.read_text(errors="replace").splitlines() if path else []
+        for marker in filter(None, map(_MARKER.fullmatch, lines)):
+            if problem := format_problem(marker[1]):
+                raise KeyFileError(f"{path} cannot be read: {problem}")
         entries = [line.split() for line in lines if line.strip() and not line.startswith("#")]
         is_plain = entries[:1] == [[PLAIN]]
         keys = dict(_parse(number, entry) for number, entry in enumerate(entries[is_plain:], 1))
@@ -82,7 +89,8 @@ class Keyring:
             data = self._decrypt(encrypted, cast("Mapping[str, Any]", raw)["data"])
         except ValueError as error:
             problem = str(error)
-            return replace(encrypted, files={}, snapshots=(), problem=problem, refusal=problem)
+            unread = replace(encrypted, files={}, snapshots=(), remedy=_REMEDY)
+            return replace(unread, problem=problem, refusal=problem)
         return parse_secret(RawObject({**cast("Mapping[str, Any]", raw), "data": data}))
 
     def _decrypt(self, bond: StoredBond, data: Mapping[str, str]) -> Mapping[str, str]:

@@ -48,7 +48,9 @@ class Parameters:
 
     inputs: frozenset[str] | None = None
     axes: Mapping[str, AxisFilter] = field(default_factory=dict)
-    api_version: Literal["bluetooth.liken.sh/v1alpha1"] = "bluetooth.liken.sh/v1alpha1"
+    api_version: Literal["bluetooth.liken.sh/v1alpha1"] = field(
+        default="bluetooth.liken.sh/v1alpha1", metadata={"json": "apiVersion"}
+    )
     kind: Literal["ControllerParameters"] = KIND
 
     def __post_init__(self) -> None:

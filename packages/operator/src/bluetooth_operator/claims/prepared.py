@@ -1,18 +1,19 @@
 """The record of a prepared claim: its parameters, and the device nodes that it received.
 
 The record is kept in the claim's CDI file and nowhere else. A restarted operator derives the
-desired state of the relay from these records, without the API server. If the parameters in a record
-cannot be read, the claim receives all events; if the nodes cannot be read, no number is reserved.
+desired state of the relay from these records, without the API server. A record that cannot be read
+is left as it is, and its claim is evicted: nothing shows that its containers have the right nodes.
+
+Format 1 has `demand` instead of `parameters`, and its nodes do not name the virtual device.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Set
 from contextlib import suppress
-from dataclasses import astuple, dataclass
+from dataclasses import astuple, dataclass, replace
 from functools import lru_cache
-from typing import TypeGuard
 
 from bluezclient import Address, AddressError
 from draplugin import ClaimRef, DeviceNode, Prepared, PreparedClaim
@@ -20,11 +21,13 @@ from draplugin.parameters import ParameterError, decode
 from uinputrelay import NodeState
 
 from .. import names
+from ..kinds.formats import FORMAT, format_problem
 from .parameters import Parameters
 
 ADDRESS = "address"
 PARAMETERS = "parameters"
 NODES = "nodes"
+_FORMAT, _DEMAND = "format", "demand"
 
 # A container's user need not be in the host's input group.
 NODE_MODE = 0o666
@@ -42,13 +45,17 @@ class DeliveredNode:
     fingerprint: str
     device: str = ""
 
+    def is_among(self, mirrors: Set[DeliveredNode]) -> bool:
+        """Whether it is one of these. If its `device` is not known, the number decides."""
+        return self in (mirrors if self.device else {replace(m, device="") for m in mirrors})
+
 
 @dataclass(frozen=True, slots=True)
 class PreparedController:
     """One controller in one prepared claim.
 
     `nodes` are all nodes that its containers may have, since the claim was prepared. `numbers` are
-    the device numbers that the next container gets.
+    the device numbers that the next container gets. `problem` says why the record cannot be read.
     """
 
     claim: ClaimRef
@@ -56,6 +63,7 @@ class PreparedController:
     parameters: Parameters
     nodes: tuple[DeliveredNode, ...]
     numbers: frozenset[tuple[int, int]] = frozenset()
+    problem: str = ""
 
     def moved(self, mirrors: Iterable[NodeState]) -> bool:
         """Whether a container may have a node that is no longer one of the controller's mirrors.
@@ -67,10 +75,13 @@ class PreparedController:
         them yet.
         """
         present = {delivered(mirror) for mirror in mirrors}
-        return bool(present) and not present.issuperset(self.nodes)
+        is_gone = any(not node.is_among(present) for node in self.nodes)
+        return bool(self.problem) or (bool(present) and is_gone)
 
     def outdated(self, mirrors: Iterable[NodeState]) -> bool:
         """Whether the next container would get other nodes than the controller's mirrors."""
+        if self.problem:
+            return False
         present = {delivered(mirror) for mirror in mirrors}
         numbers = {(node.major, node.minor) for node in present}
         return self.moved(mirrors) and (numbers != self.numbers or not present.issubset(self.nodes))
@@ -94,6 +105,7 @@ def record(
     """
     nodes = dict.fromkeys((*earlier, *(delivered(mirror) for mirror in mirrors)))
     return {
+        _FORMAT: FORMAT,
         ADDRESS: address.colons,
         PARAMETERS: json.dumps(parameters.to_json(), sort_keys=True),
         NODES: json.dumps([astuple(node) for node in nodes]),
@@ -137,45 +149,52 @@ def prepared_buses(claims: Iterable[PreparedClaim]) -> Iterator[Address]:
 
 def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
     try:
-        address = Address(device.annotations[ADDRESS])
-    except (KeyError, AddressError):
+        address = Address(device.device)
+    except AddressError:
         return None
-    parameters = _parameters(device.annotations.get(PARAMETERS, "{}"))
-    nodes = _nodes(device.annotations.get(NODES, "[]"))
     numbers = frozenset((node.major or 0, node.minor or 0) for node in device.device_nodes)
+    try:
+        parameters, nodes = _record(device.annotations)
+    except (ValueError, RecursionError, ParameterError) as error:
+        # No mirror has this fingerprint, so the numbers go to none until the claim has ended.
+        unknown = tuple(
+            DeliveredNode(*number, "") for number in sorted(numbers) if _is_number(*number)
+        )
+        return PreparedController(claim, address, Parameters(), unknown, numbers, str(error))
     return PreparedController(claim, address, parameters, nodes, numbers)
+
+
+def _record(annotations: Mapping[str, str]) -> tuple[Parameters, tuple[DeliveredNode, ...]]:
+    if problem := format_problem(annotations.get(_FORMAT)):
+        raise ValueError(problem)
+    parameters = annotations.get(PARAMETERS, annotations.get(_DEMAND))
+    if parameters is None or NODES not in annotations:
+        raise ValueError(f"it lacks {PARAMETERS} or {NODES}")
+    return _parameters(parameters), _nodes(annotations[NODES])
 
 
 @lru_cache(maxsize=1024)
 def _parameters(text: str) -> Parameters:
-    try:
-        return decode(Parameters, _json(text))
-    except ParameterError:
-        return Parameters()
-
-
-def _within(value: object, most: int) -> TypeGuard[int]:
-    return type(value) is int and 0 <= value <= most
+    return decode(Parameters, json.loads(text), lenient=True)
 
 
 @lru_cache(maxsize=1024)
 def _nodes(text: str) -> tuple[DeliveredNode, ...]:
-    nodes = _json(text)
-    if not isinstance(nodes, list):
-        return ()
-    return tuple(
-        DeliveredNode(*node)
-        for node in nodes
-        if isinstance(node, list)
-        and len(node) == 4
-        and _within(node[0], _MAX_MAJOR)
-        and _within(node[1], _MAX_MINOR)
+    nodes = json.loads(text)
+    if not isinstance(nodes, list) or not all(map(_is_node, nodes)):
+        raise ValueError(f"{NODES}: must be a list of major, minor, fingerprint and device")
+    return tuple(DeliveredNode(*node) for node in nodes)
+
+
+def _is_node(node: object) -> bool:
+    return (
+        isinstance(node, list)
+        and len(node) in (3, 4)
+        and _is_number(*node[:2])
         and all(isinstance(text, str) and len(text) <= _MAX_TEXT for text in node[2:])
     )
 
 
-def _json(text: str) -> object:
-    try:
-        return json.loads(text)
-    except (ValueError, RecursionError):
-        return None
+def _is_number(major: object, minor: object) -> bool:
+    limits = ((major, _MAX_MAJOR), (minor, _MAX_MINOR))
+    return all(type(value) is int and 0 <= value <= most for value, most in limits)

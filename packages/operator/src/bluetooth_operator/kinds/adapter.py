@@ -8,7 +8,7 @@ from typing import Self
 from bluezclient import Address
 
 from .conditions import Condition
-from .form import RawObject, renamed, section
+from .form import RawObject, renamed, section, status_of
 from .metadata import Metadata, address_named, parse_metadata
 from .reasons import Reason
 
@@ -40,7 +40,8 @@ class AdapterStatus:
 class Adapter:
     """One Adapter.
 
-    `problem` names the invalid field of its spec, which then has its default values.
+    `problem` names the invalid field of its spec, which then has its default values. `malformed`
+    names the members of its status that have the wrong type.
     """
 
     address: Address
@@ -48,11 +49,12 @@ class Adapter:
     spec: AdapterSpec = AdapterSpec()
     status: AdapterStatus = AdapterStatus()
     problem: str = ""
+    malformed: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
         """Parse an object. Raises MalformedObject if its name is not an address."""
         metadata = parse_metadata(raw)
         spec, problem = section(AdapterSpec, raw, "spec")
-        status, _ = section(AdapterStatus, raw, "status")
-        return cls(address_named(metadata), metadata, spec, status, problem)
+        status, malformed = status_of(AdapterStatus, raw)
+        return cls(address_named(metadata), metadata, spec, status, problem, malformed)

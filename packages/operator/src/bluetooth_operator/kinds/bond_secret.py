@@ -10,7 +10,7 @@ import base64
 import binascii
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from bluezclient import Address
@@ -20,6 +20,7 @@ from uinputrelay.model import MAX_NODES
 
 from .. import names
 from .form import MalformedObject, RawObject
+from .formats import FORMAT, format_problem
 from .metadata import parse_address, parse_metadata
 
 
@@ -29,8 +30,9 @@ class StoredBond:
 
     `namespace` and `request` are those of the PairingRequest for which the bond was made, empty if
     they are not known. `key` is the name of the key with which the Secret is encrypted, empty if it
-    is not. `problem` names a part that cannot be read; the other parts are used. `refusal` says why
-    the keys cannot be restored.
+    is not. `problem` names a part that cannot be read; the other parts are used, and the Secret is
+    not written. `remedy` says what a user can do about it. `refusal` says why the keys cannot be
+    restored.
     """
 
     adapter: Address
@@ -42,6 +44,7 @@ class StoredBond:
     key: str = ""
     problem: str = ""
     refusal: str = field(default="", compare=False)
+    remedy: str = field(default="", compare=False)
 
 
 def secret_name(device: Address) -> str:
@@ -69,18 +72,27 @@ def parse_secret(raw: RawObject) -> StoredBond:
         raise MalformedObject(
             f"Secret {metadata.key}: its name or its label {names.ADAPTER_LABEL} has no address"
         )
-    files, problem = _decode_data(raw.get("data"))
+    namespace, annotations = metadata.label(names.NAMESPACE_LABEL), metadata.annotations or {}
+    request = annotations.get(names.REQUEST_ANNOTATION, "")
+    bond = StoredBond(adapter, device, {}, namespace=namespace, request=request)
+    if problem := format_problem(annotations.get(names.FORMAT_ANNOTATION)):
+        return replace(bond, problem=problem, refusal=problem, remedy="Update the operator.")
+    return _with_data(replace(bond, key=metadata.label(names.KEY_LABEL)), raw.get("data"))
+
+
+def _with_data(bond: StoredBond, data: object) -> StoredBond:
+    files, problem = _decode_data(data)
+    remedy = "Restore the Secret from a backup."
     snapshots: tuple[Snapshot, ...] = ()
     if names.NODES_KEY in files:
         try:
             snapshots = read_snapshots(files.pop(names.NODES_KEY))
         except InvalidValueError as error:
             problem = f"{names.NODES_KEY}: {error}"
-    namespace = metadata.label(names.NAMESPACE_LABEL)
-    request = (metadata.annotations or {}).get(names.REQUEST_ANNOTATION, "")
-    refusal = reason_to_refuse(Bond(adapter, device, files), adapter) or ""
-    key = metadata.label(names.KEY_LABEL)
-    return StoredBond(adapter, device, files, snapshots, namespace, request, key, problem, refusal)
+            remedy = f"Remove only the entry {names.NODES_KEY}; the operator then writes it again."
+    refusal = reason_to_refuse(Bond(bond.adapter, bond.device, files), bond.adapter) or ""
+    bond = replace(bond, files=files, snapshots=snapshots, refusal=refusal)
+    return replace(bond, problem=problem, remedy=remedy) if problem else bond
 
 
 def _decode_data(data: object) -> tuple[dict[str, bytes], str]:
@@ -111,7 +123,7 @@ def read_snapshots(text: bytes) -> tuple[Snapshot, ...]:
 
 def write_snapshots(snapshots: Sequence[Snapshot]) -> bytes:
     """The bytes of `nodes.json`: the same snapshots always give the same bytes."""
-    forms = [snapshot.to_mapping() for snapshot in snapshots]
+    forms = [json.loads(snapshot.to_json()) for snapshot in snapshots]
     return json.dumps(forms, separators=(",", ":"), sort_keys=True).encode()
 
 
@@ -121,12 +133,13 @@ def secret_manifest(bond: StoredBond, namespace: str) -> dict[str, Any]:
     if bond.snapshots:
         data[names.NODES_KEY] = write_snapshots(bond.snapshots)
     labels = {names.ADAPTER_LABEL: bond.adapter.dashes, names.NAMESPACE_LABEL: bond.namespace}
+    annotations = {names.FORMAT_ANNOTATION: FORMAT, names.REQUEST_ANNOTATION: bond.request}
     return {
         "metadata": {
             "name": secret_name(bond.device),
             "namespace": namespace,
             "labels": {name: value for name, value in labels.items() if value},
-            "annotations": {names.REQUEST_ANNOTATION: bond.request} if bond.request else {},
+            "annotations": {name: value for name, value in annotations.items() if value},
         },
         "type": names.SECRET_TYPE,
         "data": {key: base64.b64encode(value).decode() for key, value in sorted(data.items())},

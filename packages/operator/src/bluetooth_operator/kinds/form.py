@@ -30,6 +30,21 @@ def section(kind: type[Section], raw: RawObject, name: str) -> tuple[Section, st
         return kind(), str(error)
 
 
+def status_of(kind: type[Section], raw: RawObject) -> tuple[Section, tuple[str, ...]]:
+    """Parse the status of an object; returns it and the names of its malformed members.
+
+    Each of these has its default value, and all others are kept.
+    """
+    status, problem = section(kind, raw, "status")
+    members = raw.get("status") if problem and isinstance(raw, Mapping) else None
+    if not isinstance(members, Mapping):
+        return status, ()
+    alone = {name: RawObject({"status": {name: value}}) for name, value in members.items()}
+    malformed = tuple(name for name in members if section(kind, alone[name], "status")[1])
+    rest = {name: value for name, value in members.items() if name not in malformed}
+    return section(kind, RawObject({"status": rest}), "status")[0], malformed
+
+
 def renamed(json_name: str, default: Any) -> Any:
     """A dataclass field that has another name in JSON."""
     return dataclasses.field(default=default, metadata={"json": json_name})

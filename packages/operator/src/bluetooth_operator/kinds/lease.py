@@ -11,6 +11,7 @@ from bluezclient import Address
 
 from .. import names
 from .form import RawObject, renamed, section
+from .formats import FORMAT
 from .metadata import parse_address, parse_metadata
 
 
@@ -53,7 +54,7 @@ def lease_manifest(
             "namespace": namespace,
             "ownerReferences": [dict(node)],
             "labels": dict([names.OPERATOR_LABEL]),
-            "annotations": {names.ADAPTERS_ANNOTATION: listed},
+            "annotations": {names.ADAPTERS_ANNOTATION: listed, names.FORMAT_ANNOTATION: FORMAT},
         },
         "spec": {
             "holderIdentity": node["name"],

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import Literal, Self
+from dataclasses import dataclass, replace
+from typing import Any, Literal, Self, cast
 
 from bluezclient import Address
 
 from .conditions import Condition, seconds
-from .form import RawObject, renamed, section
+from .form import RawObject, renamed, section, status_of
 from .metadata import Metadata, parse_address, parse_metadata
 
 Phase = Literal["Pending", "Open", "Paired", "Expired", "Failed"]
@@ -94,7 +94,8 @@ class PairingRequestStatus:
 class PairingRequest:
     """One PairingRequest. `adapter` and `device` are None if the spec has no valid address.
 
-    `problem` names the invalid field of its spec, which then has its default values.
+    `problem` names the invalid field of its spec, which then has its default values. `malformed`
+    names the members of its status that have the wrong type.
     """
 
     metadata: Metadata
@@ -103,17 +104,31 @@ class PairingRequest:
     spec: PairingRequestSpec = PairingRequestSpec()
     status: PairingRequestStatus = PairingRequestStatus()
     problem: str = ""
+    malformed: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
         """Parse an object. Raises MalformedObject if it has no name."""
         metadata = parse_metadata(raw)
         spec, problem = section(PairingRequestSpec, raw, "spec")
-        status, _ = section(PairingRequestStatus, raw, "status")
+        status, malformed = status_of(PairingRequestStatus, raw)
+        status = _recovered(status, malformed, raw)
         adapter, device = parse_address(spec.adapter), parse_address(spec.device)
-        return cls(metadata, adapter, device, spec, status, problem)
+        return cls(metadata, adapter, device, spec, status, problem, malformed)
 
     @property
     def finished(self) -> bool:
         """Whether the request is Paired, Expired or Failed."""
         return self.status.phase in FINISHED
+
+
+def _recovered(
+    status: PairingRequestStatus, malformed: tuple[str, ...], raw: RawObject
+) -> PairingRequestStatus:
+    """The status with what its malformed members still show."""
+    if "passkey" in malformed and isinstance(text := cast("Any", raw)["status"]["passkey"], str):
+        status = replace(status, passkey=Passkey(text))  # format 1
+    if "phase" in malformed and status.finished_at:
+        # The default, Pending, would open the window again.
+        status = replace(status, phase="Paired" if status.peripheral else "Failed")
+    return status

@@ -9,7 +9,7 @@ from bluezclient import Address
 
 from .. import names
 from .conditions import Condition
-from .form import RawObject, renamed, section
+from .form import RawObject, renamed, section, status_of
 from .metadata import Metadata, address_named, parse_address, parse_metadata
 
 
@@ -46,7 +46,8 @@ class PeripheralStatus:
 class Peripheral:
     """One Peripheral. `adapter` is the radio in its label, None without a valid label.
 
-    `problem` names the invalid field of its spec, which then has its default values.
+    `problem` names the invalid field of its spec, which then has its default values. `malformed`
+    names the members of its status that have the wrong type.
     """
 
     address: Address
@@ -55,6 +56,7 @@ class Peripheral:
     spec: PeripheralSpec = PeripheralSpec()
     status: PeripheralStatus = PeripheralStatus()
     problem: str = ""
+    malformed: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
@@ -62,5 +64,5 @@ class Peripheral:
         metadata = parse_metadata(raw)
         adapter = parse_address(metadata.label(names.ADAPTER_LABEL))
         spec, problem = section(PeripheralSpec, raw, "spec")
-        status, _ = section(PeripheralStatus, raw, "status")
-        return cls(address_named(metadata), adapter, metadata, spec, status, problem)
+        status, malformed = status_of(PeripheralStatus, raw)
+        return cls(address_named(metadata), adapter, metadata, spec, status, problem, malformed)

@@ -71,6 +71,7 @@ class Sources:
             bond_files=self.bonds.read(),
             prepared=tuple(prepared_controllers(claims)),
             claimed_buses=frozenset(prepared_buses(claims)),
+            corrupt_files=tuple(map(str, self.claims.corrupt_files().values())),
             windows=windows,
             operators=self.operators(),
             batteries=self.batteries(),

@@ -53,6 +53,20 @@ class WriteStatus:
 
 
 @dataclass(frozen=True, slots=True)
+class RepairStatus:
+    """Patch these `members` of a status, unless the object has changed. None removes one."""
+
+    resource: Resource
+    metadata: Metadata
+    members: Mapping[str, object] = field(hash=False)
+
+    @property
+    def target(self) -> str:
+        """Kind and name."""
+        return f"repair of {', '.join(self.members)} in {self.resource.kind} {self.metadata.key}"
+
+
+@dataclass(frozen=True, slots=True)
 class SaveBond:
     """Apply the Secret that keeps a bond."""
 
@@ -212,7 +226,7 @@ BluezCall = (
     | Disconnect
     | Unpair
 )
-ApiCall = Adopt | WriteStatus | SaveBond | Delete | RemoveFinalizer
+ApiCall = Adopt | WriteStatus | RepairStatus | SaveBond | Delete | RemoveFinalizer
 Action = ApiCall | CheckUninstall | UpdateClaimNodes | BluezCall
 
 _KEYS = {"Adapter": "adapter", "Peripheral": "peripheral", "PairingRequest": "request"}
@@ -229,7 +243,7 @@ def log_keys(action: Action) -> dict[str, str]:
             return {"adapter": str(adapter), "peripheral": str(device)}
         case _RadioCall(adapter):
             return {"adapter": str(adapter)}
-        case WriteStatus(resource, metadata):
+        case WriteStatus(resource, metadata) | RepairStatus(resource, metadata):
             return _object_key(resource, metadata.key)
         case Adopt(resource, name) | RemoveFinalizer(resource, name):
             return _object_key(resource, name)

@@ -26,11 +26,21 @@ def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
 
 def reason_to_evict(world: World, address: Address) -> str:
     """Why pods with a claim on a controller have the taint node-moved; empty if none has it."""
-    mirrors = world.mirrors(address)
-    moved = [claimed for claimed in world.claims_on(address) if claimed.moved(mirrors)]
+    mirrors, on_it = world.mirrors(address), world.claims_on(address)
+    if world.corrupt_files and not on_it:
+        # That claim can have any controller that no other has. None is prepared meanwhile.
+        return (
+            f"{world.corrupt_files[0]} on node {world.node} cannot be read. If its claim has this"
+            " device, the pod is evicted. No other claim is prepared until that pod is gone."
+        )
+    moved = [claimed for claimed in on_it if claimed.moved(mirrors)]
     if not moved:
         return ""
-    why, claims = _why_moved(moved, mirrors), ", ".join(sorted(str(each.claim) for each in moved))
+    claims = ", ".join(sorted(str(each.claim) for each in moved))
+    if problem := next((claimed.problem for claimed in moved if claimed.problem), ""):
+        why = f"The record of a claim cannot be read: {problem}."
+        return f"{why} Pods with these claims are evicted: {claims}."
+    why = _why_moved(moved, mirrors)
     return f"{why} Pods with these claims have the old ones and are evicted: {claims}."
 
 

@@ -19,6 +19,7 @@ from uinputrelay.model import MAX_NODES
 from .. import names
 from ..bonds.ownership import Controller, controllers
 from ..world import World
+from .claim_nodes import reason_to_evict
 from .unpairing import is_being_unpaired
 
 # The names of the class of device's service bits 16 to 23, which are published.
@@ -165,7 +166,7 @@ def _taints(world: World, controller: Controller) -> Iterator[Taint]:
     unpairing = is_being_unpaired(world, controller.address)
     if not mirrors or unpairing:
         yield Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule")
-    if unpairing or any(claimed.moved(mirrors) for claimed in world.claims_on(controller.address)):
+    if unpairing or reason_to_evict(world, controller.address):
         yield Taint(names.TAINT_NODE_MOVED, "NoExecute")
 
 

@@ -208,17 +208,8 @@ def _stored(world: World, controller: Controller) -> Condition:
     if stored is None or stored.adapter != controller.adapter:
         message = "The bond is being saved. This takes a few seconds after the pairing."
         return condition("BondStored", False, Reason.SAVING_BOND, message)
-    if stored.problem and stored.key:
-        message = (
-            f"Secret {name} cannot be read: {stored.problem}. Add the key to the key file of the"
-            " node, or delete the Secret and pair the device again."
-        )
-        return condition("BondStored", False, Reason.SECRET_UNREADABLE, message)
     if stored.problem:
-        message = (
-            f"Secret {name} cannot be read: {stored.problem}. The operator writes it again as soon"
-            " as bluetoothd has the bond."
-        )
+        message = f"Secret {name} cannot be read: {stored.problem}. {stored.remedy}"
         return condition("BondStored", False, Reason.SECRET_UNREADABLE, message)
     if stored.refusal:
         message = f"The bond in Secret {name} cannot be restored: {stored.refusal}."

@@ -30,7 +30,7 @@ def _save(world: World, controller: Controller) -> Iterator[SaveBond]:
     bond = _bond(world, controller)
     if bond is not None:
         snapshots = snapshots_of(world, controller)
-        bond = replace(bond, snapshots=snapshots, key=world.bond_key, problem="")
+        bond = replace(bond, snapshots=snapshots, key=world.bond_key)
         if bond != controller.stored:
             yield SaveBond(bond)
 
@@ -41,12 +41,12 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
     Within one pairing the Secret loses no file and no key. A new pairing replaces everything.
     """
     adapter, address, stored = controller.adapter, controller.address, controller.stored
-    if stored is not None and stored.key and stored.problem:
-        # This node lacks the key, and would replace the bond with one that is not encrypted.
+    if stored is not None and stored.problem:
+        # It may be the only copy, which another key or a later release can read.
         return None
     files = world.bond_files.get((adapter, address)) if controller.bonded else None
     if files is None:
-        return None if stored is None or stored.adapter != adapter or stored.problem else stored
+        return None if stored is None or stored.adapter != adapter else stored
     owner = stored.namespace if stored else ""
     on_disk = StoredBond(adapter, address, dict(files), namespace=owner)
     if stored is None or stored.adapter != adapter:

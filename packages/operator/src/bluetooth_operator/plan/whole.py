@@ -19,6 +19,7 @@ from . import (
     pairing_window,
     peripherals,
     relay,
+    repairs,
     secrets,
     uninstall,
     wake_press,
@@ -65,6 +66,7 @@ def plan(world: World) -> Plan:
     return Plan(
         actions=(
             *uninstall.check(world),
+            *repairs.repairs(world),
             *adapters.adapters(world),
             *secrets.secrets(world),
             *peripherals.peripherals(world),

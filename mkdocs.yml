@@ -56,6 +56,7 @@ nav:
       - Decide who can use which controller: deploy/samples/rooms/README.md
   - Operate it:
       - Back up and move the pairings: docs/backup.md
+      - Update programs and manifests: docs/upgrading.md
       - Encrypt the Bluetooth keys: docs/encryption.md
       - Metrics and a dashboard: docs/metrics.md
       - What to do about each alert: docs/alerts.md
@@ -85,4 +86,5 @@ nav:
       - The virtual machine of the tests: harness/vm/README.md
       - The cluster of the tests: harness/cluster/README.md
       - Container images: deploy/images/README.md
+      - Keep releases working: docs/compatibility.md
       - Release: docs/release.md

@@ -64,11 +64,11 @@ def shared_environment(session: nox.Session) -> dict[str, str]:
         *(ROOT / "pyproject.toml", *sorted(ROOT.glob("packages/*/pyproject.toml"))),
         # An editable installation does not follow changes of these.
         ROOT / "packages/draplugin/src/_draplugin_pytest.py",
-        ROOT / "packages/uinputrelay/src/uinputrelay/forward.c",
+        ROOT / "packages/uinputrelay/src/uinputrelay/forwarding/forward.c",
     ]
     content = b"".join([f"{ROOT} {sys.version}".encode(), *map(Path.read_bytes, inputs)])
     done = SHARED / f"done-{hashlib.sha256(content).hexdigest()[:16]}"
-    compiled = ROOT / "packages/uinputrelay/src/uinputrelay/forward.so"
+    compiled = ROOT / "packages/uinputrelay/src/uinputrelay/forwarding/forward.so"
     SHARED.parent.mkdir(exist_ok=True)
     with SHARED.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # ./dev runs several sessions at the same time
@@ -334,6 +334,12 @@ def release(session: nox.Session) -> None:
     session.run("twine", "check", "--strict", f"{dist}/*")
     folders = ("--archives", str(CACHE / "images"), "--dist", str(dist))
     session.run("python", "-m", "tools.release", *folders, *session.posargs)
+
+
+@nox.session(name="record-release", venv_backend="none", default=False)
+def record_release(session: nox.Session) -> None:
+    """Record the API, the examples and the stored formats of this version in tests/releases."""
+    run(session, "python", "-m", "tools.compatibility", *session.posargs)
 
 
 @nox.session(venv_backend="none", default=False)

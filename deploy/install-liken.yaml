@@ -370,7 +370,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        image: bluetooth-operator:0.1.0
+        image: bluetooth-operator:0.2.0
         livenessProbe:
           exec:
             command:
@@ -435,7 +435,7 @@ spec:
           name: health
       - command:
         - media-bus
-        image: bluetooth-bluetoothd:0.1.0
+        image: bluetooth-bluetoothd:0.2.0
         name: media-bus
         readinessProbe:
           exec:
@@ -476,7 +476,7 @@ spec:
         - wait-for
         - /var/lib/bluetooth/restored
         - start-bluetoothd
-        image: bluetooth-bluetoothd:0.1.0
+        image: bluetooth-bluetoothd:0.2.0
         livenessProbe:
           exec:
             command:
@@ -636,7 +636,7 @@ spec:
         - bluetooth.liken.sh
         - --udev-rule
         - /run/udev/rules.d/72-bluetooth.liken.sh.rules
-        image: uinputrelay:0.1.0
+        image: uinputrelay:0.2.0
         livenessProbe:
           exec:
             command:

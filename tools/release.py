@@ -57,6 +57,8 @@ def problems() -> Iterator[str]:
         if tag in tags and git("diff", "--name-only", tag, "--", f"packages/{package}/src"):
             yield f"packages/{package} has changed since {tag}. Increase its __version__."
     operator = versions()["operator"]
+    if not (ROOT / "tests/releases" / operator).is_dir():
+        yield f'Version {operator} is not recorded. Run "./dev nox -s record-release".'
     for name, reference in images().items():
         if "/" not in reference:
             yield f"The image {name} has no registry. Set newName in {IMAGES.relative_to(ROOT)}."

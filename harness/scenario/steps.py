@@ -21,7 +21,7 @@ from harness.cluster.node import Node
 from harness.scenario.scenario import DOMAIN, Scenario, condition
 from harness.scenario.waiting import until
 
-OPERATOR_IMAGE = "bluetooth-operator:0.1.0"
+OPERATOR_IMAGE = "bluetooth-operator:0.2.0"
 READER = ["/usr/bin/python3", "-S", "-u", "/pad_reader.py", "--all"]
 SHORTEST_SLEEP = 10.0  # seconds without a link, after which the return of a remote is a wake press
 WAKE_PRESS = [["KEY_UNKNOWN", "1"], ["KEY_UNKNOWN", "0"]]

@@ -1,12 +1,20 @@
-"""An earlier release is updated and rolled back while a pod plays: `./dev nox -s update-test`."""
+"""An earlier release is updated and rolled back while a pod plays, with encrypted keys.
+
+`./dev nox -s update-test` runs only this.
+"""
 
 from __future__ import annotations
 
 import asyncio
+import base64
+import os
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from bluetooth_operator.bonds.encryption import Keyring
+from bluetooth_operator.names import FORMAT_ANNOTATION, KEY_LABEL
 from draplugin.kube import SECRETS, Object
 
 from harness.bluetooth.radio import Dongle
@@ -22,7 +30,8 @@ from harness.scenario.installation import (
 )
 from harness.scenario.scenario import Scenario
 from harness.scenario.steps import button_down, same_descriptors, turn_on
-from harness.scenario.system import NAMESPACE
+from harness.scenario.system import DEPLOY, NAMESPACE
+from harness.scenario.waiting import until_objects
 
 pytestmark = [
     pytest.mark.cluster,
@@ -32,18 +41,52 @@ pytestmark = [
 ]
 
 
+KEYS = Path("/etc/bluetooth.liken.sh/keys")
+
+
+def encrypting(node: Node, product: Path, folder: Path) -> Path:
+    """Return the manifests of a product with the component encrypted-keys."""
+    shutil.copy(product, folder / "product.yaml")
+    shutil.copytree(DEPLOY / "components/encrypted-keys", folder / "keys")
+    (folder / "kustomization.yaml").write_text("resources: [product.yaml]\ncomponents: [keys]\n")
+    (folder / "install.yaml").write_text(node.kubectl("kustomize", str(folder)))
+    return folder / "install.yaml"
+
+
 @pytest.fixture(scope="module")
-def earlier(earlier_release: Path) -> tuple[Path, Path]:
+def earlier(
+    earlier_release: Path, node_in_guest: Node, tmp_path_factory: pytest.TempPathFactory
+) -> tuple[Path, Path]:
     """The arguments of `install` for the earlier release."""
-    return earlier_release / "install.yaml", earlier_release / "crds.yaml"
+    product = encrypting(
+        node_in_guest, earlier_release / "install.yaml", tmp_path_factory.mktemp("earlier")
+    )
+    return product, earlier_release / "crds.yaml"
+
+
+@pytest.fixture(scope="module")
+def updated(node_in_guest: Node, tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, Path]:
+    """The arguments of `install` for this checkout."""
+    return encrypting(node_in_guest, PRODUCT, tmp_path_factory.mktemp("updated")), CRDS
+
+
+async def stored_bond(gamepad: Scenario) -> tuple[bytes, Object]:
+    """Return the decrypted file `info` of the gamepad, and the metadata of its Secret."""
+    secret = await gamepad.api.get(SECRETS, f"bluetooth-bond-{gamepad.name}", NAMESPACE)
+    bond = Keyring.read(KEYS).parse(secret)
+    assert (bond.key, bond.problem) == ("lab", "")
+    return bond.files["info"], secret["metadata"]
 
 
 @pytest.fixture(scope="module")
 def installed(node_in_guest: Node, dongle: Dongle, earlier: tuple[Path, Path]) -> Iterator[None]:
-    """The earlier release is installed, with its own manifests and images."""
+    """The earlier release is installed, with its own manifests and images, and a key file."""
+    KEYS.parent.mkdir(exist_ok=True)
+    KEYS.write_text(f"# format 2\nlab {base64.b64encode(os.urandom(32)).decode()}\n")
     install(node_in_guest, *earlier)
     yield
     uninstall(node_in_guest)
+    KEYS.unlink()
 
 
 @pytest.fixture(autouse=True)
@@ -53,15 +96,15 @@ def rolled_back(installed: None, node_in_guest: Node, earlier: tuple[Path, Path]
 
 
 async def test_a_pod_plays_on_and_the_bond_stays_when_the_product_is_updated_and_rolled_back(
-    gamepad: Scenario, product: Installation, node_in_guest: Node, earlier: tuple[Path, Path]
+    gamepad: Scenario,
+    product: Installation,
+    node_in_guest: Node,
+    earlier: tuple[Path, Path],
+    updated: tuple[Path, Path],
 ) -> None:
-    async def bond() -> Object:
-        secret = await gamepad.api.get(SECRETS, f"bluetooth-bond-{gamepad.name}", NAMESPACE)
-        return {"info": secret["data"]["info"], "uid": secret["metadata"]["uid"]}
-
     await gamepad.start_pod()
-    stored = await bond()
-    for manifests in ((PRODUCT, CRDS), earlier, (PRODUCT, CRDS)):
+    info, metadata = await stored_bond(gamepad)
+    for manifests in (updated, earlier, updated):
         replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
         async with same_descriptors(gamepad):
             async with button_down(gamepad, disconnects=True):
@@ -69,16 +112,33 @@ async def test_a_pod_plays_on_and_the_bond_stays_when_the_product_is_updated_and
             for app, pod in replaced:
                 await product.wait_until_replaced(app, pod)
             await turn_on(gamepad)
-        assert await bond() == stored
+        info_now, metadata_now = await stored_bond(gamepad)
+        assert (info_now, metadata_now["uid"]) == (info, metadata["uid"])
 
 
-async def test_the_updated_product_gives_the_gamepad_to_a_new_pod(
-    gamepad: Scenario, node_in_guest: Node
+async def test_each_release_continues_with_the_claim_and_the_secret_that_the_other_has_written(
+    gamepad: Scenario, node_in_guest: Node, earlier: tuple[Path, Path], updated: tuple[Path, Path]
 ) -> None:
-    """It also has to release the claim that the earlier release has prepared."""
     await gamepad.start_pod()
-    await asyncio.to_thread(install, node_in_guest)
+    await asyncio.to_thread(install, node_in_guest, *updated)
     await turn_on(gamepad)
     await gamepad.end_pod()
     await gamepad.start_pod()
     await gamepad.press()
+
+    await gamepad.api.delete(SECRETS, f"bluetooth-bond-{gamepad.name}", NAMESPACE)
+    await until_objects(
+        "the updated operator has saved the bond",
+        gamepad.api,
+        SECRETS,
+        lambda secrets: any(
+            FORMAT_ANNOTATION in secret["metadata"].get("annotations", {}) for secret in secrets
+        ),
+        namespace=NAMESPACE,
+        selector=("labelSelector", KEY_LABEL),
+        logs=gamepad.logs,
+    )
+    async with same_descriptors(gamepad):
+        await asyncio.to_thread(install, node_in_guest, *earlier)
+        await turn_on(gamepad)
+        await gamepad.press()

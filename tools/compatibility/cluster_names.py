@@ -24,7 +24,10 @@ def crd_fields(repository: Path) -> Iterator[Item]:
         yield from (Item("short-name", kind, name) for name in spec["names"]["shortNames"])
         for version in spec["versions"]:
             yield Item("version", kind, version["name"])
-            yield from (Item("column", kind, column["name"]) for column in version["additionalPrinterColumns"])
+            yield from (
+                Item("column", kind, column["name"])
+                for column in version["additionalPrinterColumns"]
+            )
             yield from _fields(kind, version["schema"]["openAPIV3Schema"])
 
 
@@ -39,7 +42,9 @@ def _fields(path: str, schema: dict[str, Any]) -> Iterator[Item]:
 
 def attributes(devices: Iterable[Device]) -> Iterator[Item]:
     """Yield the attributes of devices that have all of them, and the words of the class."""
-    published = {name: type(value) for device in devices for name, value in device.attributes.items()}
+    published = {
+        name: type(value) for device in devices for name, value in device.attributes.items()
+    }
     for name, type_ in (published | dict.fromkeys(inputid.CLASSES, bool)).items():
         yield Item("attribute", name, type_.__name__)
     for class_word in range(0, 1 << 13, 4):
@@ -50,7 +55,9 @@ def attributes(devices: Iterable[Device]) -> Iterator[Item]:
 
 def keys() -> Iterator[Item]:
     """Yield the keys of labels, annotations, taints and finalizers."""
-    texts = (value for name, value in vars(names).items() if name.isupper() and isinstance(value, str))
+    texts = (
+        value for name, value in vars(names).items() if name.isupper() and isinstance(value, str)
+    )
     return (Item("key", text) for text in texts if text.startswith(f"{names.GROUP}/"))
 
 

@@ -21,17 +21,32 @@ def commands(repository: Path) -> Iterator[Item]:
         for name, target in tomllib.loads(path.read_text())["project"]["scripts"].items():
             yield Item("command", name)
             if not name.startswith("kubectl_complete-"):  # its arguments are defined by kubectl
-                yield from _of_parser(name, _parser_of(pkgutil.resolve_name(target)))
+                yield from _of_command(name, pkgutil.resolve_name(target))
 
 
-def _parser_of(main: Callable[[], object]) -> argparse.ArgumentParser:
+def _of_command(command: str, main: Callable[[], object]) -> Iterator[Item]:
+    parser = _parser_of(main)
+    yield from _of_parser(command, parser)
+    for name, subparser in _subcommands(parser).items():
+        if len(subparser._actions) == 1:  # draplugin adds only the flags of the one that is called
+            subparser = _subcommands(_parser_of(main, name))[name]
+        yield Item("command", f"{command} {name}")
+        yield from _of_parser(f"{command} {name}", subparser)
+
+
+def _subcommands(parser: argparse.ArgumentParser) -> dict[str, argparse.ArgumentParser]:
+    lists = (action for action in parser._actions if isinstance(action, argparse._SubParsersAction))
+    return next((action.choices for action in lists), {})
+
+
+def _parser_of(main: Callable[[], object], *arguments: str) -> argparse.ArgumentParser:
     """Run a command until it parses its arguments, and return its parser."""
     stop = mock.patch.object(
         argparse.ArgumentParser, "parse_known_args", autospec=True, side_effect=SystemExit
     )
     # The relay's command blocks the import of ssl for the rest of the process.
     protected = {name: sys.modules.get(name) for name in ("ssl", "_hashlib")}
-    with stop as parse, mock.patch.object(sys, "argv", ["command"]):
+    with stop as parse, mock.patch.object(sys, "argv", ["command", *arguments]):
         try:
             main()
         except SystemExit:
@@ -47,13 +62,10 @@ def _parser_of(main: Callable[[], object]) -> argparse.ArgumentParser:
 def _of_parser(command: str, parser: argparse.ArgumentParser) -> Iterator[Item]:
     for action in parser._actions:
         if isinstance(action, argparse._SubParsersAction):
-            for name, subparser in action.choices.items():
-                yield Item("command", f"{command} {name}")
-                yield from _of_parser(f"{command} {name}", subparser)
             continue
         for flag in action.option_strings:
             yield Item("flag", f"{command} {flag}", "" if action.nargs == 0 else "VALUE")
-        for name in action.option_strings or [action.dest.upper()]:
+        for name in action.option_strings or ["ARGUMENT"]:
             choices = action.choices or ()
             yield from (Item("choice", f"{command} {name}", str(word)) for word in choices)
 

@@ -59,7 +59,9 @@ def doctor_keys() -> Iterator[Item]:
     from kubectl_bluetooth.doctor import Finding as OfCluster
 
     for command, finding in (("bluetooth-operator", OfNode), ("kubectl-bluetooth", OfCluster)):
-        yield from (Item("json", f"{command} doctor: findings[].{key.name}") for key in fields(finding))
+        yield from (
+            Item("json", f"{command} doctor: findings[].{key.name}") for key in fields(finding)
+        )
 
 
 async def _all(folder: Path, bus: str) -> list[Item]:
@@ -78,10 +80,15 @@ async def _all(folder: Path, bus: str) -> list[Item]:
 
 async def _relay(folder: Path) -> list[Item]:
     """`mirror --json` prints one of the `nodes` of `status --json`."""
-    peripheral = {"address": values.PAD.colons, "nodes": [{"snapshot": values.GAMEPAD.to_mapping()}]}
+    peripheral = {
+        "address": values.PAD.colons,
+        "nodes": [{"snapshot": values.GAMEPAD.to_mapping()}],
+    }
 
     def respond(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        writer.write(json.dumps({"version": 1, "observed": {"peripherals": [peripheral]}}).encode() + b"\n")
+        writer.write(
+            json.dumps({"version": 1, "observed": {"peripherals": [peripheral]}}).encode() + b"\n"
+        )
         writer.close()
 
     async with await asyncio.start_unix_server(respond, folder / "relay"):
@@ -108,7 +115,8 @@ async def _bluez(folder: Path, bus: str) -> list[Item]:
 
 async def _keys(command: str, *arguments: str, only_first: bool = False) -> list[Item]:
     process = await asyncio.create_subprocess_exec(
-        *(sys.executable, "-m", *command.split(), "--json", *arguments), stdout=asyncio.subprocess.PIPE
+        *(sys.executable, "-m", *command.split(), "--json", *arguments),
+        stdout=asyncio.subprocess.PIPE,
     )
     assert process.stdout is not None
     output = await (process.stdout.readline() if only_first else process.stdout.read())

@@ -18,6 +18,7 @@ from types import ModuleType
 from typing import Any
 
 from .listing import Item
+from .signatures import accepts, as_text
 
 LIBRARIES = ("inputid", "bluezclient", "uinputrelay", "draplugin")
 # Python calls these for the program, as in `async with`.
@@ -99,7 +100,8 @@ def _value(path: str, value: object) -> Iterator[Item]:
     if not is_own or not inspect.isclass(value):
         yield describe(path, value) if is_own else Item("name", path)
         return
-    yield Item("name", path) if issubclass(value, enum.Enum) else describe(path, value)
+    has_constructor = not issubclass(value, enum.Enum) and not getattr(value, "_is_protocol", False)
+    yield describe(path, value) if has_constructor else Item("name", path)
     for name in _members(value):
         yield describe(f"{path}.{name}", getattr(value, name, None))
     if issubclass(value, BaseException):
@@ -115,20 +117,10 @@ def describe(path: str, value: object) -> Item:
     if callable(value) and hasattr(value, "__qualname__"):
         with suppress(ValueError):  # the constructor is that of a built-in class
             kind = "async" if inspect.iscoroutinefunction(value) else "call"
-            return Item(kind, path, parameters(inspect.signature(value)))
+            return Item(kind, path, as_text(inspect.signature(value)))
     return Item("name", path)
 
 
-def parameters(signature: inspect.Signature) -> str:
-    """Return a signature without types, and with `...` for each default value."""
-    bare = [
-        each.replace(annotation=each.empty, default=each.empty if each.default is each.empty else 0)
-        for each in signature.parameters.values()
-    ]
-    return str(inspect.Signature(bare)).replace("=0", "=...")
-
-
-@cache
 def _members(owner: type) -> frozenset[str]:
     """Return the public attributes of a class and its instances that the libraries define."""
     names: set[str] = set()
@@ -155,3 +147,33 @@ def _classes(module: str) -> dict[str, list[ast.ClassDef]]:
         if isinstance(node, ast.ClassDef):
             classes.setdefault(node.name, []).append(node)
     return classes
+
+
+def problem(item: Item) -> str:
+    """Return why a program that uses a listed name fails with today's code; empty if it works."""
+    try:
+        value = importlib.import_module(item.name) if item.kind == "module" else resolve(item.name)
+    except (LookupError, ModuleNotFoundError):
+        return "it is gone"
+    today = describe(item.name, value)
+    if item.kind == "subclass":
+        caught = {base.__name__ for base in value.__mro__}
+        return "" if item.detail in caught else f"it is no {item.detail}"
+    if item.kind in ("module", "name") or today == item:
+        return ""
+    if item.kind == "value" or today.kind != item.kind:
+        return f"it is now: {today.kind} {today.detail}"
+    return (
+        ""
+        if any(accepts(form, item.detail) for form in _forms(value))
+        else f"it takes {today.detail}"
+    )
+
+
+def _forms(value: Any) -> Iterator[inspect.Signature]:
+    """Yield the signature of a function or class, and the one that `_deprecated` adds to it."""
+    yield inspect.signature(value)
+    function = value.__init__ if inspect.isclass(value) else value
+    if hasattr(function, "_old_signature"):
+        old = list(function._old_signature().parameters.values())
+        yield inspect.Signature(old[inspect.isclass(value) :])

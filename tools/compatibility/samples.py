@@ -28,10 +28,10 @@ from bluetooth_operator.world import Cluster, WindowState, World
 from draplugin import Prepared, PreparedClaim, cdi
 from draplugin.parameters import decode
 from uinputrelay import DesiredState, NodeState, Observed, PeripheralState, protocol
-from uinputrelay import keptdevices as kept
-from uinputrelay.descriptorstore import DescriptorStore
-from uinputrelay.hiddevices import HidDevices
-from uinputrelay.minors import MirrorId
+from uinputrelay.engine import _kept as kept
+from uinputrelay.handover._store import DescriptorStore
+from uinputrelay.inputs._addresses import HidDevices
+from uinputrelay.model import MirrorId
 
 from . import values
 from .values import PAD, RADIO
@@ -52,12 +52,16 @@ OBSERVED = Observed((PeripheralState(PAD.colons, (MIRROR,)),), (74,), "012345678
 
 def _prepared() -> Prepared:
     annotations = record(PAD, decode(Parameters, values.PARAMETERS), [MIRROR])
-    return Prepared(PAD.dashes, values.NODE, ("pad",), device_nodes([MIRROR]), annotations=annotations)
+    return Prepared(
+        PAD.dashes, values.NODE, ("pad",), device_nodes([MIRROR]), annotations=annotations
+    )
 
 
 def world() -> World:
     """Return a node with a claimed gamepad, on which a keyboard shows its passkey."""
-    objects = {kind: RawObject(raw) for kind, raw in values.api_objects().items()}
+    raws = values.api_objects()
+    raws["PairingRequest"]["status"] = {"phase": "Open", "windowClosesAt": "2026-09-21T14:18:20Z"}
+    objects = {kind: RawObject(raw) for kind, raw in raws.items()}
     cluster = Cluster(
         {RADIO: Adapter.parse(objects["Adapter"])},
         {PAD: Peripheral.parse(objects["Peripheral"])},
@@ -93,7 +97,10 @@ def write(folder: Path) -> None:
     for action in planned.actions:
         if isinstance(action, WriteStatus):
             kind = action.resource.kind
-            documents[kind.lower()] = {**values.api_objects()[kind], "status": render(action.status)}
+            documents[kind.lower()] = {
+                **values.api_objects()[kind],
+                "status": render(action.status),
+            }
     for name, document in documents.items():
         (folder / f"{name}.json").write_text(json.dumps(document, indent=1) + "\n")
     (folder / "snapshot.json").write_text(SNAPSHOT.to_json() + "\n")
@@ -111,7 +118,7 @@ def _handover(desired: DesiredState) -> Iterator[tuple[str, dict[str, str]]]:
     """Yield what the relay sends to its parent: each packet, and the content of its descriptor."""
     mirror_id = MirrorId(PAD.colons, SNAPSHOT.fingerprint)
     parent, child = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    with parent, child, open(os.memfd_create("device"), "rb") as device:
+    with parent, child, os.fdopen(os.memfd_create("device"), "rb") as device:
         store = DescriptorStore(child)
         # The records do not depend on a kernel, so the devices are empty files.
         mirror: Any = SimpleNamespace(device=MIRROR.device, owner=device.fileno(), minor=74)
@@ -129,7 +136,12 @@ def _handover(desired: DesiredState) -> Iterator[tuple[str, dict[str, str]]]:
 
 
 def _write_hid_record(path: Path) -> None:
-    event = {"ACTION": "add", "DEVPATH": "/devices", "HID_UNIQ": PAD.colons, "HID_PHYS": RADIO.colons}
+    event = {
+        "ACTION": "add",
+        "DEVPATH": "/devices",
+        "HID_UNIQ": PAD.colons,
+        "HID_PHYS": RADIO.colons,
+    }
     devices = HidDevices(path)
     devices.handle(event)
     devices.close()

@@ -59,12 +59,20 @@ def api_objects() -> dict[str, dict[str, object]]:
     common = {"uid": "u", "generation": 1, "creationTimestamp": "2026-09-21T14:13:00Z"}
     label = {"bluetooth.liken.sh/adapter": RADIO.dashes}
     request = {"adapter": RADIO.dashes, "device": KEYBOARD.colons, "windowSeconds": 300}
-    parts = {
+    parts: dict[str, tuple[dict[str, object], object]] = {
         "Adapter": ({"name": RADIO.dashes}, {"alias": "Den"}),
-        "Peripheral": ({"name": PAD.dashes, "labels": label}, {"alias": "Sofa Pad", "trusted": True}),
+        "Peripheral": (
+            {"name": PAD.dashes, "labels": label},
+            {"alias": "Sofa Pad", "trusted": True},
+        ),
         "PairingRequest": ({"name": "keyboard", "namespace": CLAIM.namespace}, request),
     }
     return {
-        kind: {"apiVersion": "bluetooth.liken.sh/v1alpha1", "kind": kind, "metadata": {**common, **metadata}, "spec": spec}
+        kind: {
+            "apiVersion": "bluetooth.liken.sh/v1alpha1",
+            "kind": kind,
+            "metadata": {**common, **metadata},
+            "spec": spec,
+        }
         for kind, (metadata, spec) in parts.items()
     }

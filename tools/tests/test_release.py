@@ -57,9 +57,16 @@ def repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Repository:
     made.write("images.yaml", IMAGES)
     for package in ("operator", "other"):
         made.write(f"packages/{package}/src/{package}/__init__.py", '__version__ = "1.0.0"\n')
+    made.write("tests/releases/1.0.0/api.txt", "")
     made.commit()
     assert list(release.problems()) == []
     return made
+
+
+def test_a_release_has_to_be_recorded(repository: Repository) -> None:
+    repository.git("rm", "--quiet", "-r", "tests")
+    repository.commit()
+    assert "record-release" in repository.problem()
 
 
 def test_the_first_release_tags_every_package(repository: Repository) -> None:

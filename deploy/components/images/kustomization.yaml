@@ -5,10 +5,10 @@ kind: Component
 images:
   - name: bluetooth-operator
     newName: bluetooth-operator
-    newTag: 0.1.0
+    newTag: 0.2.0
   - name: bluetooth-bluetoothd
     newName: bluetooth-bluetoothd
-    newTag: 0.1.0
+    newTag: 0.2.0
   - name: uinputrelay
     newName: uinputrelay
-    newTag: 0.1.0
+    newTag: 0.2.0

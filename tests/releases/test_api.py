@@ -1,0 +1,96 @@
+"""What a release has offered to programs still works. docs/compatibility.md has the promise."""
+
+from __future__ import annotations
+
+import re
+from inspect import signature
+from pathlib import Path
+
+import pytest
+
+from tools.compatibility import listing, python_names
+from tools.compatibility.listing import Item
+from tools.compatibility.offer import offer
+from tools.compatibility.signatures import accepts
+
+ROOT = Path(__file__).parents[2]
+LISTINGS = {
+    path.parent.name: listing.read(path) for path in Path(__file__).parent.glob("*/api.txt")
+}
+PYTHON = ("module", "name", "call", "async", "value", "subclass")
+
+pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated; :DeprecationWarning")
+
+
+def problem(item: Item, offered: set[Item]) -> str:
+    if item.kind in PYTHON:
+        return python_names.problem(item)
+    return "" if item in offered else "it is gone"
+
+
+@pytest.mark.timeout(300)
+def test_all_that_a_release_offers_is_kept_except_what_its_listing_marks() -> None:
+    offered = offer(ROOT)
+    assert {"beb849b", "9ec6a35"} <= LISTINGS.keys()
+    broken = [
+        f"{release}: {item}: {found}"
+        for release, (promised, _) in LISTINGS.items()
+        for item in promised
+        if (found := problem(item, offered))
+    ]
+    assert not broken, "Add the old name to the package's `_deprecated`:\n" + "\n".join(broken)
+    marked = (item for _, exceptions in LISTINGS.values() for item in exceptions)
+    assert [item for item in marked if not problem(item, offered)] == [], (
+        "These work; remove the mark."
+    )
+
+
+def test_the_exceptions_are_exactly_the_rows_of_the_manual() -> None:
+    section = (
+        (ROOT / "docs/upgrading.md").read_text().partition("## What a program has to change")[2]
+    )
+    first_cells = re.findall(r"^\| (`.*?) \|", section.partition("\n## ")[0], re.MULTILINE)
+    rows = {name for cell in first_cells for name in re.findall(r"`(.+?)`", cell)}
+    marked = {item.name for _, exceptions in LISTINGS.values() for item in exceptions}
+    # `draplugin.cel` has the class of `draplugin.cel.program`.
+    assert rows == {name.replace(".cel.program.", ".cel.") for name in marked}
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_compatible"),
+    [
+        ("(a, b=...)", lambda a, b=1: 0, True),
+        ("(a)", lambda a, b=1, *, c=1: 0, True),
+        ("(a, *, b)", lambda a, b=1: 0, True),
+        ("(a, /)", lambda other: 0, True),
+        ("(*values)", lambda *others: 0, True),
+        ("(a)", lambda other: 0, False),
+        ("(a)", lambda a, b: 0, False),
+        ("(a)", lambda *, a: 0, False),
+        ("(a)", lambda a, /: 0, False),
+        ("(a, b=...)", lambda a, b: 0, False),
+        ("(a, b)", lambda b, a: 0, False),
+        ("(a, b=...)", lambda a, c=1, b=1: 0, False),
+        ("(*, a=...)", lambda: 0, False),
+        ("(**options)", lambda a=1: 0, False),
+    ],
+)
+def test_which_changes_of_a_signature_are_compatible(old, new, is_compatible) -> None:
+    assert accepts(signature(new), old) is is_compatible
+
+
+@pytest.mark.parametrize(
+    "item",
+    [
+        Item("module", "inputid.missing"),
+        Item("name", "inputid.missing"),
+        Item("name", "inputid.Rule.missing"),
+        Item("call", "inputid.classes", "(missing)"),
+        Item("async", "inputid.classes", "(capabilities)"),
+        Item("value", "bluezclient.Reason.ASLEEP", "'Sleeping'"),
+        Item("subclass", "bluezclient.BusLost", "OSError"),
+    ],
+    ids=str,
+)
+def test_a_name_that_is_gone_or_has_changed_is_found(item: Item) -> None:
+    assert python_names.problem(item)

@@ -1,0 +1,51 @@
+"""Write a signature as text, and decide whether another signature accepts the same calls."""
+
+from __future__ import annotations
+
+import ast
+from inspect import Parameter, Signature
+
+
+def as_text(signature: Signature) -> str:
+    """Return a signature without types, and with `...` for each default value."""
+    bare = [
+        each.replace(annotation=each.empty, default=each.empty if each.default is each.empty else 0)
+        for each in signature.parameters.values()
+    ]
+    return str(Signature(bare)).replace("=0", "=...")
+
+
+def accepts(new: Signature, text: str) -> bool:
+    """Whether each call of the signature `text` gives every argument to the same parameter.
+
+    Three calls decide it: with only what is required, with all positions, and with all keywords.
+    """
+    function = ast.parse(f"def old{text}: ...").body[0]
+    assert isinstance(function, ast.FunctionDef)
+    old = function.args
+    nameless, named = ([each.arg for each in part] for part in (old.posonlyargs, old.args))
+    keywords = [each.arg for each in old.kwonlyargs]
+    required = [
+        name for name, default in zip(keywords, old.kw_defaults, strict=True) if not default
+    ]
+    positions = nameless + named
+    kinds = {each.kind for each in new.parameters.values()}
+    if (old.vararg and Parameter.VAR_POSITIONAL not in kinds) or (
+        old.kwarg and Parameter.VAR_KEYWORD not in kinds
+    ):
+        return False
+    calls = [
+        (positions[: len(positions) - len(old.defaults)], required),
+        (positions, keywords),
+        (nameless, named + keywords),
+    ]
+    return all(_binds(new, args, kwargs, named + keywords) for args, kwargs in calls)
+
+
+def _binds(new: Signature, args: list[str], kwargs: list[str], named: list[str]) -> bool:
+    """Pass each argument its own name, and see where it arrives."""
+    try:
+        bound = new.bind(*args, **{name: name for name in kwargs})
+    except TypeError:
+        return False
+    return all(name == value for name, value in bound.arguments.items() if value in named)

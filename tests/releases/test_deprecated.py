@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import importlib
 import io
@@ -26,8 +27,9 @@ from draplugin.api.claim import DeviceSubRequest, ExactDeviceRequest
 from draplugin.cel import compile_new
 from draplugin.parameters import decode
 from inputid import cli as inputid_cli
+from uinputrelay.inputs._discovery import InputNode
 
-from tools.compatibility.python_names import LIBRARIES
+from tools.compatibility.python_names import LIBRARIES, resolve
 from tools.compatibility.values import GAMEPAD, PAD, RADIO
 
 ROOT = Path(__file__).parents[2]
@@ -106,6 +108,25 @@ def test_an_old_name_gives_the_right_value_and_names_the_new_one(code, expected,
     assert [Path(warning.filename).name for warning in caught] in (["<string>"], ["dataclasses.py"])
 
 
+def test_a_call_that_fits_both_forms_has_its_present_meaning() -> None:
+    assert DeviceSubRequest("pads").device_class_name == "pads"
+    assert ExactDeviceRequest("pads", (), "All", 0, []).tolerations == []
+    assert draplugin.Taint("key", "NoExecute", "None").effect == "NoExecute"
+    assert uinputrelay.Observed((), (), "digest").desired_digest == "digest"
+
+
+def test_a_package_can_be_imported_a_second_time() -> None:
+    """pytest's own test helper restores sys.modules, and leaves the finders in place."""
+    code = """if True:
+        import sys, inputid
+        for name in [name for name in sys.modules if name.startswith("inputid")]:
+            del sys.modules[name]
+        import inputid
+        assert inputid.classes_in({"ID_INPUT_KEY": "1"}) == ("key",)
+    """
+    subprocess.run([sys.executable, "-c", code], check=True)
+
+
 @pytest.fixture
 def quietly():
     with warnings.catch_warnings():
@@ -115,8 +136,6 @@ def quietly():
 
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_each_row_of_a_table_leads_to_something_that_exists(library, quietly) -> None:
-    from tools.compatibility.python_names import resolve
-
     aliases = importlib.import_module(f"{library}._deprecated").ALIASES
     for old, new in aliases.modules.items():
         assert importlib.import_module(old) is importlib.import_module(new)
@@ -180,8 +199,6 @@ def test_an_explanation_has_its_old_form(quietly) -> None:
 
 
 def test_an_engine_selects_input_nodes_with_its_old_function(quietly) -> None:
-    from uinputrelay.inputs._discovery import InputNode
-
     nodes = [
         InputNode(key, "/dev/input/event1", 65, "Pad", "", "", 1, settled=True) for key in "ab"
     ]
@@ -195,8 +212,6 @@ def test_an_engine_selects_input_nodes_with_its_old_function(quietly) -> None:
 async def test_a_window_that_was_created_with_a_capability_pairs(
     broker, fake_bluez, quietly
 ) -> None:
-    import asyncio
-
     from bluezclient.pairing import Capability, PairingWindow
 
     fake_bluez.add_adapter(RADIO)

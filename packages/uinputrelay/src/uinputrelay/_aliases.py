@@ -87,10 +87,10 @@ class Aliases:
             loader: Any = _Moved(self.modules[name])
             return ModuleSpec(name, loader)
         # pytest has a finder of its own for packages with a plugin.
-        others = (finder for finder in sys.meta_path if finder is not self)
-        found = (
-            other.find_spec(name, path, target) for other in others if hasattr(other, "find_spec")
-        )
+        others = [
+            f for f in sys.meta_path[sys.meta_path.index(self) + 1 :] if hasattr(f, "find_spec")
+        ]
+        found = (other.find_spec(name, path, target) for other in others)
         spec = next(filter(None, found), None)
         if spec is not None:
             spec.loader = _Changing(spec.loader, self._change)  # type: ignore[assignment]
@@ -183,7 +183,7 @@ def _accepting(label: str, function: Any, old: Mapping[str, str] | Code) -> Any:
         return await call(*args, **kwargs)
 
     wrapper: Any = call_async if function.__code__.co_flags & _COROUTINE else call
-    for name in ("__module__", "__name__", "__qualname__", "__doc__"):
+    for name in ("__module__", "__name__", "__qualname__", "__doc__", "__annotations__"):
         setattr(wrapper, name, getattr(function, name))
     wrapper.__wrapped__ = function
     wrapper._old_signature = lambda: _old_signature(function, old)

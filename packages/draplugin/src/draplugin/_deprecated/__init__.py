@@ -1,4 +1,7 @@
-"""The names of earlier releases. `_aliases` explains the tables."""
+"""The names of earlier releases. `_aliases` explains the tables.
+
+A call that is valid in both its old and its present form has the present meaning.
+"""
 
 from draplugin._aliases import Aliases, Code
 
@@ -184,13 +187,15 @@ CALLS: dict[str, dict[str, str] | Code] = {
         f"{_VALUES}:subrequest",
         "keywords",
         lambda args, kwargs: (
-            isinstance(args[2], str) if len(args) > 2 else len(args) > 1 and "name" not in kwargs
+            isinstance(args[2], str)
+            if len(args) > 2
+            else len(args) > 1 and "device_class_name" in kwargs
         ),
     ),
     "draplugin.api.claim:ExactDeviceRequest.__init__": Code(
         f"{_VALUES}:exact_request",
         "keywords for all arguments after `count`",
-        lambda args, _: len(args) > 5 and not isinstance(args[5], tuple),
+        lambda args, _: len(args) > 5 and isinstance(args[5], bool | None),
     ),
     "draplugin.api.claim:DeviceToleration.__init__": {"seconds": "toleration_seconds"},
     "draplugin.api.claim:DeviceToleration.tolerates": Code(

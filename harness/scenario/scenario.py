@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Protocol, cast
 
-from bluetooth_operator.kinds.bond_secret import parse_secret
+from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.kinds.form import RawObject
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import (
@@ -33,6 +33,8 @@ from harness.scenario.system import CDI, NAMESPACE
 from harness.scenario.waiting import until, until_objects
 
 READER_IMAGE = "localhost/pad-reader:1"
+# The key file of the component encrypted-keys, which only some tests create.
+KEYS = Path("/etc/bluetooth.liken.sh/keys")
 PHYS_PREFIX = "bluetooth.liken.sh"
 DOMAIN = "bluetooth.liken.sh"
 # In an emulated machine the kubelet, the first use of an image and a container's start are slow.
@@ -194,9 +196,10 @@ class Scenario:
 
     async def wait_until_stored(self) -> Object:
         """Wait until a Secret holds the bond and the snapshots of all input nodes."""
+        keys = Keyring.read(KEYS if KEYS.exists() else None)
 
         def is_complete(secret: Object) -> bool:
-            bond = parse_secret(cast("RawObject", secret))
+            bond = keys.parse(cast("RawObject", secret))
             return "info" in bond.files and len(bond.snapshots) == self.model.input_nodes
 
         return await self.wait_for(

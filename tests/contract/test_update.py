@@ -28,7 +28,7 @@ from harness.scenario.installation import (
     install,
     uninstall,
 )
-from harness.scenario.scenario import Scenario
+from harness.scenario.scenario import KEYS, Scenario
 from harness.scenario.steps import button_down, same_descriptors, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
@@ -39,9 +39,6 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
-
-
-KEYS = Path("/etc/bluetooth.liken.sh/keys")
 
 
 def encrypting(node: Node, product: Path, folder: Path) -> Path:

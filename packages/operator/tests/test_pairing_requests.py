@@ -557,6 +557,12 @@ def test_a_passkey_is_removed_when_it_is_no_longer_needed(build: Any) -> None:
     assert status.passkey is None
 
 
+@pytest.mark.parametrize("available", [True, False], ids=["it opens now", "it cannot open"])
+def test_a_window_that_is_not_open_shows_no_passkey(build: Any, available: bool) -> None:
+    request = build.request_object(phase="Pending", passkey={"digits": "012345"})
+    assert status_of(world_with(build, request, available=available)).passkey is None
+
+
 def never_seen(seen: str) -> tuple[str, str, str]:
     message = (
         f"{OTHER} was not seen while the window was open. Devices seen: {seen}. Hold its pairing"

@@ -102,22 +102,17 @@ def _delete(world: World, request: PairingRequest) -> Iterator[Delete]:
 
 
 def _next(world: World, request: PairingRequest) -> _Outcome:
+    status = replace(request.status, passkey=passkey(world.window_of(request).prompt))
     obstacle = None if has_expired(world, request) else _obstacle(world, request)
     if obstacle is not None:
         reason, message = obstacle
         # The approval stays recorded, because the device may just have been paired.
-        is_pairing = request.status.holds("Pairing")
-        return _Outcome(request.status.phase, reason, message, is_pairing, request.status)
-    if request.status.closes_at is None:
+        return _Outcome(status.phase, reason, message, status.holds("Pairing"), status)
+    if status.closes_at is None:
         until = rfc3339(world.now + request.spec.window_seconds)
-        return _wait(world, request, replace(request.status, window_closes_at=until))
+        return _wait(world, request, replace(status, window_closes_at=until))
     device = paired_device(world, request)
-    status = replace(
-        request.status,
-        seen=_seen(world, request),
-        passkey=passkey(world.window_of(request).prompt),
-        peripheral=device.dashes if device else "",
-    )
+    status = replace(status, seen=_seen(world, request), peripheral=device.dashes if device else "")
     if device is not None and world.window_of(request).approved is None:
         return _paired(world, request, device, status)
     return _ended(world, request, status) or _wait(world, request, status)

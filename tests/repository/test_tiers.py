@@ -6,6 +6,7 @@ import re
 import runpy
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -23,8 +24,10 @@ def python_files() -> list[Path]:
     return [Path(name) for name in listed.stdout.split() if (ROOT / name).exists()]
 
 
-def test_pytest_finds_each_file_that_has_tests(pytestconfig: pytest.Config) -> None:
-    folders = pytestconfig.getini("testpaths")
+def test_pytest_finds_each_file_that_has_tests() -> None:
+    # Not the setting of this run, which the session `repository` narrows.
+    tools = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]
+    folders = tools["pytest"]["ini_options"]["testpaths"]
     lost = [
         path
         for path in python_files()

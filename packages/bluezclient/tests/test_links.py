@@ -165,10 +165,13 @@ async def test_a_link_that_ended_before_bluetoothd_was_killed_keeps_its_reason(
     assert link(client).reason is reason
 
 
+# In floats, 7.38234 + 2 - 7.38234 is less than 2, and 7.1 + 2 - 7.1 is not.
+@pytest.mark.parametrize("vanishes_at", [7.1, 7.38234])
 async def test_a_vanished_device_counts_as_unpaired_after_two_seconds(
-    client: Client, fake_bluez: FakeBluez, hci0: str
+    client: Client, fake_bluez: FakeBluez, hci0: str, vanishes_at: float
 ) -> None:
     path = await linked(client, fake_bluez, hci0)
+    await asyncio.sleep(vanishes_at - asyncio.get_running_loop().time())
     fake_bluez.disconnect_device(path, "Remote")
     fake_bluez.remove(path)
     await asyncio.sleep(1.9)

@@ -131,7 +131,7 @@ async def test_a_kill_at_any_time_loses_nothing(
     node: Node, paired: bool, user: User, checks: Any, part: int
 ) -> None:
     kill_at = random.uniform(part, part + 1) * LONGEST / PARTS
-    print(f"killed after {kill_at:.3f} s")
+    print(f"killed after {kill_at} s")
     if paired:
         add_old_bond(node)
     await node.run(user(node), kill_at)

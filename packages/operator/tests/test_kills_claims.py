@@ -65,7 +65,7 @@ async def test_a_kill_at_any_time_leaves_the_claims_as_the_kubelet_knows_them(
 ) -> None:
     monkeypatch.setattr(asyncio, "to_thread", call_disk)
     kill_at = random.uniform(part, part + 1) * LONGEST / PARTS
-    print(f"killed after {kill_at:.3f} s")
+    print(f"killed after {kill_at} s")
     path = node.bluetoothd.add_device("/org/bluez/hci0", PAD)
     node.bluetoothd.write_bond(path, 1)
     node.store_bond(**{names.NODES_KEY: write_snapshots([build.pad_node])})

@@ -43,6 +43,9 @@ _MATCHES = (
     f"type='signal',sender='{BLUEZ}'",
 )
 _NO_OBJECTS = ObjectCache({})
+# A timer for the exact instant can find that it has not come, and would be set again without a
+# pause: asyncio calls it slightly early (base_events.py, _run_once), and floats are rounded.
+_TIMER_MARGIN = 0.001  # seconds
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.25, 5.0  # seconds between two attempts to connect
 
 
@@ -268,7 +271,8 @@ class ReconnectingClient(LiveState):
 
     def _schedule_recheck(self) -> None:
         """Schedule the next update of links that change only because time passes."""
-        at = self.links.next_check
+        due = self.links.next_check
+        at = None if due is None else due + _TIMER_MARGIN
         if self._recheck is not None:
             if self._recheck.when() == at:
                 return

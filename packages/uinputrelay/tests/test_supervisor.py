@@ -49,6 +49,8 @@ def relay(store):
     print("running", os.getpid(), flush=True)
     store.channel.recv(1)  # until the parent ends
 
+if sys.argv[2] in ("before", "after_in_parent"):
+    os.register_at_fork(**{sys.argv[2]: lambda: os.kill(os.getpid(), 15) or sum(range(9))})
 sys.exit(Supervisor(relay).run())
 """
 
@@ -181,6 +183,11 @@ def test_serve_ends_with_an_error_if_the_socket_for_the_handover_cannot_be_creat
         1,
         f"uinputrelay: {missing}: No such file or directory\n",
     )
+
+
+@pytest.mark.parametrize("hook", ["before", "after_in_parent"])
+def test_sigterm_ends_both_processes_also_during_the_fork(start: Start, hook: str) -> None:
+    assert start(hook).parent.wait(30) == 0
 
 
 def test_a_relay_that_fails_after_it_was_alive_is_restarted(start: Start) -> None:

@@ -27,6 +27,7 @@ HANG = 180.0  # s without a packet, after which the relay is killed; as in deplo
 STABLE = 10.0  # s; a relay that ended sooner is restarted after DELAY
 DELAY = 1.0  # s
 _TIMEOUT = 10.0  # s for another relay to receive a descriptor
+_ENDING = (signal.SIGTERM, signal.SIGINT)
 
 
 class Supervisor:
@@ -50,15 +51,19 @@ class Supervisor:
         """
         _privileges.raise_file_limit()
         signal.set_wakeup_fd(self._signals_in)
-        for number in (signal.SIGTERM, signal.SIGINT):
+        for number in _ENDING:
             signal.signal(number, lambda *_: self._end())
         while True:
             started = time.monotonic()
             channel, other_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+            # Python ignores an exception in the hooks of fork, such as that of logging. And the
+            # handler has to know the child.
+            signal.pthread_sigmask(signal.SIG_BLOCK, _ENDING)
             self._child = os.fork()
             if self._child == 0:
                 channel.close()
                 return self._run_relay(other_end)
+            signal.pthread_sigmask(signal.SIG_UNBLOCK, _ENDING)
             other_end.close()
             _privileges.drop()
             with channel:
@@ -75,8 +80,9 @@ class Supervisor:
 
     def _run_relay(self, channel: socket.socket) -> int:
         signal.set_wakeup_fd(-1)
-        for number in (signal.SIGTERM, signal.SIGINT):
+        for number in _ENDING:
             signal.signal(number, signal.SIG_DFL)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, _ENDING)
         return self._relay(DescriptorStore(channel, self._kept))
 
     def _end(self) -> None:
@@ -84,7 +90,8 @@ class Supervisor:
         self._is_ending = True
         if not self._child:
             raise SystemExit(0)
-        os.kill(self._child, signal.SIGTERM)
+        with suppress(ProcessLookupError):  # `_wait` has just returned
+            os.kill(self._child, signal.SIGTERM)
 
     def _serve(self, channel: socket.socket) -> socket.socket | None:
         """Keep what the relay sends until it ends or hangs, or until another relay connects.

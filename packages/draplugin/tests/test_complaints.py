@@ -406,7 +406,7 @@ async def test_damaged_cdi_file_prevents_prepare_but_not_unprepare(
     await kubelet.prepare(DRIVER, ref(2))
 
 
-async def test_prepare_replaces_damaged_cdi_file_of_its_claim(
+async def test_damaged_cdi_file_is_kept_until_its_claim_is_unprepared(
     plugin: Plugin, kubelet: FakeKubelet, server: ScriptedServer, store: cdi.Store
 ) -> None:
     server.set_object(claim_path(ref()), claim_object(ref()))
@@ -414,6 +414,10 @@ async def test_prepare_replaces_damaged_cdi_file_of_its_claim(
     store.path(ref().uid).write_text("{")
     await kubelet.restart()
     await kubelet.registered(DRIVER)
+    with pytest.raises(PrepareFailed, match="delete that claim's pod"):
+        await kubelet.prepare(DRIVER, ref())
+    assert store.path(ref().uid).read_text() == "{"
+    await kubelet.unprepare(DRIVER, ref())
     await kubelet.prepare(DRIVER, ref())
     assert json.loads(store.path(ref().uid).read_text())["kind"] == f"{DRIVER}/cookie"
     assert store.corrupt_files() == {}

@@ -152,8 +152,8 @@ class Store:
     def corrupt_files(self) -> dict[str, Path]:
         """Return the paths of files that exist but cannot be parsed, by claim UID.
 
-        They stay in place until their claim is prepared again or unprepared. Container runtimes
-        ignore them (containerd, WithCDIDevices: a failed refresh does not affect other files).
+        They stay in place until their claim is unprepared. Container runtimes ignore them
+        (containerd, WithCDIDevices: a failed refresh does not affect other files).
         """
         files = self._scan("", *_HIDDEN)
         prefix = len(self.vendor) + 1

@@ -187,17 +187,17 @@ class ClaimService:
         # Another claim can be completed while the files are read. It is then missing from both the
         # files read so far and `self._preparing`, but not from this copy.
         preparing = dict(self._preparing)
-        prepared = await _in_thread(self._prepared_devices, claim.uid)
+        prepared = await _in_thread(self._prepared_devices)
         overlap.refuse_overlap(claim, {**prepared, **preparing, **self._preparing})
 
-    def _prepared_devices(self, uid: str) -> dict[ClaimRef, Sequence[overlap.DeviceUse]]:
-        for other, path in self._store.corrupt_files().items():
-            if other != uid:
-                raise Refused(
-                    f"{path} is corrupt, so the devices of claim {other} are unknown; "
-                    "delete that claim's pod or remove the file",
-                    "CorruptFile",
-                )
+    def _prepared_devices(self) -> dict[ClaimRef, Sequence[overlap.DeviceUse]]:
+        # Also for the claim itself: a running container has the devices that the file had named.
+        for uid, path in self._store.corrupt_files().items():
+            raise Refused(
+                f"{path} is corrupt, so the devices of claim {uid} are unknown; "
+                "delete that claim's pod or remove the file",
+                "CorruptFile",
+            )
         return {claim.ref: claim.devices for claim in self._store.prepared()}
 
 

@@ -52,8 +52,7 @@ def test_the_exceptions_are_exactly_the_rows_of_the_manual() -> None:
     first_cells = re.findall(r"^\| (`.*?) \|", section.partition("\n## ")[0], re.MULTILINE)
     rows = {name for cell in first_cells for name in re.findall(r"`(.+?)`", cell)}
     marked = {item.name for _, exceptions in LISTINGS.values() for item in exceptions}
-    # `draplugin.cel` has the class of `draplugin.cel.program`.
-    assert rows == {name.replace(".cel.program.", ".cel.") for name in marked}
+    assert rows == marked
 
 
 @pytest.mark.parametrize(

@@ -86,6 +86,19 @@ OLD = [
     ("api.read(next(api.read_documents(CLASS))).spec.config[0].opaque.parsed()", {"b": 1}, "files"),
     ("api.read_as(api.ResourceClaim, CLAIM).metadata.name", "pad", "read"),
     ("compile_new('true').evaluate({'driver': 'a'}).match", True, "matches"),
+    ("compile_new('true').environment.attribute.kind", "any", "environment"),
+    *(
+        (f"compile_new({expression!r}).max_cost", cost, "--dry-run=server")
+        for expression, cost in {
+            '2u < size([1, 2, 3].sort().sort())': 214,
+            'device.attributes["nope"].model.matches("a|b")': 11,
+            'cidr("10.0.0.0/8").containsIP("a,b")': 6,
+            '[].reverse().all(s, device.driver == "nope")': 22,
+            'sets.contains(["a", "b"], [])': 21,
+            '"A100".replace("1.10.2", "1.10.2").matches(device.driver)': 19,
+            'quantity("1e3").isLessThan(device.capacity["nope"]["memory"])': 6,
+        }.items()
+    ),
     ("testing.Timings().scaled(2).retry_initial", 1.0, "replace"),
 ]  # fmt: skip
 NAMES = {
@@ -106,6 +119,12 @@ def test_an_old_name_gives_the_right_value_and_names_the_new_one(code, expected,
         assert eval(code, globals() | NAMES) == expected
     # Python shows the warning by default only if it is about a line of the main program.
     assert [Path(warning.filename).name for warning in caught] in (["<string>"], ["dataclasses.py"])
+
+
+def test_a_selector_can_be_made_from_the_members_of_another(quietly) -> None:
+    old = compile_new("device.driver == 'a'")
+    copy = type(old)(old.expression, old.environment, old.root, old.step, old.max_cost)
+    assert (copy.matches({"driver": "a"}), copy.matches({"driver": "b"})) == (True, False)
 
 
 def test_a_call_that_fits_both_forms_has_its_present_meaning() -> None:

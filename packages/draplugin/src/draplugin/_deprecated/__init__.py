@@ -125,7 +125,12 @@ MEMBERS: dict[str, dict[str, str | Code]] = {
     "draplugin.api.claim:DeviceToleration": {"seconds": "toleration_seconds"},
     "draplugin.api.codec:DecodeError": {"misfits": "problems"},
     "draplugin.api.codec:RawJson": {"of": Code(f"{_VALUES}:Raw", "RawJson(json.dumps(value))")},
-    "draplugin.cel.program:Selector": {"evaluate": Code(f"{_HERE}.cel:Selector", "matches")},
+    "draplugin.cel.program:Selector": {
+        "environment": Code(f"{_HERE}.cel:Selector", "draplugin.cel.environment.environment"),
+        "evaluate": Code(f"{_HERE}.cel:Selector", "matches"),
+        "max_cost": Code(f"{_HERE}.cel:Selector", "kubectl apply --dry-run=server"),
+        "step": Code(f"{_HERE}.cel:Selector", "root"),
+    },
     "draplugin.conformance.harness:Harness": {
         "cdi_names": "cdi_edits",
         "claim": "create_claim",
@@ -211,6 +216,11 @@ CALLS: dict[str, dict[str, str] | Code] = {
             (len(args) == 3 and "effect" in kwargs)
             or (len(args) > 3 and args[3] in _EFFECTS and args[2] not in _EFFECTS)
         ),
+    ),
+    "draplugin.cel.program:Selector.__init__": Code(
+        f"{_HERE}.cel:selector",
+        "compile_new or compile_stored",
+        lambda args, kwargs: len(args) > 3 or "max_cost" in kwargs,
     ),
     "draplugin.driver.model:Claim.__init__": Code(
         f"{_DRIVER}:claim",

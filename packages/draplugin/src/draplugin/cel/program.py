@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any
 
@@ -33,6 +33,7 @@ class Selector:
 
     expression: str
     root: Node
+    _environment: Environment | None = field(default=None, kw_only=True, repr=False)
 
     def matches(self, device: Mapping[str, Any] | Map) -> bool:
         """Whether the selector matches the device, a mapping as in a ResourceSlice with its driver.
@@ -98,7 +99,7 @@ def _compile(expression: str, env: Environment) -> Selector:
             message = f"must evaluate to bool or the unknown type, not {root.type}"
             raise CompileError([Issue(-1, 0, message)])
         _raise_problems(source, fold_constants(root))
-    return Selector(expression, root)
+    return Selector(expression, root, _environment=env)
 
 
 def _raise_problems(source: Source, problems: list[tuple[int, str]]) -> None:

@@ -626,6 +626,19 @@ async def test_discovery_is_started_again_after_a_power_cycle(
         assert [seen.address for seen in window.seen] == [PAD]
 
 
+async def test_an_adapter_that_returns_switched_off_during_a_pairing_blocks_nothing(
+    client: Client, fake_bluez: FakeBluez, hci0: str
+) -> None:
+    fake_bluez.peers.append(replace(PEER, bond_after=60.0))
+    async with client.pairing_window(ADAPTER) as window:
+        pairing = asyncio.create_task(window.pair(PAD))
+        await asyncio.sleep(5)
+        fake_bluez.unplug(hci0)
+        fake_bluez.add_adapter(ADAPTER, powered=False)
+        with pytest.raises((AdapterUnpowered, AdapterMissing, DeviceUnknown)):
+            await pairing
+
+
 async def test_power_off_during_a_pairing(client: Client, fake_bluez: FakeBluez, hci0: str) -> None:
     fake_bluez.peers.append(replace(PEER, bond_after=60.0))
     async with client.pairing_window(ADAPTER) as window:

@@ -116,7 +116,8 @@ class PairingWindow(Resumable[tuple[str, str]]):
     def _observe(self, state: State) -> None:
         super()._observe(state)
         adapter = state.adapter(self.adapter)
-        if adapter is None or self._wake.is_set():
+        # Without a target `run` would be woken again at once, and never yield to the event loop.
+        if adapter is None or self._target(state) is None or self._wake.is_set():
             return
         if self._pairable and not adapter.pairable:
             self._wake.set()

@@ -13,7 +13,7 @@ from bluezclient.storage.bond import (
 from bluezclient.storage.invalid_bond import reason_to_refuse
 from bluezclient.storage.kernel import KernelAdapter, has_bluetooth_sockets, kernel_adapters
 from bluezclient.storage.restore import RestoreReport, restore
-from bluezclient.storage.richer_bond import richer_bond, same_pairing
+from bluezclient.storage.richer_bond import key_digests, richer_bond, same_digests, same_pairing
 from bluezclient.storage.watch import BondSnapshot, watch_bonds
 
 __all__ = [
@@ -24,12 +24,14 @@ __all__ = [
     "RestoreReport",
     "has_bluetooth_sockets",
     "kernel_adapters",
+    "key_digests",
     "read_adapter_files",
     "read_bond",
     "read_bonds",
     "reason_to_refuse",
     "restore",
     "richer_bond",
+    "same_digests",
     "same_pairing",
     "watch_bonds",
 ]

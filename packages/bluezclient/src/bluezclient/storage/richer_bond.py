@@ -6,6 +6,9 @@ disk error, parts that are in the backup are missing on disk.
 
 from __future__ import annotations
 
+import hashlib
+from collections.abc import Mapping
+
 from bluezclient.storage.bond import CACHE, INFO, Bond
 from bluezclient.storage.keyfile import KeyFileError, parse, with_lost_sections
 
@@ -36,11 +39,20 @@ def same_pairing(a: Bond, b: Bond) -> bool:
     that were paired by cable, are always the same. The identity resolving key does not count,
     because a device keeps it when it is paired again.
     """
-    keys_a, keys_b = _pairing_keys(a), _pairing_keys(b)
-    common = keys_a.keys() & keys_b.keys()
-    return all(keys_a[name] == keys_b[name] for name in common) and (
-        bool(common) or keys_a == keys_b
-    )
+    return same_digests(key_digests(a), key_digests(b))
+
+
+def key_digests(bond: Bond) -> dict[str, str]:
+    """Return a digest of each key by its group. They identify a pairing and reveal no key."""
+    groups = bond.key_groups
+    keys = {name: key for name, key in _keys(bond).items() if name in groups}
+    return {name: hashlib.sha256(key.encode()).hexdigest()[:32] for name, key in keys.items()}
+
+
+def same_digests(a: Mapping[str, str], b: Mapping[str, str]) -> bool:
+    """Whether two results of `key_digests` are from the same pairing; see `same_pairing`."""
+    common = a.keys() & b.keys()
+    return all(a[name] == b[name] for name in common) and (bool(common) or not (a or b))
 
 
 def same_keys(a: Bond, b: Bond) -> bool:
@@ -55,7 +67,3 @@ def _keys(bond: Bond) -> dict[str, str]:
     except KeyFileError:
         return {}
     return {name: group["Key"] for name, group in info.items() if "Key" in group}
-
-
-def _pairing_keys(bond: Bond) -> dict[str, str]:
-    return {name: key for name, key in _keys(bond).items() if name in bond.key_groups}

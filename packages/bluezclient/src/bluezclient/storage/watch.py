@@ -1,29 +1,16 @@
-"""Watches the bonds of one adapter on disk, and reports each bond when it is complete.
-
-bluetoothd writes files through GLib. Each write causes these inotify events (measured with GLib
-2.74): CREATE `info`, CLOSE_WRITE (still empty), CREATE `info.ABC123`, MODIFY, CLOSE_WRITE, MOVED_TO
-`info`. Only MOVED_TO indicates new content.
-"""
+"""Watches the bonds of one adapter on disk, and reports each bond when it is complete."""
 
 from __future__ import annotations
 
 import asyncio
-import os
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Callable
+from contextlib import closing
 from dataclasses import dataclass, field
 from pathlib import Path
 
-import inotify_simple  # type: ignore[import-untyped]
-
-from bluezclient.address import Address, AddressError
-from bluezclient.storage.bond import (
-    CACHE,
-    TEMPORARY,
-    Bond,
-    adapter_directory,
-    devices_on_disk,
-    read_bond,
-)
+from bluezclient.address import Address
+from bluezclient.storage._changes import Changes
+from bluezclient.storage.bond import Bond, read_bond
 from bluezclient.storage.richer_bond import same_keys
 
 
@@ -139,113 +126,18 @@ async def watch_bonds(
     most every `min_interval` seconds. A bond whose files are unchanged is not reported again.
 
     The removal of a directory is not reported, because it does not prove that the device was
-    unpaired. If the adapter's directory does not exist, the iterator waits for it.
+    unpaired. If the adapter's directory does not exist, the iterator waits for it. If the kernel
+    refuses inotify, the files are compared once a second instead.
     """
     loop = asyncio.get_running_loop()
     watcher = BondWatcher(quiet, max_wait, min_interval)
-    events = asyncio.Event()
-    with _DirectoryWatch(root, adapter) as directories:
-        loop.add_reader(directories.fileno(), events.set)
-        try:
-            while True:
-                events.clear()
-                for device in directories.changed():
-                    watcher.changed(device, loop.time())
-                for device in watcher.due(loop.time() + _EARLY):
-                    bond = read_bond(root, adapter, device)
-                    snapshot = watcher.check(device, bond, bonded(device), loop.time())
-                    if snapshot is not None:
-                        yield snapshot
-                await _wait(events, watcher.next_read())
-        finally:
-            loop.remove_reader(directories.fileno())
-
-
-async def _wait(event: asyncio.Event, at: float | None) -> None:
-    """Wait for the event, at most until the event loop's clock reaches `at`."""
-    try:
-        async with asyncio.timeout_at(at):
-            await event.wait()
-    except TimeoutError:
-        return
-
-
-class _DirectoryWatch:
-    """Watches the storage, the adapter's directory, its cache and the directory of each device.
-
-    Each directory is watched before it is listed, so that no new file is missed.
-    """
-
-    def __init__(self, root: Path, adapter: Address) -> None:
-        self._root, self._adapter = root, adapter
-        self._inotify = inotify_simple.INotify(nonblocking=True)
-        self._watches: dict[int, Path] = {}
-        self._first = True
-
-    def __enter__(self) -> _DirectoryWatch:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._inotify.close()
-
-    def fileno(self) -> int:
-        """The inotify descriptor, which is readable after a change."""
-        return int(self._inotify.fileno())
-
-    def changed(self) -> set[Address]:
-        """Return the devices whose files have changed since the last call.
-
-        The first call, and each call after a queue overflow of inotify, returns all devices.
-        """
-        events = self._inotify.read(timeout=0)
-        flags = inotify_simple.flags
-        everything = self._first or any(event.mask & flags.Q_OVERFLOW for event in events)
-        self._first = False
-        changed: set[Address] = set()
-        for event in events:
-            if event.mask & flags.IGNORED:
-                self._watches.pop(event.wd, None)
-            elif event.wd in self._watches:
-                changed.update(self._devices_of(self._watches[event.wd], event))
-        changed.update(self._add_watches(everything))
-        return changed
-
-    def _devices_of(self, folder: Path, event: inotify_simple.Event) -> Iterator[Address]:
-        content = event.mask & (inotify_simple.flags.MOVED_TO | inotify_simple.flags.DELETE)
-        if not content or TEMPORARY.fullmatch(event.name):
-            return
-        name = event.name if folder.name == CACHE else folder.name
-        address = _address(name)
-        if address is not None:
-            yield address
-
-    def _add_watches(self, everything: bool) -> set[Address]:
-        """Watch new directories and return their devices, or all devices if `everything` is set."""
-        folder = adapter_directory(self._root, self._adapter)
-        self._watch(self._root)
-        if self._watch(folder):
-            everything = True
-        self._watch(folder / CACHE)
-        devices = devices_on_disk(folder)
-        new = {device for device in devices if self._watch(folder / device.colons)}
-        return set(devices) if everything else new
-
-    def _watch(self, path: Path) -> bool:
-        """Watch a directory; return whether it exists and was not watched before."""
-        flags = inotify_simple.flags
-        mask = flags.MOVED_TO | flags.CREATE | flags.DELETE | flags.DELETE_SELF | flags.ONLYDIR
-        try:
-            watch = self._inotify.add_watch(os.fspath(path), mask)
-        except (FileNotFoundError, NotADirectoryError):
-            return False
-        new = self._watches.get(watch) != path
-        self._watches[watch] = path
-        return new
-
-
-def _address(name: str) -> Address | None:
-    try:
-        address = Address(name)
-    except AddressError:
-        return None
-    return address if name == address.colons else None
+    with closing(Changes(root, adapter)) as changes:
+        while True:
+            for device in changes.read():
+                watcher.changed(device, loop.time())
+            for device in watcher.due(loop.time() + _EARLY):
+                bond = read_bond(root, adapter, device)
+                snapshot = watcher.check(device, bond, bonded(device), loop.time())
+                if snapshot is not None:
+                    yield snapshot
+            await changes.wait(watcher.next_read())

@@ -250,3 +250,20 @@ def test_the_wait_requested_by_the_server_is_respected_up_to_a_limit(
     requested: float | None, minimum: float, maximum: float
 ) -> None:
     assert minimum <= Backoff().next(requested) <= maximum
+
+
+@pytest.mark.parametrize("watch", [NO_EVENTS, Unavailable("429", retry_after=100)])
+async def test_relist_ends_a_silent_watch_or_a_wait_and_finds_what_was_missed(watch: Any) -> None:
+    async with Script([ONE, ([], 9)], [watch]).reflector() as reflector:
+        lists: list[list[str]] = []
+        reflector.subscribe_to_lists(lambda: lists.append(list(reflector.items)))
+        await asyncio.sleep(1)
+        reflector.relist()
+        assert (reflector.synced, reflector.current, list(reflector.items)) == (
+            True,
+            False,
+            ["ns/a"],
+        )
+        await asyncio.sleep(1)
+        assert reflector.current
+        assert lists == [["ns/a"], []]

@@ -11,7 +11,7 @@ import datetime
 import hashlib
 import json
 import logging
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
@@ -108,9 +108,17 @@ class Api:
         return (await self.list_with_version(resource, namespace, query))[0]
 
     async def list_with_version(
-        self, resource: Resource, namespace: str | None = None, query: Query = ()
+        self,
+        resource: Resource,
+        namespace: str | None = None,
+        query: Query = (),
+        *,
+        keep: Callable[[Object], Object] = lambda obj: obj,
     ) -> tuple[Objects, str]:
-        """Return the objects that match the selectors in `query`, and the version for a watch."""
+        """Return the objects that match the selectors in `query`, and the version for a watch.
+
+        `keep` converts each object before the next page is read, which can save memory.
+        """
         items: Objects = []
         query = [("limit", str(PAGE_SIZE)), *query]
         token = ""
@@ -120,7 +128,7 @@ class Api:
             # The items of a list have no kind and apiVersion.
             served = await self._resolve(resource)
             kind = {"apiVersion": served.api_version, "kind": served.kind}
-            items += [_received(served, {**kind, **item}) for item in page.get("items") or ()]
+            items += [keep(_received(served, {**kind, **item})) for item in page.get("items") or ()]
             metadata = page.get("metadata") or {}
             token = metadata.get("continue") or ""
             if not token:

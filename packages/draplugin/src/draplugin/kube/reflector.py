@@ -77,6 +77,8 @@ class Reflector(BackgroundTask):
 
     `items` remains while the server is unavailable and after `stop()`; `problem` is the error.
     `restarts` counts why a list or watch ended: closed, gone, or the error's class in lower case.
+    `keep` converts each object to what `items` has, which needs the name, namespace, UID and
+    resource version in its metadata.
     """
 
     def __init__(
@@ -89,6 +91,7 @@ class Reflector(BackgroundTask):
         *,
         backoff: Backoff | None = None,
         rng: random.Random | None = None,
+        keep: Callable[[Object], Object] | None = None,
     ) -> None:
         self.resource = resource
         self.problem: str | None = None
@@ -100,8 +103,12 @@ class Reflector(BackgroundTask):
         self._version: str | None = None
         self._synced = asyncio.Event()
         self._subscribers: list[Callable[[Change], None]] = []
+        self._list_subscribers: list[Callable[[], None]] = []
         self._rng = rng or random.Random()  # noqa: S311 - spreading load, not a secret
         self._backoff = backoff or Backoff(rng=self._rng)
+        self._keep = keep
+        self._outdated = False
+        self._interruption: asyncio.Timeout | None = None
 
     @property
     def items(self) -> Mapping[str, Object]:
@@ -112,6 +119,21 @@ class Reflector(BackgroundTask):
     def synced(self) -> bool:
         """Whether the first list has been read."""
         return self._synced.is_set()
+
+    @property
+    def current(self) -> bool:
+        """Whether a list has been read since the start and since the last `relist()`."""
+        return self.synced and not self._outdated
+
+    def relist(self) -> None:
+        """Give up the watch, and read a new list at once; `items` remains until then.
+
+        Call this if there is reason to doubt the watch. It stays silent for minutes if the server
+        has lost power, or if a router has forgotten the connection.
+        """
+        self._outdated, self._version = True, None
+        if self._interruption is not None and not self._interruption.expired():
+            self._interruption.reschedule(0)
 
     async def wait_synced(self) -> None:
         """Wait until the first list has been read."""
@@ -125,6 +147,10 @@ class Reflector(BackgroundTask):
         """
         return int(self._version or -1) >= int(version or 0)
 
+    def subscribe_to_lists(self, callback: Callable[[], None]) -> None:
+        """Call `callback` after each list, also if it has changed nothing."""
+        self._list_subscribers.append(callback)
+
     def subscribe(self, callback: Callable[[Change], None]) -> Callable[[], None]:
         """Call `callback` after each change; return a function that ends the subscription.
 
@@ -136,9 +162,18 @@ class Reflector(BackgroundTask):
     async def run(self) -> None:
         """List and watch until cancelled; errors are logged and retried."""
         while True:
-            wait = await self._step()
-            if wait > 0:
-                await asyncio.sleep(wait)
+            try:
+                async with asyncio.timeout(None) as self._interruption:
+                    wait = await self._step()
+                    if wait > 0:
+                        await asyncio.sleep(wait)
+            except TimeoutError:
+                self._backoff.reset()
+            finally:
+                if self._interruption is not None and self._interruption.when() is not None:
+                    # The step can have ended before the interruption has reached it.
+                    self._outdated, self._version = True, None
+                self._interruption = None
 
     async def _step(self) -> float:
         """Run one list or one watch, and return the seconds to wait before the next one."""
@@ -177,8 +212,10 @@ class Reflector(BackgroundTask):
         self.problem = None
 
     async def _list(self) -> None:
+        # Without the argument, so that a subclass of Api for 0.1.0 works.
+        keep = {} if self._keep is None else {"keep": self._keep}
         items, version = await self._api.list_with_version(
-            self.resource, self._namespace, self._selectors
+            self.resource, self._namespace, self._selectors, **keep
         )
         self._mark_available()
         new = {key_of(item): item for item in items}
@@ -186,8 +223,10 @@ class Reflector(BackgroundTask):
             self._notify(Change("deleted", key, self._items.pop(key)))
         for key, item in new.items():
             self._put(key, item)
-        self._version = version
+        self._version, self._outdated = version, False
         self._synced.set()
+        for callback in self._list_subscribers:
+            callback()
 
     def _put(self, key: str, item: Object) -> None:
         old = self._items.get(key)
@@ -228,7 +267,7 @@ class Reflector(BackgroundTask):
             self._version = resource_version_of(obj) or self._version
             self._backoff.reset()
             if kind in ("ADDED", "MODIFIED"):
-                self._put(key_of(obj), obj)
+                self._put(key_of(obj), self._keep(obj) if self._keep else obj)
             elif kind == "DELETED" and self._items.pop(key_of(obj), None) is not None:
                 self._notify(Change("deleted", key_of(obj), obj))
 

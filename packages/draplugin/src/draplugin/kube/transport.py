@@ -20,9 +20,12 @@ from .errors import Unavailable, error_from
 
 Query = Sequence[tuple[str, str]]
 _JSON = "application/json"
-# Each TLS connection has a buffer of 256 KiB (asyncio/sslproto.py) and stays open for 15 s. More
-# requests at the same time wait for a connection.
+# Each TLS connection has a buffer of 256 KiB (asyncio/sslproto.py). More requests at the same
+# time wait for a connection.
 MAX_CONNECTIONS = 4
+# A TLS handshake has more bytes than the renewal of a Lease. The server waits for 90 s
+# (k8s.io/apiserver pkg/server/secure_serving.go, IdleTimeout).
+_KEEP_OPEN = 30.0  # seconds
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +61,7 @@ class Transport:
     def __init__(self, credentials: Credentials, user_agent: str = "draplugin") -> None:
         self._credentials = credentials
         headers = {"User-Agent": user_agent, "Accept": _JSON}
-        connector = aiohttp.TCPConnector(limit=MAX_CONNECTIONS)
+        connector = aiohttp.TCPConnector(limit=MAX_CONNECTIONS, keepalive_timeout=_KEEP_OPEN)
         self._session = aiohttp.ClientSession(connector=connector, headers=headers)
         # A watch occupies its connection for minutes.
         self._watches = aiohttp.ClientSession(headers=headers)

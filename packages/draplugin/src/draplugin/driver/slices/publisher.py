@@ -92,6 +92,7 @@ class SlicePublisher(BackgroundTask):
         self._progress = asyncio.Condition()
         self._wake = asyncio.Event()
         self._recreate_delay = 0.0
+        self._retry_after: float | None = None
         # The version of the last write; None if its result is unknown until a new list is read.
         self._written_version: str | None = "0"
         # Slices that this publisher deletes.
@@ -130,6 +131,10 @@ class SlicePublisher(BackgroundTask):
         self._revision += 1
         self._wake.set()
 
+    def relist(self) -> None:
+        """Read the slices again, because their watch may be dead; see `Reflector.relist`."""
+        self._reflector.relist()
+
     async def publish(self, devices: Iterable[Device] | None) -> Publication:
         """Set the devices like `set_devices`, and wait until the API server has them.
 
@@ -153,7 +158,7 @@ class SlicePublisher(BackgroundTask):
                 await asyncio.sleep(delay)
                 self._wake.clear()
                 if self._revision and not await self._attempt():
-                    await asyncio.sleep(self._backoff.next())
+                    await asyncio.sleep(self._backoff.next(self._retry_after))
                     self._wake.set()
 
     async def _attempt(self) -> bool:
@@ -179,6 +184,7 @@ class SlicePublisher(BackgroundTask):
 
     def _failed(self, error: Exception) -> None:
         self._recorder.publish_failed(type(error).__name__)
+        self._retry_after = error.retry_after if isinstance(error, ApiError) else None
         if not self._publication.problem:
             _log.warning("cannot publish %s: %s; retrying", self.pool.slice_name(), error)
         self._publication = replace(

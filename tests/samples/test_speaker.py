@@ -31,6 +31,15 @@ def execute(*command: str) -> str:
     return done.stdout
 
 
+def offers_sound() -> bool:
+    """Return whether the radio has the service A2DP Source."""
+    uuids = execute(
+        "dbus-send", "--system", "--print-reply", "--dest=org.bluez", "/org/bluez/hci0",
+        "org.freedesktop.DBus.Properties.Get", "string:org.bluez.Adapter1", "string:UUIDs",
+    )  # fmt: skip
+    return "0000110a-" in uuids
+
+
 def noise() -> str:
     """Return the command with which the sample's README plays noise."""
     found = re.search(r"sh -c '(.*)'", (SAMPLES / "speaker/README.md").read_text())
@@ -51,6 +60,8 @@ async def test_pipewire_plays_on_headphones(
         async with Bluetoothctl(node=bluetoothd.node) as operator, Headphones(logs) as headphones:
             await headphones.advertise()
             await operator.pair(headphones.address)
+            # Until PipeWire has registered its endpoint, bluetoothd refuses to connect a speaker.
+            await asyncio.to_thread(speaker.wait_until, offers_sound, "A2DP source", 120)
             connect = ("--dest=org.bluez", operator.path(headphones.address))
             await asyncio.to_thread(
                 execute, "dbus-send", "--system", "--print-reply", *connect,

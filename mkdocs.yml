@@ -56,6 +56,7 @@ nav:
       - Decide who can use which controller: deploy/samples/rooms/README.md
   - Operate it:
       - Back up and move the pairings: docs/backup.md
+      - Several nodes, and large clusters: docs/fleets.md
       - Update programs and manifests: docs/upgrading.md
       - Encrypt the Bluetooth keys: docs/encryption.md
       - Metrics and a dashboard: docs/metrics.md

@@ -363,3 +363,4 @@ def bench(session: nox.Session) -> None:
     # CPU time then does not depend on what else the host does.
     run(session, "python", "-m", "harness.vm", "run", "--", *command, LAB_ACCEL="icount")
     run(session, "python", "packages/operator/benchmarks/memory.py")
+    run(session, "python", "packages/operator/benchmarks/fleet.py")

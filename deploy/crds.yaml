@@ -188,6 +188,8 @@ spec:
             be the address in the name '' + self.metadata.name'
           rule: '!has(self.status) || !has(self.status.address) || self.status.address.lowerAscii().replace('':'',
             ''-'') == self.metadata.name'
+    selectableFields:
+    - jsonPath: .status.node
     served: true
     storage: true
     subresources:
@@ -492,6 +494,8 @@ spec:
         required:
         - spec
         type: object
+    selectableFields:
+    - jsonPath: .spec.adapter
     served: true
     storage: true
     subresources:
@@ -772,6 +776,8 @@ spec:
             be the address in the name '' + self.metadata.name'
           rule: '!has(self.status) || !has(self.status.address) || self.status.address.lowerAscii().replace('':'',
             ''-'') == self.metadata.name'
+    selectableFields:
+    - jsonPath: .status.node
     served: true
     storage: true
     subresources:

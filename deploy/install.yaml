@@ -25,6 +25,7 @@ rules:
   resources:
   - secrets
   verbs:
+  - get
   - list
   - watch
   - create
@@ -41,6 +42,7 @@ rules:
   resources:
   - leases
   verbs:
+  - get
   - list
   - create
   - patch
@@ -80,6 +82,7 @@ rules:
   - adapters
   - peripherals
   verbs:
+  - get
   - list
   - watch
   - create
@@ -89,6 +92,7 @@ rules:
   resources:
   - pairingrequests
   verbs:
+  - get
   - list
   - watch
   - delete

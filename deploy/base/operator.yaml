@@ -44,7 +44,7 @@ spec:
         appArmorProfile:
           type: Unconfined
       initContainers:
-        # The image starts a D-Bus bus in /run/dbus, and then bluetoothd as process 1. As a sidecar it ends after
+        # The image starts a D-Bus bus in /run/dbus, and then bluetoothd. As a sidecar it ends after
         # the operator, which would otherwise report that it is missing.
         - name: bluetoothd
           image: bluetooth-bluetoothd

@@ -38,11 +38,11 @@ rules:
   # The operator creates Adapters and Peripherals and sets their finalizers. Users delete them.
   - apiGroups: [bluetooth.liken.sh]
     resources: [adapters, peripherals]
-    verbs: [list, watch, create, patch]
+    verbs: [get, list, watch, create, patch]
   # Users create PairingRequests. The operator deletes the finished ones.
   - apiGroups: [bluetooth.liken.sh]
     resources: [pairingrequests]
-    verbs: [list, watch, delete]
+    verbs: [get, list, watch, delete]
   - apiGroups: [bluetooth.liken.sh]
     resources: [adapters/status, peripherals/status, pairingrequests/status]
     verbs: [patch]
@@ -70,7 +70,7 @@ subjects:
     namespace: bluetooth-system
 ---
 # In the operator's namespace only: the Secrets with the bonds, and the Leases. Each operator renews its
-# own, and reads the others to find out which nodes have a running operator.
+# own, and the elected leader reads the others to find out which nodes have a running operator.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -79,14 +79,14 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    verbs: [list, watch, create, patch, delete]
+    verbs: [get, list, watch, create, patch, delete]
   # Only this namespace itself, for the same purpose as the CustomResourceDefinitions above.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    verbs: [list, create, patch]
+    verbs: [get, list, create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -17,6 +17,9 @@ spec:
     - name: v1alpha1
       served: true
       storage: true
+      # Each operator reads only the objects of its own node.
+      selectableFields:
+        - jsonPath: .spec.adapter
       subresources:
         status: {}
       additionalPrinterColumns:

@@ -14,6 +14,7 @@ from harness.bluetooth.bluez import Bluetoothctl
 from harness.bluetooth.controllers import DualSense, Remote, forkserver
 from harness.bluetooth.radio import Bluetoothd, Bus, VirtualRadios
 from harness.bluetooth.virtualnode import VirtualNode
+from harness.containers.sandbox import IMAGE
 from harness.vm.qemu import RESULTS
 
 
@@ -60,8 +61,13 @@ def bluetoothds(logs: Path, virtual_radios: VirtualRadios) -> Iterator[tuple[Blu
 
 
 @contextmanager
-def on_nodes(logs: Path, adapters: Sequence[int]) -> Iterator[tuple[Bluetoothd, ...]]:
-    """Start bluetoothd without bonds on several nodes, each of which has 1 adapter or 0."""
+def on_nodes(
+    logs: Path, adapters: Sequence[int], as_in_pod: bool = False
+) -> Iterator[tuple[Bluetoothd, ...]]:
+    """Start bluetoothd without bonds on several nodes, each of which has 1 adapter or 0.
+
+    `as_in_pod`: it leaves radios off, and the operator can restart it.
+    """
     with ExitStack() as stack:
         daemons = []
         for radio, count in enumerate(adapters):
@@ -69,7 +75,10 @@ def on_nodes(logs: Path, adapters: Sequence[int]) -> Iterator[tuple[Bluetoothd, 
             folder = logs / node.name
             folder.mkdir(exist_ok=True)
             stack.enter_context(Bus(folder, node))
-            daemon = Bluetoothd(folder, adapters=count, node=node)
+            config = (IMAGE / "etc/bluetooth/main.conf").read_text() if as_in_pod else None
+            daemon = Bluetoothd(folder, config, adapters=count, node=node)
+            if as_in_pod:
+                daemon.daemon.argv[:0] = [str(IMAGE / "bin/restartable"), str(daemon.bonds)]
             daemon.forget()
             daemons.append(stack.enter_context(daemon))
         yield tuple(daemons)

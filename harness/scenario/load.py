@@ -1,15 +1,23 @@
 """The load for which the memory limits of the pods are set: 16 controllers and 3,000 advertisers.
 
 tests/contract/test_memory.py has this load in the virtual machine; the operator's benchmark
-memory.py has it with fakes.
+memory.py has it with fakes. `add_nodes` is the load of a large cluster.
 """
 
 from __future__ import annotations
 
+import asyncio
+import time
+from collections.abc import AsyncIterator, Iterable
+from contextlib import asynccontextmanager, suppress
+from dataclasses import replace
+
+from bluetooth_operator import names
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
-from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
+from bluetooth_operator.kinds.lease import lease_manifest
+from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from bluezclient import Address
-from draplugin.kube import SECRETS, Api
+from draplugin.kube import LEASES, SECRETS, Api, Object, Resource
 from uinputrelay import AbsInfo, Snapshot
 
 from harness.scenario.system import NAMESPACE
@@ -17,6 +25,7 @@ from harness.scenario.system import NAMESPACE
 CONTROLLERS = 16
 ADVERTISERS = 3000
 WINDOW_SECONDS = 900
+FOREIGN = "f0-0f-"  # the start of each address on the nodes of `add_nodes`
 
 # The three input nodes of a DualSense (linux, drivers/hid/hid-playstation.c).
 _IDS = (5, 0x054C, 0x0CE6, 0x8100)
@@ -110,3 +119,56 @@ async def open_window(api: Api, adapter: Address, namespace: str) -> None:
     spec = {"adapter": adapter.dashes, "windowSeconds": WINDOW_SECONDS}
     metadata = {"name": "load", "namespace": namespace}
     await api.apply(PAIRINGREQUESTS, {"metadata": metadata, "spec": spec})
+
+
+async def add_nodes(api: Api, numbers: Iterable[int]) -> None:
+    """Create the objects of other nodes, each with a radio and four controllers."""
+    for number in numbers:
+        node, radio = f"kiosk-{number}", Address(f"f00f00{number:04x}00")
+        await api.apply(LEASES, _lease(node, radio))
+        status: Object = {"address": radio.colons, "node": node, "powered": True}
+        await _create(api, ADAPTERS, {"name": radio.dashes}, status, ["Ready"])
+        pads = (Address(f"f00f01{number:04x}{pad:02x}") for pad in range(4))
+        await asyncio.gather(*(_add_controller(api, node, radio, pad) for pad in pads))
+
+
+async def _add_controller(api: Api, node: str, radio: Address, pad: Address) -> None:
+    await api.apply(SECRETS, secret_manifest(replace(bond(radio, 0), device=pad), NAMESPACE))
+    metadata = {"name": pad.dashes, "labels": {names.ADAPTER_LABEL: radio.dashes}}
+    status = {"address": pad.colons, "deviceName": _NAME, "adapter": radio.dashes, "node": node}
+    conditions = ["Ready", "Bonded", "BondStored", "InputReady", "Connected"]
+    await _create(api, PERIPHERALS, metadata, status, conditions)
+
+
+async def _create(
+    api: Api, resource: Resource, metadata: Object, status: Object, conditions: list[str]
+) -> None:
+    holds = {"status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z", "message": "x" * 50}
+    status = {**status, "conditions": [{"type": t, "reason": t, **holds} for t in conditions]}
+    await api.apply(resource, {"metadata": metadata, "spec": {}})
+    await api.apply_status(resource, {"metadata": {"name": metadata["name"]}, "status": status})
+
+
+def _lease(node: str, *radios: Address) -> Object:
+    lease = lease_manifest({"name": node}, radios, NAMESPACE, time.time())
+    del lease["metadata"]["ownerReferences"]
+    return lease
+
+
+@asynccontextmanager
+async def another_leader(api: Api) -> AsyncIterator[None]:
+    """Renew the leader's Lease for a node that does nothing else."""
+
+    async def renew() -> None:
+        while True:
+            await api.apply(LEASES, _lease(names.LEADER_LEASE))
+            await asyncio.sleep(1)
+
+    await api.apply(LEASES, _lease(names.LEADER_LEASE))
+    renewing = asyncio.create_task(renew())
+    try:
+        yield
+    finally:
+        renewing.cancel()
+        with suppress(asyncio.CancelledError):
+            await renewing

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from draplugin.kube import NODES, SECRETS, AlreadyExists, Api, NotFound
+from draplugin.kube import LEASES, NODES, SECRETS, AlreadyExists, Api, NotFound
 
 from harness.bluetooth.virtualnode import BONDS, WHOLE_GUEST, VirtualNode
 from harness.cluster.api import Api as SynchronousApi
@@ -139,8 +139,9 @@ class SystemUnderTest:
                 with suppress(NotFound):
                     await self._api.patch(resource, name, patch, namespace)
                 await self._api.delete(resource, name, namespace)
-        for secret in await self._api.list(SECRETS, NAMESPACE):
-            await self._api.delete(SECRETS, secret["metadata"]["name"], NAMESPACE)
+        for resource in (SECRETS, LEASES):
+            for item in await self._api.list(resource, NAMESPACE):
+                await self._api.delete(resource, item["metadata"]["name"], NAMESPACE)
         for path in self.virtual_node.path(CDI).glob("bluetooth.liken.sh-*"):
             path.unlink()
 

@@ -14,9 +14,11 @@ from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import DEVICECLASSES, PODS, RESOURCECLAIMS, Object
 
 from harness.bluetooth.controllers import DualSense, Remote
+from harness.bluetooth.controllers.client import ControllerError
 from harness.cluster.node import Node
 from harness.scenario.installation import OPERATOR, Installation
 from harness.scenario.scenario import DOMAIN, Scenario, condition
+from harness.scenario.stage import Stage
 from harness.scenario.steps import (
     class_with_inputs,
     events,
@@ -130,6 +132,44 @@ async def test_a_sleep_and_its_wake_press_outlast_a_restart_of_the_operator(
     await wait_for_wake_press(remote)
     await remote.press()
     await remote.end_pod()
+
+
+@pytest.mark.parametrize("model", ["gamepad", "remote"])
+async def test_an_untrusted_controller_is_disconnected_and_cannot_return_until_it_is_trusted(
+    stage: Stage, the_gamepad: Scenario, the_remote: Scenario, model: str
+) -> None:
+    await stage.without_pods()
+    scenario = await stage.connected(the_gamepad if model == "gamepad" else the_remote)
+    controller = scenario.controller
+    await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"trusted": False}})
+    await controller.wait_connected(False)
+    await scenario.wait_until_tainted("no-input-node")
+    await scenario.wait_for(
+        "the reason",
+        PERIPHERALS,
+        scenario.name,
+        lambda peripheral: condition(peripheral, "Ready")["reason"] == "NotTrusted",
+    )
+
+    async def return_and_work() -> None:
+        await controller.wake()
+        await controller.wait_usable(seconds=15)
+
+    with pytest.raises(ControllerError):
+        await return_and_work()
+    await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"trusted": True}})
+    await scenario.wait_for(
+        "it is ready again",
+        PERIPHERALS,
+        scenario.name,
+        lambda peripheral: condition(peripheral, "Ready")["status"] == "True",
+    )
+    if model == "gamepad":  # the remote still advertises
+        await controller.wake()
+    await scenario.wait_until_published()
+    await scenario.start_pod()
+    await scenario.press()
+    await scenario.end_pod()
 
 
 async def test_a_link_that_ends_three_times_within_a_minute_is_reported(remote: Scenario) -> None:

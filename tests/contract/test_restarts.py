@@ -7,12 +7,13 @@ import socket
 from collections.abc import Iterator
 
 import pytest
-from bluetooth_operator.kinds.resources import ADAPTERS
+from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
+from bluezclient import Address
 from draplugin.kube import NODES, PODS, Object
 from draplugin.kube.resources import uid_of
 
 from harness.cluster.node import Node
-from harness.scenario import permissions
+from harness.scenario import load, permissions
 from harness.scenario.installation import (
     OPERATOR,
     RELAY,
@@ -66,6 +67,27 @@ async def test_a_new_operator_pod_restores_the_bonds_and_the_player_plays_on(
         async with button_down(player, disconnects=True):
             await product.replace_pod(OPERATOR)
         await turn_on(player)
+
+
+async def test_a_restored_bond_is_loaded_without_a_restart_of_any_container(
+    player: Scenario, product: Installation
+) -> None:
+    names = ("bluetoothd", "media-bus", "operator")
+    before = [(await product.container(OPERATOR, name))["containerID"] for name in names]
+    restored = load.controller(0).dashes
+    async with same_descriptors(player):
+        async with button_down(player, disconnects=True):
+            await load.store_controllers(player.api, Address(player.adapter), 1)
+            await player.wait_for(
+                "bluetoothd has the restored bond",
+                PERIPHERALS,
+                restored,
+                lambda peripheral: condition(peripheral, "Bonded").get("status") == "True",
+            )
+        await turn_on(player)
+    assert [(await product.container(OPERATOR, name))["containerID"] for name in names] == before
+    await player.api.delete(PERIPHERALS, restored)
+    await player.wait_until_gone("it is unpaired", PERIPHERALS, restored)
 
 
 @pytest.mark.parametrize("process", ["bluetoothd", "dbus-daemon"])

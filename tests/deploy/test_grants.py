@@ -32,14 +32,22 @@ VERBS = {
     "delete": "delete",
     "apply": "create patch",
     "Reflector": "list watch",
+    "Selection": "list watch",
+    "_get": "get",
+    "_remove_finalizer": "patch",
     # Actions of bluetooth_operator.plan, which act.actor executes.
     "Adopt": "create patch",
+    "Annotate": "patch",
     "Delete": "delete",
     "RemoveFinalizer": "patch",
     "WriteStatus": "patch",
+    # The constructors of Witness.
+    "of": "get",
+    "cls": "get",
     # draplugin.driver.claims only parses the objects, and act.actor only names them in events.
     "_read": "",
     "regarding": "",
+    "_object_key": "",
 }
 # These write the status, which is a resource of its own for permissions.
 STATUS = {"WriteStatus", "apply_status"}

@@ -13,6 +13,7 @@ from draplugin.kube import Api, Object
 from harness.bluetooth.controllers import DualSense, forkserver
 from harness.bluetooth.fixtures import on_nodes
 from harness.bluetooth.radio import Bluetoothd, Dongle, VirtualRadios
+from harness.bluetooth.virtualnode import BONDS
 from harness.scenario.scenario import DUALSENSE, Scenario, condition
 from harness.scenario.system import SystemUnderTest
 from harness.scenario.waiting import until
@@ -40,7 +41,7 @@ def dongle(virtual_radios: VirtualRadios) -> Iterator[Dongle]:
 @pytest.fixture
 def bluetoothds(logs: Path, dongle: Dongle) -> Iterator[tuple[Bluetoothd, ...]]:
     """The bluetoothd of each node; the second one has no radio."""
-    with on_nodes(logs, (1, 0)) as daemons:
+    with on_nodes(logs, (1, 0), as_in_pod=True) as daemons:
         yield daemons
 
 
@@ -61,8 +62,19 @@ async def test_the_bonds_follow_the_radio(
     with Dongle(index=0):
         await asyncio.to_thread(dongle.plug, 1)
         after = Scenario(client, second, dualsense, DUALSENSE, namespace, adapter)
+        await after.wait_for(
+            "the radio is on",
+            ADAPTERS,
+            adapter,
+            lambda found: found["status"]["node"] == second.node and found["status"]["powered"],
+        )
         await after.wake()
         await before.wait_for_device("the first node lists no gamepad", lambda device: not device)
+
+        async def read_keys() -> list[Path]:
+            return list(first.virtual_node.path(BONDS).glob("*/*:*/info"))
+
+        await until("the first node has no key", read_keys, lambda keys: not keys, logs=first.logs)
 
 
 async def test_of_two_radios_with_the_same_address_only_the_first_is_used(

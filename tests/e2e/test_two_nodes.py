@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping
 from functools import partial
+from pathlib import Path
 
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
@@ -86,12 +87,12 @@ async def test_the_newest_pairing_owns_the_bond(
     await dualsense.sleep()
 
     await new.pair("again")
-    await old.wait_for(
-        f"{old.adapter} reports its copy of the bond",
-        ADAPTERS,
-        old.adapter,
-        lambda adapter: old.address in condition(adapter, "ForeignBonds").get("message", ""),
-    )
+    old_radio = bluetoothds[0].bonds / old.adapter.replace("-", ":").upper()
+
+    async def read_keys() -> list[Path]:
+        return list(old_radio.glob("*:*/info"))
+
+    await until("the old radio has no key", read_keys, lambda keys: not keys, logs=old.logs)
     expected = f"no write for {QUIET_SECONDS:.0f} s"
     await until(expected, partial(writes_stop, client), bool, logs=old.logs, seconds=60)
     assert await owner(new) == (new.adapter, new.adapter)
@@ -101,9 +102,7 @@ async def test_the_newest_pairing_owns_the_bond(
         await restart_without_disk(bluetoothd, system)
     await new.wake()
     assert await owner(new) == (new.adapter, new.adapter)
-    # Each node has the bonds of all radios, in case one is plugged in there.
-    old_radio = bluetoothds[0].bonds / old.adapter.replace("-", ":").upper()
-    assert not list(old_radio.glob("*:*/info")), "the old radio has the bond again"
+    assert not await read_keys(), "the old radio has the bond again"
 
 
 async def test_the_objects_of_a_node_without_an_operator_are_marked_by_another_operator(

@@ -13,12 +13,14 @@ from types import SimpleNamespace
 import pytest
 from bluetooth_operator import names
 from bluetooth_operator.bonds.encryption import KeyFileError, Keyring
+from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.claims.parameters import AxisFilter, Parameters
 from bluetooth_operator.claims.prepared import DeliveredNode, prepared_controllers
 from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret
 from bluetooth_operator.kinds.form import render
-from bluetooth_operator.kinds.lease import OperatorLease, parse_lease
+from bluetooth_operator.kinds.lease import parse_lease
+from bluetooth_operator.kinds.ledger import Ledger, Ticket, digests
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.plan.actions import RepairStatus, SaveBond, UpdateClaimNodes, WriteStatus
@@ -57,9 +59,9 @@ PARAMETERS = Parameters(frozenset({"joystick"}), {"ABS_X": AxisFilter(4, 8)})
 class Data:
     """A copy of the samples of one release. Format 1 lacks some files and some members."""
 
-    def __init__(self, folder: Path, *, is_format_1: bool) -> None:
-        self.folder, self.is_format_1 = folder, is_format_1
-        self.snapshot = GAMEPAD if is_format_1 else samples.SNAPSHOT
+    def __init__(self, folder: Path, release: str) -> None:
+        self.folder, self.release, self.is_format_1 = folder, release, release == "beb849b"
+        self.snapshot = GAMEPAD if self.is_format_1 else samples.SNAPSHOT
         self.store = cdi.Store(folder / "cdi", names.CDI_KIND)
 
     def text(self, name: str) -> bytes:
@@ -82,7 +84,7 @@ def _data(release: str, folder: Path) -> Data:
         samples.write(folder)
     else:
         shutil.copytree(HERE / release / "data", folder, dirs_exist_ok=True)
-    return Data(folder, is_format_1=release == "beb849b")
+    return Data(folder, release)
 
 
 @pytest.fixture(params=[*RELEASES, "today"])
@@ -184,8 +186,22 @@ def test_the_plugin_shows_the_passkey_of_a_request(data) -> None:
 
 
 def test_a_lease_names_the_radios_of_its_node(since_format_2) -> None:
-    expected = OperatorLease(NODE, frozenset({RADIO}), "2026-09-21T14:13:20.000000Z")
-    assert parse_lease(since_format_2.json("lease")) == expected
+    lease = parse_lease(since_format_2.json("lease"))
+    assert (lease.name, lease.radios) == (NODE, {RADIO})
+    assert lease.renewed == "2026-09-21T14:13:20.000000Z"
+    assert lease.elects == (since_format_2.release != "9ec6a35")
+
+
+def test_a_ledger_has_its_pairings_and_its_tickets(data) -> None:
+    """It is newer than the first two releases, for which it has to count as empty."""
+    ledger, keys = LedgerFile(data.folder).value, digests(samples.BOND.files)
+    if data.release in ("beb849b", "9ec6a35"):
+        assert ledger == Ledger()
+    else:
+        assert ledger.stored == {(RADIO, PAD): keys}
+        assert ledger.tickets == {
+            (RADIO, PAD): Ticket("u", "bluetooth-system", 7, True, {PAD: keys})
+        }
 
 
 def test_the_lease_of_format_1_elected_a_leader_and_is_not_taken_for_a_node() -> None:

@@ -14,12 +14,14 @@ from unittest import mock
 
 from bluetooth_operator import names
 from bluetooth_operator.bonds.encryption import Keyring
+from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import device_nodes, prepared_controllers, record
 from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.form import RawObject, render
 from bluetooth_operator.kinds.lease import lease_manifest
+from bluetooth_operator.kinds.ledger import Ledger, Ticket, digests
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.plan.actions import WriteStatus
@@ -75,6 +77,7 @@ def world() -> World:
         bluez=values.BLUEZ,
         relay=OBSERVED,
         cluster=cluster,
+        ledger=Ledger().with_restored([BOND]),
         prepared=tuple(prepared_controllers([PreparedClaim(values.CLAIM, (_prepared(),))])),
         windows={"u": WindowState(approved=values.KEYBOARD, prompt=values.PASSKEY)},
         operators={values.NODE: frozenset({RADIO})},
@@ -91,7 +94,7 @@ def write(folder: Path) -> None:
     documents = {
         "secret": secret,
         "secret-encrypted": Keyring.read(folder / "keys").encrypt(BOND, secret),
-        "lease": lease_manifest(owner, [RADIO], values.NAMESPACE, values.NOW, 60),
+        "lease": lease_manifest(owner, [RADIO], values.NAMESPACE, values.NOW),
         "handover": dict(_handover(planned.relay)),
     }
     for action in planned.actions:
@@ -111,6 +114,8 @@ def write(folder: Path) -> None:
     for claim in (values.CLAIM, values.ENDING_CLAIM):
         store.write(claim, [_prepared()])
     store.begin_unprepare(values.ENDING_CLAIM.uid)
+    ticket = Ticket("u", values.NAMESPACE, 7, had_secret=True, before={PAD: digests(BOND.files)})
+    LedgerFile(folder).write(world().ledger.with_ticket((RADIO, PAD), ticket))
     _write_hid_record(folder / "hid-devices.json")
 
 

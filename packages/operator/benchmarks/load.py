@@ -18,13 +18,14 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import looptime
+import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
 from bluezclient import Address
-from bluezclient.testing import LoopbackBroker, Peer
+from bluezclient.testing import Peer
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
-from tests.simulation import PAD, RADIO, Bluetoothd, Node
+from tests.simulation import PAD, RADIO, Node, Server, connect_models
 
 HCI0 = "/org/bluez/hci0"
 Load = Callable[[Node], Awaitable[None]]
@@ -73,24 +74,20 @@ async def reconnecting_pad(node: Node) -> None:
 async def measure(load: Load) -> tuple[float, Counter[str], int]:
     """Run one load for a simulated minute; returns the CPU seconds, the calls and the writes."""
     with tempfile.TemporaryDirectory() as folder:
-        broker = LoopbackBroker()
-        bus = await broker.connect()
-        bluetoothd = Bluetoothd(bus, Path(folder))
-        broker.own(bus, "org.bluez")
-        bluetoothd.add_adapter(RADIO)
-        node = Node(broker, bluetoothd)
+        node = await Node.create("node-1", Server(), Path(folder))
+        node.bluetoothd.plug_in(RADIO)
         began = time.process_time()
         await node.run(load(node), kill_at=None)
         used = time.process_time() - began
-        calls = Counter(call.member for call in bluetoothd.calls)
-        bluetoothd.crash()
-        broker.stop()
+        calls = Counter(call.member for call in node.bluetoothd.calls)
+        await node.stop_bluetoothd()
         return used, calls, len(node.server.history)
 
 
 def main() -> None:
     """Run every load and print a table."""
     print(f"{'':18} {'CPU ms':>7} {'ratio':>6} {'agents':>7} {'windows':>8} {'API writes':>11}")
+    connect_models(pytest.MonkeyPatch())
     first = 0.0
     for load in (quiet, twenty_requests, advertisers, reconnecting_pad):
         with asyncio.Runner(loop_factory=looptime.new_event_loop) as runner:

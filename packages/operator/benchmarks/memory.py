@@ -18,6 +18,7 @@ import sys
 import tempfile
 from collections.abc import AsyncIterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
+from functools import partial
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -71,8 +72,8 @@ class Relay(FakeRelay):
 
 def report(title: str, pid: int) -> None:
     """Print the memory of a process now, and its largest resident size since it was started."""
-    status = _fields(Path(f"/proc/{pid}/status"))
-    rollup = _fields(Path(f"/proc/{pid}/smaps_rollup"))
+    status = fields(Path(f"/proc/{pid}/status"))
+    rollup = fields(Path(f"/proc/{pid}/smaps_rollup"))
     values = {
         "resident": status["VmRSS"],
         "peak": status["VmHWM"],
@@ -83,7 +84,7 @@ def report(title: str, pid: int) -> None:
     print(f"{title:18} {', '.join(sizes)} MiB, {status['Threads'].strip()} threads", flush=True)
 
 
-def _fields(path: Path) -> Mapping[str, str]:
+def fields(path: Path) -> Mapping[str, str]:
     lines = (line.partition(":") for line in path.read_text().splitlines())
     return {name: value for name, _, value in lines}
 
@@ -96,9 +97,9 @@ def write_account(folder: Path, kubeconfig: Path, token: str) -> None:
     (folder / "token").write_text(token)
 
 
-def add_controllers(bluez: FakeBluez, adapter: str, root: Path) -> None:
+def add_controllers(bluez: FakeBluez, adapter: str, root: Path, count: int) -> None:
     """Connect the controllers, and write the files of their bonds as the init container does."""
-    for number in range(load.CONTROLLERS):
+    for number in range(count):
         bond = load.bond(RADIO, number)
         folder, cache = root / RADIO.colons / bond.device.colons, root / RADIO.colons / "cache"
         for path in (folder, cache):
@@ -109,7 +110,9 @@ def add_controllers(bluez: FakeBluez, adapter: str, root: Path) -> None:
 
 
 @asynccontextmanager
-async def operator(plane: ControlPlane, folder: Path, bus: str) -> AsyncIterator[int]:
+async def operator(
+    plane: ControlPlane, folder: Path, bus: str, port: int = 0
+) -> AsyncIterator[int]:
     """Run the operator as in its pod, or with --kubeconfig as outside of one; yield its PID."""
     kubelet = folder / "kubelet"
     options = [
@@ -125,12 +128,15 @@ async def operator(plane: ControlPlane, folder: Path, bus: str) -> AsyncIterator
         **{name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"},
         "PYTHONPYCACHEPREFIX": str(folder / "compiled"),
         "KUBERNETES_SERVICE_HOST": str(address.hostname),
-        "KUBERNETES_SERVICE_PORT": str(address.port),
+        "KUBERNETES_SERVICE_PORT": str(port or address.port),
     }
     command = (sys.executable, "-c", OPERATOR, str(folder / "account"))
-    await (await asyncio.create_subprocess_exec(*command, "--version", env=environment)).wait()
-    process = await asyncio.create_subprocess_exec(*command, "run", *options, env=environment)
+    with (folder / "operator.log").open("w") as log:
+        start = partial(asyncio.create_subprocess_exec, env=environment, stdout=log, stderr=log)
+        await (await start(*command, "--version")).wait()
+        process = await start(*command, "run", *options)
     yield process.pid
+    assert process.returncode is None, (folder / "operator.log").read_text()
     process.terminate()
     await process.wait()
 
@@ -178,7 +184,7 @@ async def measure(plane: ControlPlane, folder: Path, bus: str) -> None:
         write_account(folder / "account", plane.kubeconfig, token)
         await load.store_controllers(api, RADIO)
         bluez = await enter(FakeBluez.on_bus(bus))
-        add_controllers(bluez, bluez.add_adapter(RADIO), folder / "bluetooth")
+        add_controllers(bluez, bluez.add_adapter(RADIO), folder / "bluetooth", load.CONTROLLERS)
         relay, ready = Daemon(Relay(), str(folder / "relay.sock")), asyncio.Event()  # type: ignore[arg-type]
         stack.callback(asyncio.create_task(relay.serve(ready)).cancel)
         await ready.wait()

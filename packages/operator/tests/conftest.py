@@ -21,16 +21,17 @@ from bluetooth_operator.claims.prepared import (
 from bluetooth_operator.kinds.adapter import Adapter as AdapterObject
 from bluetooth_operator.kinds.bond_secret import StoredBond, write_snapshots
 from bluetooth_operator.kinds.form import RawObject, render
+from bluetooth_operator.kinds.ledger import Ledger, Ticket
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.world import Cluster, Uninstall, WindowState, World
 from bluezclient import Adapter, Address, Availability, Device, Link, Reason, State
-from bluezclient.testing import LoopbackBroker, Peer
+from bluezclient.testing import Peer
 from draplugin import ClaimRef, Prepared, PreparedClaim
 from draplugin.kube import Object
 from uinputrelay import AbsInfo, NodeState, Observed, PeripheralState, Snapshot
 
-from .simulation import Bluetoothd, Node
+from .simulation import Node, Server, connect_models
 
 NOW = 1_800_000_000.0
 RADIO = Address("04:4A:69:66:92:27")
@@ -253,9 +254,14 @@ class Build:
         reason: Reason | None = None,
         since: float = NOW - 60,
         available: bool = True,
+        has_paired: bool = False,
         **changes: Any,
     ) -> World:
-        """A World on node-1 with one radio; it has the pad if `device` is given."""
+        """A World on node-1 with one radio; it has the pad if `device` is given.
+
+        bluetoothd was given each stored bond. If the window of the request called `pad` shows a
+        pairing, or with `has_paired`, that request has a ticket.
+        """
         key = (RADIO, PAD)
         links = {} if reason is None else {key: Link(connected=False, reason=reason, since=since)}
         state = State(
@@ -270,6 +276,15 @@ class Build:
             "relay": observed(mirror()),
             "uninstall": Uninstall(checked=frozenset({"uid-peripheral"})),
         }
+        known, windows = changes.get("cluster") or facts["cluster"], changes.get("windows", {})
+        facts["ledger"] = Ledger().with_restored(known.bonds.values())
+        made = [w.bonding or w.paired for w in windows.values() if w.bonding or w.paired]
+        is_saved = any(bond.request == "uid-pad" for bond in known.bonds.values())
+        if (made or has_paired) and adapter and not is_saved:
+            ticket = Ticket("uid-pad", "games", 7, had_secret=bool(known.bonds))
+            facts["ledger"] = facts["ledger"].with_ticket(
+                (adapter.address, [*made, PAD][0]), ticket
+            )
         return World(
             now=NOW,
             node="node-1",
@@ -309,14 +324,17 @@ def build() -> Build:
 
 
 @pytest.fixture
-async def node(broker: LoopbackBroker, tmp_path: Path) -> AsyncIterator[Node]:
+def models(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Operators reach the models of the simulation."""
+    connect_models(monkeypatch)
+
+
+@pytest.fixture
+async def node(models: None, tmp_path: Path) -> AsyncIterator[Node]:
     """A node with a radio, and two controllers that are in pairing mode."""
-    bus = await broker.connect()
-    bluetoothd = Bluetoothd(bus, tmp_path)
-    broker.own(bus, "org.bluez")
-    bluetoothd.add_adapter(RADIO)
-    bluetoothd.peers += [Peer(Address("A0:AB:51:33:B7:13")), Peer(PAD)]
-    node = Node(broker, bluetoothd)
+    node = await Node.create("node-1", Server(), tmp_path)
+    node.bluetoothd.plug_in(RADIO)
+    node.bluetoothd.peers += [Peer(Address("A0:AB:51:33:B7:13")), Peer(PAD)]
     yield node
     await node.kill()
-    bluetoothd.crash()
+    await node.stop_bluetoothd()

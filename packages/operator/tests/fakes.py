@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from draplugin.kube import AlreadyExists, Conflict, NotFound, Resource
+from draplugin.kube import NotFound, Resource
 
 
 class FakeApi:
@@ -33,7 +33,7 @@ class FakeApi:
     async def apply_status(self, resource: Resource, body: Mapping[str, Any]) -> None:
         self._record("apply_status", resource, body)
 
-    async def patch(self, resource: Resource, name: str, patch: Mapping[str, Any]) -> None:
+    async def patch(self, resource: Resource, name: str, patch: Any, *_: Any, **__: Any) -> None:
         self._record("patch", resource, (name, patch))
 
     async def delete(
@@ -50,38 +50,3 @@ class FakeApi:
         if (resource.kind, name) not in self.objects:
             raise NotFound("not found")
         return self.objects[resource.kind, name]
-
-    async def list(
-        self, resource: Resource, namespace: str | None = None, *, label_selector: str | None = None
-    ) -> Any:
-        self._record("list", resource, (namespace, label_selector))
-        return [found for (kind, _), found in self.objects.items() if kind == resource.kind]
-
-    async def create(self, resource: Resource, body: Mapping[str, Any]) -> None:
-        self._record("create", resource, body)
-        key = (resource.kind, body["metadata"]["name"])
-        if key in self.objects:
-            raise AlreadyExists("already exists")
-        self.objects[key] = _next(body, 0)
-
-    async def replace(self, resource: Resource, body: Mapping[str, Any]) -> None:
-        self._record("replace", resource, body)
-        key = (resource.kind, body["metadata"]["name"])
-        version = self.objects[key]["metadata"].get("resourceVersion")
-        if version != body["metadata"].get("resourceVersion"):
-            raise Conflict("the object has been modified")
-        self.objects[key] = _next(body, int(version or 0))
-
-
-def _next(body: Mapping[str, Any], version: int) -> dict[str, Any]:
-    metadata = {**body["metadata"], "resourceVersion": str(version + 1)}
-    return {**body, "metadata": metadata}
-
-
-class FakeReflector:
-    """The part of `draplugin.kube.Reflector` that `observe` reads."""
-
-    def __init__(self, resource: Resource, *objects: Any, synced: bool = True) -> None:
-        self.resource = resource
-        self.synced = synced
-        self.items = {str(number): raw for number, raw in enumerate(objects)}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import AsyncIterator, Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -73,43 +74,49 @@ def actor(api: FakeApi, bluez: Client, store: Store) -> Actor:
     async def update_claim(uid: str, change: Callable[[Prepared], Prepared]) -> bool:
         return store.rewrite(uid, change)
 
-    return Actor(api, bluez, update_claim, "bluetooth-system")  # type: ignore[arg-type]
+    return Actor(api, bluez, update_claim, None, None, "bluetooth-system")
 
 
 BOND = StoredBond(RADIO, PAD, {"info": b"keys"})
+SECRET = secret_manifest(BOND, "bluetooth-system")
+KNOWN = Metadata("x", uid="u", finalizers=("f", "other"), resource_version="5")
+NEW, OVER = {"resourceVersion": "1"}, {"uid": "u", "resourceVersion": "5"}
 API_CALLS: dict[str, tuple[Action, tuple[str, str, Any]]] = {
     "adopt": (
         Adopt(PERIPHERALS, PAD.dashes, "f", {"a": "b"}),
         (
             "apply", "Peripheral",
-            {"metadata": {"name": PAD.dashes, "labels": {"a": "b"}, "finalizers": ["f"]}, "spec": {}},
+            {"metadata": {"name": PAD.dashes, "labels": {"a": "b"}, "finalizers": ["f"], **NEW}, "spec": {}},
         ),
     ),
     "status of a cluster-wide object": (
-        WriteStatus(ADAPTERS, Metadata(name="x"), AdapterStatus(node="n")),
+        WriteStatus(ADAPTERS, KNOWN, AdapterStatus(node="n")),
         (
             "apply_status", "Adapter",
             {
-                "metadata": {"name": "x"},
+                "metadata": {"name": "x", **OVER},
                 "status": {"node": "n", "powered": False, "observedGeneration": 0},
             },
         ),
     ),
     "status of a namespaced object": (
-        WriteStatus(PAIRINGREQUESTS, Metadata("pad", "games"), PairingRequestStatus(phase="Open")),
+        WriteStatus(PAIRINGREQUESTS, replace(KNOWN, namespace="games"), PairingRequestStatus(phase="Open")),
         (
             "apply_status", "PairingRequest",
             {
-                "metadata": {"name": "pad", "namespace": "games"},
+                "metadata": {"name": "x", "namespace": "games", **OVER},
                 "status": {"phase": "Open", "observedGeneration": 0},
             },
         ),
     ),
-    "bond": (SaveBond(BOND), ("apply", "Secret", secret_manifest(BOND, "bluetooth-system"))),
+    "bond": (
+        SaveBond(BOND, KNOWN.version),
+        ("apply", "Secret", {**SECRET, "metadata": SECRET["metadata"] | OVER}),
+    ),
     "delete": (Delete(SECRETS, "s", "ns", "uid"), ("delete", "Secret", ("s", "ns", "uid"))),
     "finalizer": (
-        RemoveFinalizer(ADAPTERS, "x", ("other",)),
-        ("patch", "Adapter", ("x", {"metadata": {"finalizers": ["other"]}})),
+        RemoveFinalizer(ADAPTERS, KNOWN, "f"),
+        ("patch", "Adapter", ("x", {"metadata": {"finalizers": ["other"], "resourceVersion": "5"}})),
     ),
 }  # fmt: skip
 
@@ -126,7 +133,7 @@ async def test_removing_the_finalizer_of_a_missing_object_is_no_error(
     actor: Actor, api: FakeApi
 ) -> None:
     api.errors["patch"] = [NotFound("gone")]
-    await actor.execute(RemoveFinalizer(ADAPTERS, "x", ()))
+    await actor.execute(RemoveFinalizer(ADAPTERS, KNOWN, "f"))
 
 
 @pytest.mark.parametrize(

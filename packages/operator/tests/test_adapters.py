@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
+from bluetooth_operator.kinds.ledger import Ledger
 from bluetooth_operator.kinds.resources import ADAPTERS
 from bluetooth_operator.plan.actions import (
     Adopt,
@@ -15,6 +17,7 @@ from bluetooth_operator.plan.actions import (
     WriteStatus,
 )
 from bluetooth_operator.plan.adapters import READ_BLOCKS_EVERY, adapters
+from bluetooth_operator.plan.leader import leader
 from bluetooth_operator.plan.whole import plan
 
 FINALIZER = "bluetooth.liken.sh/adapter-present"
@@ -57,7 +60,29 @@ def test_ready(build: Any, facts: dict[str, Any], spec: dict[str, Any], expected
 def test_a_radio_that_is_off_is_switched_on(build: Any) -> None:
     world = build.world(adapter=build.radio(powered=False))
     assert calls(world) == [SetPowered(build.radio_address, True)]
-    assert conditions(world) == [("Ready", "False", "AdapterPoweredOff")]
+    assert statuses(world) == [], "each start of the pod would report a problem"
+    failed = replace(world, failures={SetPowered(build.radio_address, True).target: "Busy"})
+    assert conditions(failed) == [("Ready", "False", "AdapterPoweredOff")]
+
+
+OFF: dict[str, tuple[dict[str, Any], bool]] = {
+    "its bonds are loaded": ({}, True),
+    "a stored bond is not loaded": ({"ledger": Ledger(), "device": None}, False),
+    "a foreign bond is not blocked": ({"owned": False}, False),
+    "an untrusted device is not blocked": ({"trusted": False}, False),
+}
+
+
+@pytest.mark.parametrize(("facts", "expected"), OFF.values(), ids=OFF)
+def test_a_radio_is_switched_on_only_when_it_accepts_the_right_devices(
+    build: Any, facts: dict[str, Any], expected: bool
+) -> None:
+    facts = {"device": build.pad(connected=False), **facts}
+    peripheral = build.peripheral_object(trusted=facts.pop("trusted", True))
+    cluster = build.cluster(peripherals=[peripheral], bonds=[build.stored()])
+    cluster = cluster if facts.pop("owned", True) else build.cluster(peripherals=[])
+    world = build.world(adapter=build.radio(powered=False), cluster=cluster, **facts)
+    assert (SetPowered(build.radio_address, True) in calls(world)) == expected
 
 
 def test_a_radio_that_rfkill_blocks_is_not_switched_on(build: Any) -> None:
@@ -94,7 +119,8 @@ def test_deleting_a_radio_that_is_plugged_in_is_refused(build: Any) -> None:
 
 def test_deleting_a_radio_that_is_gone_removes_its_finalizer(build: Any) -> None:
     world = build.world(adapter=None, cluster=deleted(build))
-    assert calls(world) == [RemoveFinalizer(ADAPTERS, "04-4a-69-66-92-27", ())]
+    metadata = world.objects.adapters[build.radio_address].metadata
+    assert calls(world) == [RemoveFinalizer(ADAPTERS, metadata, FINALIZER)]
 
 
 NODES: dict[str, frozenset[str]] = {"node-1": frozenset(), "node-2": frozenset()}
@@ -105,7 +131,10 @@ OTHER_NODE: dict[str, tuple[dict[str, Any], Any, bool]] = {
         {"conditions": [{"type": "Ready", "status": "False", "reason": "AdapterRemoved"}]},
         NODES, True,
     ),
-    "its operator is gone": ({}, {"node-1": frozenset()}, True),
+    "its operator is gone": (
+        {"conditions": [{"type": "Ready", "status": "False", "reason": "OperatorGone"}]},
+        None, True,
+    ),
 }  # fmt: skip
 
 
@@ -125,24 +154,27 @@ def test_a_radio_whose_address_is_on_another_node(
 
 def test_the_adapter_names_the_other_radios_with_its_address(build: Any) -> None:
     radios = frozenset({build.radio_address})
-    world = build.world(operators={"node-1": radios, "node-2": radios, "node-3": frozenset()})
-    assert conditions(world)[1] == ("AddressInUse", "True", "AddressInUse")
-    assert conditions(build.world(operators={"node-1": radios})) == [("Ready", "True", "Powered")]
+    operators = {"node-1": radios, "node-2": radios, "node-3": frozenset()}
+    (note,) = leader(build.world(operators=operators))
+    adapter = build.adapter_object()
+    adapter["metadata"]["annotations"] = {note.name: note.value}
+    cluster = build.cluster(adapters=[adapter])
+    assert conditions(build.world(cluster=cluster))[1] == ("AddressInUse", "True", "AddressInUse")
+    assert list(leader(build.world(cluster=cluster, operators=operators))) == []
+    (note,) = leader(build.world(cluster=cluster, operators={"node-1": radios}))
+    assert note.value is None
 
 
-def test_the_leader_reports_a_radio_whose_operator_is_gone(build: Any) -> None:
-    known = build.cluster(adapters=[build.adapter_object(node="node-2")])
+@pytest.mark.parametrize(("node", "reason"), [("node-2", "OperatorGone"), ("", "AdapterRemoved")])
+def test_only_the_leader_reports_a_radio_that_no_operator_serves(
+    build: Any, node: str, reason: str
+) -> None:
+    """An Adapter from a backup has no node."""
+    known = build.cluster(adapters=[build.adapter_object(node=node)], peripherals=[])
     world = build.world(adapter=None, cluster=known, operators={"node-1": frozenset()})
-    assert conditions(world) == [("Ready", "False", "OperatorGone")]
-    assert calls(world) == []
-    follower = build.world(adapter=None, cluster=known, operators={"a": (), "node-1": ()})
-    assert list(adapters(follower)) == []
-
-
-def test_the_leader_reports_a_restored_radio_that_no_node_has(build: Any) -> None:
-    known = build.cluster(adapters=[build.adapter_object(node="")])
-    world = build.world(adapter=None, cluster=known, operators={"node-1": frozenset()})
-    assert conditions(world) == [("Ready", "False", "AdapterRemoved")]
+    (guarded,) = plan(world).actions
+    assert [(c.status, c.reason) for c in guarded.action.status.conditions] == [("False", reason)]
+    assert plan(replace(world, operators=None)).actions == ()
 
 
 def test_an_unchanged_status_is_not_written_again(build: Any) -> None:

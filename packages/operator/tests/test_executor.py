@@ -10,6 +10,7 @@ import pytest
 from bluetooth_operator.act.executor import Executor
 from bluetooth_operator.plan.actions import Action, SetTrusted
 from bluezclient import Address
+from draplugin.kube import Conflict, Unavailable
 
 PAD = Address("A0:AB:51:33:B7:12")
 OTHER = Address("A0:AB:51:33:B7:13")
@@ -117,3 +118,31 @@ async def test_one_action_on_a_target_runs_at_a_time() -> None:
     executor.submit([trust(value=False)])
     await executor.stop()
     assert most == 1
+
+
+async def times_of(error: Exception, until: float, step: float) -> tuple[list[float], list[float]]:
+    """When an action that always fails is executed, and when the objects are listed again."""
+    loop, times, relists = asyncio.get_running_loop(), [], []
+
+    async def execute(_: Action) -> None:
+        times.append(loop.time())
+        raise error
+
+    executor = Executor(execute, lambda: None, lambda: relists.append(loop.time()))
+    while loop.time() < until:
+        executor.submit([trust()])
+        await asyncio.sleep(step)
+    return times, relists
+
+
+async def test_an_action_that_fails_for_a_day_is_still_tried_once_a_minute() -> None:
+    times, _ = await times_of(OSError("no"), 86400, 60)
+    assert len(times) == 24 * 60
+
+
+async def test_an_action_waits_as_long_as_the_server_asks() -> None:
+    assert await times_of(Unavailable("429", retry_after=20), 50, 1) == ([0, 20, 40], [])
+
+
+async def test_the_objects_are_listed_again_if_the_same_action_conflicts_twice() -> None:
+    assert await times_of(Conflict("409"), 2, 1) == ([0, 1], [1])

@@ -17,6 +17,7 @@ import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 
 from .simulation import PAD, RADIO, Node
+from .simulation.fleet import until
 
 pytestmark = [pytest.mark.looptime, pytest.mark.asyncio]
 
@@ -26,14 +27,6 @@ LONGEST = 25.0  # seconds; each scenario is over by then
 # There is one kill at a random time in each part. To try more, set the variable KILLS.
 PARTS = int(os.environ.get("KILLS", "10"))
 User = Callable[[Node], Awaitable[None]]
-
-
-async def until(condition: Callable[[], Any], seconds: float) -> bool:
-    """Wait until the condition holds, at most for some seconds; returns whether it does."""
-    end = asyncio.get_running_loop().time() + seconds
-    while not condition() and asyncio.get_running_loop().time() < end:  # noqa: ASYNC110
-        await asyncio.sleep(0.1)
-    return bool(condition())
 
 
 def phase(node: Node, name: str) -> str:

@@ -15,8 +15,8 @@ from bluetooth_operator.kinds.bond_secret import write_snapshots
 from draplugin import ClaimRef
 from draplugin.kube import RESOURCECLAIMS
 
-from .simulated_pods import allocated_claim, call_disk
 from .simulation import PAD, Node
+from .simulation.pods import allocated_claim
 
 pytestmark = [pytest.mark.looptime, pytest.mark.asyncio]
 
@@ -28,7 +28,7 @@ PARTS = int(os.environ.get("KILLS", "20"))
 
 def delivered(node: Node) -> dict[str, list[str]]:
     """The device nodes in each CDI file that the container runtime reads."""
-    files = (node.bluetoothd.root / "cdi").glob("*.json")
+    files = (node.folder / "cdi").glob("*.json")
     return {path.stem.removeprefix(f"{names.DRIVER}-"): _device_nodes(path) for path in files}
 
 
@@ -61,9 +61,8 @@ async def use_the_pad_in_two_pods(node: Node) -> None:
 
 @pytest.mark.parametrize("part", range(PARTS))
 async def test_a_kill_at_any_time_leaves_the_claims_as_the_kubelet_knows_them(
-    node: Node, build: Any, part: int, monkeypatch: pytest.MonkeyPatch
+    node: Node, build: Any, part: int
 ) -> None:
-    monkeypatch.setattr(asyncio, "to_thread", call_disk)
     kill_at = random.uniform(part, part + 1) * LONGEST / PARTS
     print(f"killed after {kill_at} s")
     path = node.bluetoothd.add_device("/org/bluez/hci0", PAD)

@@ -116,7 +116,7 @@ class Parts:
             windows=self._part("set_desired", "windows"),
             relay=self._part("apply", "relay"),
             slices=self._part("set_devices", "devices"),
-            restorer=self._part("apply", "absent radios"),
+            storage=self._part("apply", "storage"),
             events=self._part("set_problem", "problem"),
         )
 
@@ -135,7 +135,7 @@ async def test_each_part_of_a_plan_is_passed_to_the_component_that_applies_it(bu
         ("actions", decided.actions),
         ("problem", None),
         ("relay", decided.relay),
-        ("absent radios", ()),
+        ("storage", decided.storage),
     ]
     assert parts.received == [*once, *once, ("devices", decided.devices)]
 

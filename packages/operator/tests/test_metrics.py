@@ -108,7 +108,7 @@ def test_the_stored_bonds_are_compared_with_what_restore_has_written(
     info = build.info + b"\n[LinkKey]\nKey=" + b"1" * 32 + b"\nType=4\nPINLength=0\n"
     without_key = replace(build.stored(), device=Address("11:22:33:44:55:66"))
     bonds = (build.stored(files={"info": info}), without_key)
-    write_bonds(tmp_path, build.radio_address, bonds)
+    write_bonds(tmp_path, bonds, None)
     metrics = Metrics(tmp_path)
     metrics.observing(lambda: build.world(cluster=build.cluster(bonds=bonds)))()
     states = scraped(metrics, "bluetooth_stored_bonds")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from contextlib import AbstractAsyncContextManager
+from collections.abc import AsyncIterator
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -12,82 +12,106 @@ from typing import Any
 import pytest
 from bluetooth_operator import names
 from bluetooth_operator.bonds.disk import BondFiles
-from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from bluetooth_operator.observe.clock import Clock
-from bluetooth_operator.observe.objects import Objects, TypedObjects
+from bluetooth_operator.observe.objects import Objects
 from bluetooth_operator.observe.rfkill import with_blocks
 from bluetooth_operator.observe.sources import Sources
 from bluetooth_operator.world import Cluster, World
 from bluezclient import Adapter, Address, State
 from draplugin import ClaimRef, Prepared
 from draplugin.driver.cdi import Store
-from draplugin.kube import SECRETS
+from draplugin.kube import SECRETS, Api
 
-from .fakes import FakeApi, FakeReflector
+from .simulation import Server
+from .simulation.network import Connection, Network
 
 RADIO, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")
 
 
-def test_each_version_of_an_object_is_parsed_once(build: Any) -> None:
-    parsed: list[Any] = []
+class Watched:
+    """The objects of node-1 on a simulated API server."""
 
-    def parse(raw: Any) -> Peripheral:
-        parsed.append(raw)
-        return Peripheral.parse(raw)
+    def __init__(self) -> None:
+        self.server, self.changes = Server(), []
+        self.network = Network(self.server)
+        api = Api(Connection(self.network))
+        self.objects = Objects(api, "node-1", "bluetooth-system", lambda: self.changes.append(1))
 
-    first, second = build.peripheral_object(), build.peripheral_object(alias="x")
-    reflector = FakeReflector(PERIPHERALS, first)
-    objects = TypedObjects(reflector, parse)  # type: ignore[arg-type]
-    assert list(objects.values()) == list(objects.values())
-    assert parsed == [first]
-    reflector.items = {"0": second}
-    assert [peripheral.spec.alias for peripheral in objects.values()] == ["x"]
-    assert parsed == [first, second]
-    reflector.items = {}
-    assert list(objects.values()) == []
+    async def read(self, *present: Address, whole: bool = False) -> Cluster:
+        for _ in range(4):
+            cluster = self.objects.read(set(present), set(), whole)
+            await asyncio.sleep(1)
+        return cluster
 
 
-def test_a_malformed_object_is_logged_once_and_left_out(
-    build: Any, caplog: pytest.LogCaptureFixture
+@pytest.fixture
+async def watched() -> AsyncIterator[Watched]:
+    made = Watched()
+    yield made
+    await made.objects.stop()
+
+
+@pytest.mark.looptime
+async def test_the_cluster_is_unknown_until_it_is_listed_and_an_empty_list_is_reported(
+    watched: Watched,
 ) -> None:
-    reflector = FakeReflector(PERIPHERALS, {"metadata": {"name": "x"}}, build.peripheral_object())
-    objects = TypedObjects(reflector, Peripheral.parse)  # type: ignore[arg-type]
-    for _ in range(2):
-        assert [peripheral.address for peripheral in objects.values()] == [PAD]
+    assert watched.objects.read({RADIO}, set(), False) is None
+    await asyncio.sleep(1)
+    assert watched.changes
+    assert await watched.read(RADIO) == Cluster(radios=frozenset({RADIO}), is_whole=False)
+
+
+@pytest.mark.looptime
+async def test_a_malformed_object_is_logged_once_and_left_out(
+    watched: Watched, build: Any, caplog: pytest.LogCaptureFixture
+) -> None:
+    good = build.peripheral_object()
+    for raw in (good, {"metadata": {**good["metadata"], "name": "x"}}):
+        watched.server.create(PERIPHERALS, raw)
+    assert list((await watched.read(RADIO)).peripherals) == [PAD]
     assert caplog.messages == [
-        "Peripheral 0 is ignored: metadata.name: 'x' is not a Bluetooth address"
+        "Peripheral x is ignored: metadata.name: 'x' is not a Bluetooth address"
     ]
 
 
-def objects_with(*reflectors: Any) -> Objects:
-    objects = Objects(FakeApi(), "bluetooth-system")  # type: ignore[arg-type]
-    members = ("_adapters", "_peripherals", "_requests", "_secrets")
-    for member, reflector in zip(members, reflectors, strict=True):
-        getattr(objects, member).reflector = reflector
-    return objects
+# The node of the Adapter (None without one) and of the Peripheral, whether this is the leader, and
+# whether the Peripheral and the Secret of an unplugged radio are read.
+WATCHED = {
+    "last seen here": ("node-1", "node-1", False, (True, True)),
+    "on another node": ("node-2", "node-2", False, (False, False)),
+    "moved a moment ago": ("node-2", "node-1", False, (False, False)),
+    "its Adapter was deleted": (None, "node-1", False, (True, True)),
+    "the leader reads no key": ("node-2", "node-2", True, (True, False)),
+}
 
 
-def test_the_cluster_is_unknown_until_every_kind_has_been_listed(build: Any) -> None:
-    older, newer = build.request_object(name="older"), build.request_object(name="newer")
-    newer["metadata"]["creationTimestamp"] = "2027-01-15T07:59:30Z"
-    secrets = FakeReflector(SECRETS, build.secret(), synced=False)
-    objects = objects_with(
-        FakeReflector(ADAPTERS, build.adapter_object()),
-        FakeReflector(PERIPHERALS, build.peripheral_object()),
-        FakeReflector(PAIRINGREQUESTS, newer, older),
-        secrets,
-    )
-    assert objects.read() is None
-    secrets.synced = True
-    cluster = objects.read()
-    assert isinstance(cluster, Cluster)
-    assert (list(cluster.adapters), list(cluster.peripherals), list(cluster.bonds)) == (
-        [RADIO],
-        [PAD],
-        [PAD],
-    )
-    assert [request.metadata.name for request in cluster.requests] == ["older", "newer"]
+@pytest.mark.looptime
+@pytest.mark.parametrize(("radio", "pad", "whole", "expected"), WATCHED.values(), ids=WATCHED)
+async def test_a_node_has_the_objects_of_its_own_radios(
+    watched: Watched, build: Any, radio: str | None, pad: str, whole: bool, expected: Any
+) -> None:
+    if radio:
+        watched.server.create(ADAPTERS, build.adapter_object(node=radio))
+    watched.server.create(PERIPHERALS, {**build.peripheral_object(), "status": {"node": pad}})
+    watched.server.create(SECRETS, build.secret())
+    cluster = await watched.read(whole=whole)
+    assert (PAD in cluster.peripherals, PAD in cluster.bonds) == expected
+
+
+@pytest.mark.looptime
+async def test_the_secret_of_an_approved_device_is_unread_until_it_was_read_by_name(
+    watched: Watched, build: Any
+) -> None:
+    other = Address("11:22:33:44:55:66")
+    watched.server.create(SECRETS, build.secret())
+    assert (await watched.read(other)).bonds == {}
+    request = build.request_object(PAD.colons, other.dashes, phase="Open")
+    watched.server.create(PAIRINGREQUESTS, request)
+    await asyncio.sleep(1)
+    assert watched.objects.read({other}, set(), False).unread == {PAD}
+    cluster = await watched.read(other)
+    assert (cluster.unread, cluster.bonds[PAD].adapter) == (frozenset(), RADIO)
 
 
 class Disk:
@@ -125,14 +149,14 @@ async def test_a_complete_bond_is_read_and_forgotten_when_the_device_is_unpaired
     disk.write("1")
     disk.files.follow([RADIO])
     await disk.until_changed()
-    assert b"1" * 32 in disk.files.read()[RADIO, PAD]["info"]
+    assert b"1" * 32 in disk.files.read()[0][RADIO, PAD]["info"]
     disk.bonded = False
-    assert disk.files.read() == {}
+    assert disk.files.read()[0] == {}
     disk.bonded = True
-    assert disk.files.read() == {}, "the files of an earlier bond came back"
+    assert disk.files.read()[0] == {}, "the files of an earlier bond came back"
     disk.write("2")
     await disk.until_changed()
-    assert b"2" * 32 in disk.files.read()[RADIO, PAD]["info"]
+    assert b"2" * 32 in disk.files.read()[0][RADIO, PAD]["info"]
     await disk.files.stop()
 
 
@@ -142,22 +166,8 @@ async def test_only_the_bonds_of_present_radios_are_followed(build: Any, tmp_pat
     disk.files.follow([])
     disk.write("1")
     await asyncio.sleep(0)
-    assert disk.files.read() == {}
+    assert disk.files.read()[0] == {}
     await disk.files.stop()
-
-
-class EmptyReflector(AbstractAsyncContextManager[None]):
-    """Follows a kind without objects."""
-
-    def __init__(self) -> None:
-        self.listed = asyncio.Event()
-        self.wait_synced = self.listed.wait
-
-    def subscribe(self, callback: Any) -> None:
-        """Never call it: no object changes."""
-
-    async def __aexit__(self, *_: object) -> None:
-        """Stop."""
 
 
 def sources_of(world: World, folder: Path, **parts: Any) -> Sources:
@@ -173,7 +183,12 @@ def sources_of(world: World, folder: Path, **parts: Any) -> Sources:
         "batteries": lambda: world.batteries,
         "uninstall": lambda: world.uninstall,
         "refusal": lambda: world.refusal,
-        "objects": SimpleNamespace(read=lambda: world.cluster),
+        "objects": SimpleNamespace(read=lambda *_: world.cluster),
+        "ledger": lambda: world.ledger,
+        "is_loading": lambda: world.is_loading,
+        "is_connected": lambda: world.is_connected,
+        "failures": lambda: world.failures,
+        "awaited": lambda: world.awaited,
         "bonds": BondFiles(folder, lambda: world.bluez, lambda: None),
         "claims": Store(folder, names.CDI_KIND),
         "clock": Clock(lambda: world.now, lambda: 0.0),
@@ -196,24 +211,10 @@ async def test_the_world_has_every_source(build: Any, tmp_path: Path) -> None:
     )
     followed: list[Any] = []
     files = {(RADIO, PAD): {"info": b"keys"}}
-    bonds = SimpleNamespace(read=lambda: files, follow=lambda radios: followed.extend(radios))
+    bonds = SimpleNamespace(read=lambda recheck: (files, {}), follow=followed.extend, problem=str)
     sources = sources_of(expected, tmp_path, bonds=bonds)
     assert sources.observe() == replace(expected, bond_files=files, taints_kept=False)
     assert followed == [RADIO]
-
-
-async def test_a_pass_is_requested_when_everything_is_listed_on_a_cluster_without_objects(
-    build: Any, tmp_path: Path
-) -> None:
-    reflectors = [EmptyReflector() for _ in range(4)]
-    changed = asyncio.Event()
-    sources = sources_of(build.world(), tmp_path, objects=SimpleNamespace(reflectors=reflectors))
-    async with sources.following(changed.set):
-        for reflector in reflectors:
-            await asyncio.sleep(0)
-            assert not changed.is_set()
-            reflector.listed.set()
-        await asyncio.wait_for(changed.wait(), 5)
 
 
 def test_a_step_of_the_time_of_day_counts_only_when_no_pairing_window_is_open() -> None:

@@ -44,7 +44,10 @@ BONDS: dict[str, tuple[dict[str, Any], bool]] = {
     ),
     "the pairing that has made it": ({"request": OPEN, "window": {"paired": PAD}}, True),
     "a pairing that was recorded before the operator was restarted": (
-        {"request": {**OPEN, "peripheral": PAD.dashes}}, True,
+        {"request": {**OPEN, "peripheral": PAD.dashes}, "has_paired": True}, True,
+    ),
+    "the same without its ticket, which was lost with the new keys": (
+        {"request": {**OPEN, "peripheral": PAD.dashes}}, False,
     ),
     "a finished request": ({"request": {"phase": "Paired", "peripheral": PAD.dashes}}, False),
 }  # fmt: skip
@@ -62,6 +65,7 @@ def world_with(build: Any, facts: dict[str, Any]) -> Any:
             requests=[request] if "request" in facts else [],
         ),
         windows=build.window(**facts["window"]) if "window" in facts else {},
+        has_paired="has_paired" in facts,
         bond_files={(RADIO, PAD): {"info": b"keys"}},
     )
 
@@ -103,7 +107,6 @@ def test_no_bond_is_foreign_before_the_objects_have_been_listed(build: Any) -> N
 async def test_a_peripheral_that_was_deleted_without_its_radio_does_not_come_back(
     node: Node,
 ) -> None:
-    """bluetoothd still has the keys, and trusts the device, when the radio returns."""
     path = node.bluetoothd.add_device("/org/bluez/hci0", PAD)
     node.bluetoothd.write_bond(path, 1)
     node.store_bond()
@@ -114,10 +117,10 @@ async def test_a_peripheral_that_was_deleted_without_its_radio_does_not_come_bac
         await asyncio.sleep(10)
         node.server.delete(PERIPHERALS, PAD.dashes)
         await asyncio.sleep(10)
-        node.bluetoothd.plug_in()
+        node.bluetoothd.plug_in(RADIO)
         await asyncio.sleep(60)
 
     await node.run(delete_while_unplugged(), kill_at=None)
-    device = node.bluetoothd.objects[path]["org.bluez.Device1"]
-    assert (device["Bonded"], device["Blocked"]) == (True, True)
+    assert path not in node.bluetoothd.objects
+    assert node.bluetoothd.key_files() == {}
     assert {kind for kind, _ in node.server.objects} == {"Adapter"}

@@ -9,7 +9,8 @@ import pytest
 from bluetooth_operator.kinds.pairing_request import ListedDevice, PairingRequestStatus, Passkey
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
-from bluetooth_operator.plan.actions import Delete, WriteStatus
+from bluetooth_operator.plan.actions import Delete, SetPowered, WriteStatus, secret_target
+from bluetooth_operator.plan.leader import leader
 from bluetooth_operator.plan.pairing_requests import pairing_requests
 from bluetooth_operator.plan.pairing_window import DesiredWindow, desired_windows
 from bluetooth_operator.plan.whole import plan
@@ -37,7 +38,8 @@ def world_with(build: Any, *requests: Any, **facts: Any) -> Any:
 
 def statuses(world: Any) -> dict[str, PairingRequestStatus]:
     """The statuses that the plan writes, by the name of the request."""
-    written = (action for action in pairing_requests(world) if isinstance(action, WriteStatus))
+    actions = (*pairing_requests(world), *(guarded.action for guarded in leader(world)))
+    written = (action for action in actions if isinstance(action, WriteStatus))
     return {action.metadata.name: action.status for action in written}  # type: ignore[misc]
 
 
@@ -130,6 +132,7 @@ def test_the_state_of_the_radio_is_reported(
     build: Any, radio: dict[str, Any], expected: Any
 ) -> None:
     world = world_with(build, build.request_object(), adapter=build.radio(**radio))
+    world = replace(world, failures={SetPowered(RADIO, True).target: "Busy"})
     assert short(status_of(world)) == expected
 
 
@@ -179,7 +182,10 @@ def test_a_namespace_has_at_most_four_open_requests(build: Any) -> None:
     assert short(written["pad-4"]) == (
         "Pending",
         "TooManyRequests",
-        ("Namespace games has 4 open PairingRequests. This one opens when one of them has ended."),
+        (
+            "Namespace games has 4 open PairingRequests on node node-1. This one opens when one of"
+            " them has ended."
+        ),
     )
 
 
@@ -253,6 +259,7 @@ def test_a_bond_belongs_to_the_first_request_that_approved_the_device(
         cluster=build.cluster(requests=[thief, open_request(build, PAD.colons)]),
         windows={} if window is None else build.window(**window),
         bond_files={(RADIO, PAD): keys("1")},
+        has_paired=True,
     )
     written = statuses(world)
     assert written["pad"].peripheral == PAD.dashes
@@ -260,20 +267,22 @@ def test_a_bond_belongs_to_the_first_request_that_approved_the_device(
     assert {window.uid: window.device for window in desired_windows(world)}.get("uid-thief") is None
 
 
-# When the first of two requests for the pad became Paired; the second approved it at 07:59:30.
+# The request that has paired the pad, and the phase of a second one that has approved it.
 SECOND_REQUESTS = {
-    "both approved it before it was paired": ("2027-01-15T07:59:45Z", "Paired"),
-    "it is to be paired again": ("2027-01-15T07:59:15Z", "Open"),
+    "both approved it before it was paired": ({"phase": "Open"}, "Paired"),
+    "it is to be paired again": ({"phase": "Paired", "finishedAt": "2027-01-15T07:59:15Z"}, "Open"),
+    "the same, after the clock was set back": ({"phase": "Paired", "finishedAt": LATER}, "Open"),
 }
 
 
-@pytest.mark.parametrize(("finished_at", "phase"), SECOND_REQUESTS.values(), ids=SECOND_REQUESTS)
+@pytest.mark.parametrize(("status", "phase"), SECOND_REQUESTS.values(), ids=SECOND_REQUESTS)
 def test_two_requests_for_one_device_need_one_pairing(
-    build: Any, finished_at: str, phase: str
+    build: Any, status: dict[str, str], phase: str
 ) -> None:
     first = build.request_object(
-        PAD.colons, name="first", phase="Paired", peripheral=PAD.dashes, finishedAt=finished_at
-    )
+        PAD.colons, name="first", peripheral=PAD.dashes, windowClosesAt=LATER,
+        conditions=build.recorded_approval(), **status,
+    )  # fmt: skip
     bond = build.stored(request="uid-first")
     world = build.world(
         device=build.pad(),
@@ -281,7 +290,9 @@ def test_two_requests_for_one_device_need_one_pairing(
         windows=build.window(),
         bond_files={(RADIO, PAD): bond.files},
     )
-    assert short(statuses(world)["pad"])[0] == phase
+    written = statuses(world)
+    assert written["pad"].phase == phase
+    assert "first" not in written or written["first"].phase == "Open", "it waits for the second"
 
 
 def test_a_device_whose_peripheral_is_being_deleted_is_not_paired(build: Any) -> None:
@@ -600,8 +611,8 @@ ENDS: dict[str, tuple[str, str, dict[str, Any], tuple[str, str, str]]] = {
             "Failed", "PairingRejected",
             (
                 "Pairing A0:AB:51:33:B7:12 failed: Authentication Rejected. Put the device into"
-                " pairing mode, and create another PairingRequest. Its earlier bond is still in the"
-                " Secret. To restore it, restart the operator's pod."
+                " pairing mode, and create another PairingRequest. Its earlier bond is loaded again"
+                " at the end of this request."
             ),
         ),
     ),
@@ -741,6 +752,33 @@ def test_a_request_is_not_paired_before_its_bond_is_saved(
     status = status_of(world)
     assert short(status)[:2] == ("Open", "SavingBond")
     assert status.peripheral == "a0-ab-51-33-b7-12"
+
+
+# What keeps a new bond from being saved, and how the request names it.
+CAUSES: dict[str, tuple[dict[str, Any], str]] = {
+    "a full volume": (
+        {"changing_files": {(RADIO, PAD): {}}, "storage_problem": "/bonds is full"},
+        "bluetoothd on node node-1 has not written the keys, because /bonds is full",
+    ),
+    "a quota": (
+        {"bond_files": {(RADIO, PAD): keys("2")}, "failures": {secret_target(PAD): "over quota"}},
+        "over quota",
+    ),
+}
+
+
+@pytest.mark.parametrize(("facts", "cause"), CAUSES.values(), ids=CAUSES)
+@pytest.mark.parametrize(("closes", "phase"), [(LATER, "Open"), (EARLIER, "Failed")])
+def test_a_bond_that_cannot_be_saved_ends_its_request_with_the_cause(
+    build: Any, facts: dict[str, Any], cause: str, closes: str, phase: str
+) -> None:
+    request = open_request(build, PAD.colons, closes)
+    world = world_with(build, request, window={"paired": PAD}, device=build.pad(), **facts)
+    message = f"{PAD} is paired, but its bond cannot be saved: {cause}."
+    assert short(status_of(world)) == (phase, "BondNotSaved", message)
+    (status,) = (a.status for a in plan(world).actions if a.target.startswith("status of Peri"))
+    assert status.conditions[0].reason == "BondNotSaved"
+    assert cause in status.conditions[0].message
 
 
 def test_a_finished_request_is_deleted_after_its_time_and_not_before(build: Any) -> None:

@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
 from bluetooth_operator.bonds.ownership import controllers
+from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.kinds.peripheral import PeripheralStatus
-from bluetooth_operator.kinds.resources import PERIPHERALS
+from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from bluetooth_operator.plan import relay
 from bluetooth_operator.plan.actions import (
     Adopt,
-    Delete,
     Disconnect,
-    RemoveFinalizer,
+    FinishUnpairing,
     SetDeviceAlias,
+    SetPowered,
     SetTrusted,
     Unpair,
+    Witness,
     WriteStatus,
 )
 from bluetooth_operator.plan.links import connected_condition
@@ -31,6 +34,7 @@ ADOPTED = Adopt(
     "a0-ab-51-33-b7-12",
     "bluetooth.liken.sh/unpair",
     {"bluetooth.liken.sh/adapter": "04-4a-69-66-92-27"},
+    witness=Witness(SECRETS, "bluetooth-bond-a0-ab-51-33-b7-12", ""),
 )
 
 
@@ -56,7 +60,8 @@ def test_a_peripheral_is_created_while_its_device_is_being_paired(build: Any) ->
         cluster=build.cluster(peripherals=[], requests=[request]),
         windows=build.window(bonding=PAD),
     )
-    assert list(peripherals(world)) == [ADOPTED]
+    witness = Witness(PAIRINGREQUESTS, "pad", "uid-pad", "games")
+    assert list(peripherals(world)) == [replace(ADOPTED, witness=witness)]
 
 
 def test_a_peripheral_is_created_for_a_stored_bond(build: Any) -> None:
@@ -71,7 +76,9 @@ def test_a_peripheral_that_lost_its_finalizer_or_its_label_gets_it_back(
     peripheral = build.peripheral_object()
     del peripheral["metadata"][lost]
     cluster = build.cluster(peripherals=[peripheral], bonds=[build.stored()])
-    assert calls(build.world(device=build.pad(), cluster=cluster)) == [ADOPTED]
+    assert calls(build.world(device=build.pad(), cluster=cluster)) == [
+        replace(ADOPTED, over=Version("uid-peripheral"))
+    ]
 
 
 def test_the_status_has_everything_that_is_known(build: Any) -> None:
@@ -218,6 +225,7 @@ def test_a_bond_is_not_reported_as_missing_while_its_radio_is_being_unplugged(bu
         peripherals=[build.peripheral_object()], bonds=[build.stored(build.pad_node)]
     )
     facts = {"adapter": build.radio(powered=False), "cluster": cluster}
+    facts["failures"] = {SetPowered(RADIO, True).target: "Not Ready"}
     before = build.world(device=build.pad(connected=False), **facts)
     assert conditions(before)["Bonded"] == ("True", "Bonded")
     assert conditions(build.world(**facts))["Bonded"] == ("Unknown", "AdapterPoweredOff")
@@ -285,6 +293,7 @@ def test_an_unchanged_status_is_not_written_again(build: Any) -> None:
 SPEC: dict[str, tuple[dict[str, Any], dict[str, Any], list[Any]]] = {
     "trusted": ({}, {"trusted": False}, [SetTrusted(RADIO, PAD, True)]),
     "not trusted": ({"trusted": False}, {}, [SetTrusted(RADIO, PAD, False)]),
+    "and so it stays blocked": ({"trusted": False}, {"trusted": False, "blocked": True}, []),
     "a device without a bond is never trusted": ({}, {"trusted": False, "bonded": False}, []),
     "an alias": ({"alias": "Player 1"}, {}, [SetDeviceAlias(RADIO, PAD, "Player 1")]),
     "a removed alias gives the name of the device back": (
@@ -313,12 +322,8 @@ STEPS: dict[str, tuple[dict[str, Any], bool, bool, list[Any]]] = {
     "then the bond is removed": (
         {"trusted": False, "connected": False}, False, True, [Unpair(RADIO, PAD)],
     ),
-    "then the Secret": (
-        {}, False, True, [Delete(SECRETS, "bluetooth-bond-a0-ab-51-33-b7-12", "bluetooth-system")],
-    ),
-    "and last the finalizer": (
-        {}, False, False, [RemoveFinalizer(PERIPHERALS, "a0-ab-51-33-b7-12", ())],
-    ),
+    "and last the Secret and the finalizer": ({}, False, True, None),
+    "also if the Secret is gone": ({}, False, False, None),
 }  # fmt: skip
 
 
@@ -334,7 +339,8 @@ def test_a_deleted_peripheral_is_unpaired_one_step_at_a_time(
         ),
         prepared=(build.claim(nodes=[build.mirror()]),) if claimed else (),
     )
-    assert calls(world) == expected
+    finish = FinishUnpairing(world.objects.peripherals[PAD].metadata)
+    assert calls(world) == ([finish] if expected is None else expected)
 
 
 def test_nothing_is_unpaired_while_bluetoothd_is_unavailable(build: Any) -> None:
@@ -345,14 +351,11 @@ def test_nothing_is_unpaired_while_bluetoothd_is_unavailable(build: Any) -> None
 
 def test_without_the_radio_the_secret_is_deleted_and_then_the_finalizer(build: Any) -> None:
     deleting = build.peripheral_object(deleting=True)
-    with_bond = build.cluster(peripherals=[deleting], bonds=[build.stored()])
-    assert [type(action) for action in calls(build.world(adapter=None, cluster=with_bond))] == [
-        Delete
-    ]
-    without = build.cluster(peripherals=[deleting])
-    assert list(peripherals(build.world(adapter=None, cluster=without))) == [
-        RemoveFinalizer(PERIPHERALS, "a0-ab-51-33-b7-12", ())
-    ]
+    for bonds in ([build.stored()], []):
+        world = build.world(
+            adapter=None, cluster=build.cluster(peripherals=[deleting], bonds=bonds)
+        )
+        assert calls(world) == [FinishUnpairing(world.objects.peripherals[PAD].metadata)]
 
 
 def test_a_peripheral_whose_bond_vanished_is_reported_and_never_deleted(build: Any) -> None:
@@ -365,6 +368,15 @@ def test_a_peripheral_on_a_radio_of_another_node_is_ignored(build: Any) -> None:
     peripheral = build.peripheral_object()
     peripheral["metadata"]["labels"] = {"bluetooth.liken.sh/adapter": "11-22-33-44-55-66"}
     assert list(peripherals(build.world(cluster=build.cluster(peripherals=[peripheral])))) == []
+
+
+def test_a_device_beyond_the_limit_of_the_relay_says_so_and_displaces_none(build: Any) -> None:
+    others = [Address(f"00:00:00:00:{n >> 8:02X}:{n & 255:02X}") for n in range(256)]
+    bonds = [build.stored(), *(replace(build.stored(), device=other) for other in others)]
+    world = build.world(device=build.pad(), cluster=build.cluster(bonds=bonds))
+    assert PAD.colons in [each.address for each in relay.desired_state(world).peripherals]
+    full = Observed(tuple(PeripheralState(other.colons) for other in others))
+    assert conditions(replace(world, relay=full))["Ready"] == ("False", "TooManyDevices")
 
 
 def test_a_connected_device_without_input_nodes_need_not_be_switched_on(build: Any) -> None:

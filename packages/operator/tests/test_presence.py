@@ -3,106 +3,158 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
-from typing import Any
+from types import SimpleNamespace
 
 import pytest
 from bluetooth_operator.act.presence import Presence
 from bluezclient import Address
-from draplugin.kube import LEASES, Resource, Unavailable
+from draplugin.kube import LEASES, Api, Forbidden, Unavailable
 
-from .fakes import FakeApi
+from .simulation.network import Connection, Network
+from .simulation.server import Server, now
 
 RADIO = Address("04:4A:69:66:92:27")
 pytestmark = pytest.mark.looptime
 
 
-class LeaseServer(FakeApi):
-    """An API server with two Nodes, where an applied Lease can be read."""
+@pytest.fixture
+async def start(monkeypatch: pytest.MonkeyPatch):
+    """Starts the presence of an operator. All have the same server."""
+    server, started = Server(), []
 
-    def __init__(self) -> None:
-        super().__init__()
-        for name in ("one", "two"):
-            self.objects["Node", name] = {
-                "apiVersion": "v1",
-                "kind": "Node",
-                "metadata": {"name": name, "uid": f"uid-{name}"},
-            }
+    monkeypatch.setattr("bluetooth_operator.act.presence.time", SimpleNamespace(time=now))
 
-    async def apply(self, resource: Resource, body: Mapping[str, Any]) -> None:
-        await super().apply(resource, body)
-        self.objects[resource.kind, body["metadata"]["name"]] = body
+    def make(node: str, *radios: Address) -> Operator:
+        started.append(Operator(server, node, *radios))
+        return started[-1]
+
+    yield make
+    for operator in started:
+        operator.task.cancel()
 
 
 class Operator:
-    """The presence of one operator; `changes` has the time and the nodes of each change."""
+    """`changes` has the time and the nodes of each change of what it knows as the leader."""
 
-    def __init__(self, api: FakeApi, node: str, *radios: Address) -> None:
-        self.radios = list(radios)
+    def __init__(self, server: Server, node: str, *radios: Address) -> None:
+        self.server, self.network, self.radios = server, Network(server), list(radios)
         self.changes: list[tuple[int, list[str]]] = []
+        self.returns: list[int] = []
+        api = Api(Connection(self.network))
         self.presence = Presence(
-            api,  # type: ignore[arg-type]
-            "bluetooth-system",
-            node,
-            lambda: self.radios,
-            self._changed,
+            api, "system", node, lambda: self.radios, self._changed, self._back
         )
         self.task = asyncio.create_task(self.presence.run())
 
+    @property
+    def operators(self):
+        return self.presence.leadership.operators
+
     def _changed(self) -> None:
-        now = round(asyncio.get_running_loop().time())
-        self.changes.append((now, sorted(self.presence.operators or {})))
+        nodes = sorted(self.operators or {})
+        if nodes != (self.changes[-1][1] if self.changes else []):
+            self.changes.append((seconds(), nodes))
 
-    async def stop(self) -> None:
-        self.task.cancel()
-        await asyncio.wait({self.task})
+    def _back(self) -> None:
+        self.returns.append(seconds())
 
 
-async def test_an_operator_is_gone_a_minute_after_its_last_renewal() -> None:
-    api = LeaseServer()
-    one = Operator(api, "one")
+def seconds() -> int:
+    return int(asyncio.get_running_loop().time())
+
+
+async def test_an_operator_is_gone_a_minute_after_its_last_renewal(start) -> None:
+    one = start("one")
     await asyncio.sleep(5)
-    two = Operator(api, "two")
+    two = start("two")
     await asyncio.sleep(20)
-    await one.stop()
+    two.task.cancel()
     await asyncio.sleep(90)
-    await two.stop()
-    assert one.changes == [(0, ["one"]), (15, ["one", "two"])]
-    # The last renewal was at 15 s; the other operator read it at 20 s.
-    assert two.changes == [(5, ["one", "two"]), (80, ["two"])]
+    # The last renewal was at 20 s; the leader read it at 30 s.
+    assert one.changes == [(0, ["one"]), (15, ["one", "two"]), (91, ["one"])]
+    assert two.changes == []
+    assert not [path for _, path in two.network.requests if path.endswith("/leases")]
 
 
-async def test_nobody_is_gone_after_the_api_server_was_away_for_minutes() -> None:
-    api = LeaseServer()
-    one, two = Operator(api, "one"), Operator(api, "two")
+async def test_the_next_leader_knows_at_once_that_the_last_one_is_gone(start) -> None:
+    two = start("two")
+    await asyncio.sleep(5)
+    one = start("one")
     await asyncio.sleep(20)
-    api.errors["apply"] = [Unavailable("no answer") for _ in range(40)]
-    await asyncio.sleep(600)
-    assert not api.errors["apply"]
-    await one.stop()
-    await two.stop()
-    assert one.changes == [(0, ["one"]), (15, ["one", "two"])]
-    assert two.changes == [(0, ["one", "two"])]
+    two.network.go_offline()
+    await asyncio.sleep(120)
+    assert two.changes == [(0, ["two"]), (15, ["one", "two"]), (45, [])]
+    assert one.changes == [(80, ["one"])]
 
 
-async def test_a_lease_lists_the_radios_of_the_node_and_is_deleted_with_it() -> None:
-    api = LeaseServer()
-    operator = Operator(api, "one", RADIO)
+async def test_nobody_is_gone_after_the_api_server_was_away_for_minutes(start) -> None:
+    one = start("one")
     await asyncio.sleep(1)
-    lease = api.objects[LEASES.kind, "one"]
-    assert lease["metadata"] == {
-        "name": "one",
-        "namespace": "bluetooth-system",
-        "ownerReferences": [{"apiVersion": "v1", "kind": "Node", "name": "one", "uid": "uid-one"}],
-        "labels": {"app.kubernetes.io/name": "bluetooth-operator"},
-        "annotations": {
-            "bluetooth.liken.sh/adapters": "04-4a-69-66-92-27",
-            "bluetooth.liken.sh/format": "2",
-        },
+    two = start("two")
+    await asyncio.sleep(20)
+    one.server.available = False
+    await asyncio.sleep(300)
+    assert not one.presence.is_connected
+    one.server.available = True
+    await asyncio.sleep(300)
+    assert [nodes for _, nodes in one.changes] == [["one"], ["one", "two"], [], ["one", "two"]]
+    assert two.changes == []
+    assert len(one.returns) == len(two.returns) == 1
+
+
+async def test_a_node_that_joins_is_not_abandoned_although_the_last_list_lacks_it(start) -> None:
+    one = start("one")
+    await asyncio.sleep(1)
+    start("two", RADIO)
+    await asyncio.sleep(1)
+    assert "two" not in one.operators
+    before, ask = len(one.network.requests), one.presence.leadership.is_abandoned
+    answers = await asyncio.gather(*(ask(node, RADIO) for node in ("two", "", "three") * 9))
+    assert answers == [False, False, True] * 9
+    assert len(one.network.requests) - before <= 2
+
+
+async def test_an_operator_of_0_1_0_never_leads_beside_the_elected_one(start) -> None:
+    """It lists the Leases every 15 s, and leads if its own has the first name."""
+    new = start("zebra")
+    server, label = new.server, {"app.kubernetes.io/name": "bluetooth-operator"}
+    server.create(LEASES, {"metadata": {"name": "0-old", "labels": label}, "spec": {}})
+    leaders = []
+    for _ in range(8):
+        server.update(LEASES, "0-old", spec={"renewTime": str(now())})
+        first = min(name for kind, name in server.stored if kind == "Lease")
+        await asyncio.sleep(15)
+        leaders.append(["old"] * (first == "0-old") + ["new"] * (new.operators is not None))
+    assert leaders == [["old"], [], [], [], ["new"], ["new"], ["new"], ["new"]]
+
+
+@pytest.mark.parametrize(
+    ("error", "wait", "is_connected"),
+    [(Unavailable("500"), 5, False), (Unavailable("429", retry_after=40), 40, False), (Forbidden("403"), 15, True)],
+)  # fmt: skip
+async def test_what_follows_a_failed_renewal(start, error, wait: int, is_connected: bool) -> None:
+    one = start("one")
+    one.network.errors.append(error)
+    await asyncio.sleep(1)
+    assert one.presence.is_connected == is_connected
+    await asyncio.sleep(60)
+    assert one.changes == [(wait, ["one"])]
+
+
+async def test_a_lease_lists_the_radios_of_the_node_and_is_deleted_with_it(start) -> None:
+    operator = start("one", RADIO)
+    await asyncio.sleep(1)
+    metadata = operator.server.stored["Lease", "one"]["metadata"]
+    assert metadata["ownerReferences"] == [
+        {"apiVersion": "v1", "kind": "Node", "name": "one", "uid": "one"}
+    ]
+    assert metadata["labels"] == {"app.kubernetes.io/name": "bluetooth-operator"}
+    assert metadata["annotations"] == {
+        "bluetooth.liken.sh/adapters": "04-4a-69-66-92-27",
+        "bluetooth.liken.sh/format": "2",
     }
-    assert operator.presence.operators == {"one": frozenset({RADIO})}
+    assert operator.operators == {"one": frozenset({RADIO})}
     operator.radios.clear()
     operator.presence.follow()
-    await asyncio.sleep(0.1)
-    assert operator.presence.operators == {"one": frozenset()}
-    await operator.stop()
+    await asyncio.sleep(0.5)
+    assert operator.operators == {"one": frozenset()}

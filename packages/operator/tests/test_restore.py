@@ -1,11 +1,11 @@
-"""Before bluetoothd starts, all stored bonds are written to disk."""
+"""Before bluetoothd starts, the stored bonds are written to disk."""
 
 from __future__ import annotations
 
 import asyncio
 from pathlib import Path
 from typing import Any
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator.__main__ import main
@@ -13,6 +13,8 @@ from bluetooth_operator.bonds import restore
 from bluetooth_operator.config import Config
 from bluezclient import Address
 from draplugin.kube import Api, Unavailable
+
+from .simulation.server import matches
 
 RADIO, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")
 INFO = b"[General]\nName=Pad\n\n[LinkKey]\nKey=" + b"1" * 32 + b"\nType=4\nPINLength=0\n"
@@ -30,11 +32,13 @@ class SecretsApi:
     async def __aexit__(self, *_: object) -> None:
         """Nothing is open."""
 
-    async def list(self, _: Any, namespace: str, label_selector: str) -> list[Any]:
+    async def list(self, kind: Any, namespace: str = "", **selectors: str) -> list[Any]:
+        if kind.kind == "Adapter":
+            is_here = selectors == {"field_selector": "status.node=node-1"}
+            return [{"metadata": {"name": RADIO.dashes}}] if is_here else []
         assert namespace == "bluetooth-system"
-        return [
-            secret for secret in self._secrets if label_selector in secret["metadata"]["labels"]
-        ]
+        query = {"labelSelector": selectors["label_selector"]}
+        return [secret for secret in self._secrets if matches(secret, query)]
 
 
 @pytest.fixture
@@ -102,10 +106,10 @@ class AbsentApi(SecretsApi):
         super().__init__(*secrets)
         self._until = asyncio.get_running_loop().time() + seconds
 
-    async def list(self, kind: Any, namespace: str, label_selector: str) -> list[Any]:
+    async def list(self, kind: Any, namespace: str = "", **selectors: str) -> list[Any]:
         if asyncio.get_running_loop().time() < self._until:
             raise Unavailable("connection refused")
-        return await super().list(kind, namespace, label_selector)
+        return await super().list(kind, namespace, **selectors)
 
 
 @pytest.mark.looptime
@@ -129,6 +133,21 @@ async def test_bluetoothd_waits_until_the_api_server_has_returned_the_bonds(
     await restoring
     assert (config.bluetooth / RADIO.colons / PAD.colons / "info").exists()
     assert (config.bluetooth / "restored").exists()
+
+
+@pytest.mark.parametrize(
+    ("node", "plugged_in", "expected"),
+    [("node-1", [], {RADIO}), ("node-2", [], set()), ("node-1", [PAD], {RADIO, PAD})],
+    ids=["last seen here", "none", "and one that is new here"],
+)
+def test_a_pod_gets_the_bonds_of_its_own_radios_only(
+    build: Any, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, node, plugged_in, expected
+) -> None:
+    api = SecretsApi(secret(build), secret(build, PAD))
+    monkeypatch.setattr(Api, "connect", AsyncMock(return_value=api))
+    monkeypatch.setattr(restore, "kernel_adapters", lambda: [Mock(address=a) for a in plugged_in])
+    asyncio.run(restore.restore_in_pod(Config(node=node, bluetooth=tmp_path)))
+    assert {Address(path.parents[1].name) for path in tmp_path.rglob("info")} == expected
 
 
 def test_while_bluetoothd_runs_nothing_is_restored(

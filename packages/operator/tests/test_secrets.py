@@ -88,11 +88,11 @@ def test_a_device_that_is_paired_again_on_another_radio_replaces_its_secret(buil
         device=device,
         adapter=radio,
         bond_files={(OTHER_RADIO, PAD): bond("1")},
-        cluster=build.cluster(bonds=[build.stored(files=WHOLE)], requests=[request]),
+        cluster=build.cluster(bonds=[build.stored(files=WHOLE, request="")], requests=[request]),
         windows=build.window(paired=PAD),
     )
     assert saved(world) == [
-        StoredBond(OTHER_RADIO, PAD, bond("1"), (build.pad_node,), "games", "uid-pad")
+        StoredBond(OTHER_RADIO, PAD, bond("1"), (build.pad_node,), "games", "uid-pad", pairing=7)
     ]
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -14,10 +14,9 @@ from bluetooth_operator import names
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import parse_secret
-from bluetooth_operator.kinds.form import render
+from bluetooth_operator.kinds.form import MalformedObject, render
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
-from bluetooth_operator.observe.objects import TypedObjects
 from bluetooth_operator.plan.actions import WriteStatus
 from bluetooth_operator.plan.whole import Plan, plan
 from bluetooth_operator.world import Cluster, World
@@ -31,9 +30,11 @@ PAD = "a0-ab-51-33-b7-12"
 
 def typed(parse: Any, objects: list[Any]) -> list[Any]:
     """The objects as the operator reads them from a reflector."""
-    items = {str(number): raw for number, raw in enumerate(objects)}
-    reflector = SimpleNamespace(items=items, resource=SimpleNamespace(kind="Object"))
-    return list(TypedObjects(reflector, parse).values())  # type: ignore[arg-type]
+    values = []
+    for raw in objects:
+        with suppress(MalformedObject):
+            values.append(parse(raw))
+    return values
 
 
 def cluster_of(

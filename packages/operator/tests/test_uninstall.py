@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import ANY
 
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
@@ -15,8 +16,8 @@ from bluetooth_operator.plan.actions import (
 from bluetooth_operator.plan.whole import plan
 from bluetooth_operator.world import Uninstall
 
-RELEASE_ADAPTER = RemoveFinalizer(ADAPTERS, "04-4a-69-66-92-27", ())
-RELEASE_PERIPHERAL = RemoveFinalizer(PERIPHERALS, "a0-ab-51-33-b7-12", ())
+RELEASE_ADAPTER = RemoveFinalizer(ADAPTERS, ANY, "bluetooth.liken.sh/adapter-present")
+RELEASE_PERIPHERAL = RemoveFinalizer(PERIPHERALS, ANY, "bluetooth.liken.sh/unpair")
 PERIPHERAL = frozenset({"uid-peripheral"})
 CHECK = CheckUninstall(PERIPHERAL)
 

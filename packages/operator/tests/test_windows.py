@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator
 from dataclasses import replace
 from typing import Any
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator.act.windows import Windows
@@ -21,6 +22,7 @@ RADIO, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")
 OTHER = Address("A0:AB:51:33:B7:13")
 HCI0 = "/org/bluez/hci0"
 OPEN = DesiredWindow("uid-1", "games", RADIO)
+TICKETS = Mock(take=AsyncMock())
 
 
 @pytest.fixture
@@ -41,7 +43,7 @@ async def agent(client: Client) -> AsyncIterator[AgentRegistration]:
 
 @pytest.fixture
 async def windows(client: Client, agent: AgentRegistration) -> AsyncIterator[Windows]:
-    windows = Windows(client, agent, lambda: None)
+    windows = Windows(client, agent, TICKETS, lambda: None)
     yield windows
     await windows.stop()
 
@@ -114,7 +116,7 @@ async def test_a_failed_pairing_has_a_reason_and_is_tried_again(
     client: Client, agent: Any, fake_bluez: FakeBluez, outcomes: list[str], reason: Reason
 ) -> None:
     states: list[WindowState] = []
-    observed = Windows(client, agent, lambda: states.append(observed.states()["uid-1"]))
+    observed = Windows(client, agent, TICKETS, lambda: states.append(observed.states()["uid-1"]))
     fake_bluez.peers.append(Peer(PAD, outcomes=list(outcomes)))
     observed.set_desired([replace(OPEN, device=PAD)])
     await asyncio.sleep(90)
@@ -178,7 +180,7 @@ async def test_a_device_that_asks_nothing_is_paired_at_once(
         prompt = observed.states()["uid-1"].prompt
         prompts.extend([prompt.code] if prompt else [])
 
-    observed = Windows(client, agent, changed)
+    observed = Windows(client, agent, TICKETS, changed)
     fake_bluez.peers.append(Peer(PAD, class_of_device=class_, agent_calls=calls))
     observed.set_desired([replace(OPEN, device=PAD)])
     await asyncio.sleep(20)
@@ -288,7 +290,7 @@ async def test_each_change_wakes_the_loop(
     client: Client, agent: Any, fake_bluez: FakeBluez
 ) -> None:
     states: list[WindowState] = []
-    announced = Windows(client, agent, lambda: states.append(announced.states()["uid-1"]))
+    announced = Windows(client, agent, TICKETS, lambda: states.append(announced.states()["uid-1"]))
     fake_bluez.peers.append(Peer(PAD))
     announced.set_desired([replace(OPEN, device=PAD)])
     await asyncio.sleep(30)

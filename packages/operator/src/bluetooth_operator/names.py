@@ -23,6 +23,8 @@ ADAPTER_LABEL = f"{GROUP}/adapter"
 # On a bond Secret: the namespace and the UID of the PairingRequest for which the bond was made.
 NAMESPACE_LABEL = f"{GROUP}/namespace"
 REQUEST_ANNOTATION = f"{GROUP}/request"
+# On a bond Secret: the number of the pairing whose keys it has; see bonds/standing.py.
+PAIRING_ANNOTATION = f"{GROUP}/pairing"
 # On an encrypted bond Secret: the name of the key, so that a selector finds those with an old key.
 KEY_LABEL = f"{GROUP}/key"
 # On a bond Secret and on a Lease: see kinds/formats.py.
@@ -38,6 +40,11 @@ TAINT_NODE_MOVED = f"{DRIVER}/node-moved"
 # On the Lease of each operator: what selects it, and the radios of its node.
 OPERATOR_LABEL = ("app.kubernetes.io/name", "bluetooth-operator")
 ADAPTERS_ANNOTATION = f"{GROUP}/adapters"
+# Operators of 0.1.0 take the first name among the Leases for the leader's. This one comes before
+# those of nodes, so none of them leads while it is renewed.
+LEADER_LEASE = "0--leader"
+# On an Adapter, by the leader: the other nodes that have a radio with the same address.
+ALSO_ON_ANNOTATION = f"{GROUP}/also-on"
 
 # The directory with the socket of the container media-bus. A claim mounts it at the same path.
 BUS_DIRECTORY = "/var/run/bluetooth.liken.sh/dbus"

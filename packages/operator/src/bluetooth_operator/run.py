@@ -30,8 +30,9 @@ from .act.node_events import NodeEvents
 from .act.presence import Presence
 from .act.reconciler import Reconciler
 from .act.relay import RelayConnection
-from .act.restorer import Restorer
 from .act.services import supervise
+from .act.storage import BLUETOOTHD_START, BondStorage
+from .act.tickets import Tickets
 from .act.windows import Windows
 from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
@@ -44,8 +45,6 @@ from .observe.rfkill import with_blocks
 from .observe.sources import Sources
 from .plan.whole import Plan
 from .world import World
-
-BLUETOOTHD_START = 10.0  # seconds; on a Raspberry Pi it needs about one
 
 
 class Wakeup:
@@ -116,36 +115,66 @@ async def run(config: Config) -> None:
             SlicePublisher(api, names.DRIVER, config.node, recorder=measurements.recorder)
         )
         store = ObservedStore(config, wakeup)
+        objects = Objects(api, config.node, config.namespace, wakeup, keyring)
+
+        def observe() -> World:
+            return sources.observe()
+
+        def relist() -> None:
+            objects.relist()
+            slices.relist()
+
         # The plugin is started last, because its handler reads `sources`, which is created below.
-        recorder = PluginRecorder(measurements.recorder, wakeup)
-        plugin = _plugin(config, api, store, recorder, lambda: sources.observe())
-        actor = Actor(api, bluez, plugin.update_claim, config.namespace, keyring)
+        handler = ControllerHandler(observe, wakeup)
+        plugin = _plugin(config, api, store, PluginRecorder(measurements.recorder, wakeup), handler)
+        presence = Presence(
+            api, config.namespace, config.node, lambda: _radios(bluez.state), wakeup, relist
+        )
+        storage = BondStorage(config.bluetooth, bluez)
+        actor = Actor(
+            api, bluez, plugin.update_claim, storage, presence.leadership, config.namespace, keyring
+        )
         reconciler = Reconciler(
-            executor=Executor(measurements.executing(actor.execute), wakeup),
-            windows=Windows(bluez, agent, wakeup),
+            executor=Executor(measurements.executing(actor.execute), wakeup, relist),
+            windows=Windows(bluez, agent, Tickets(api, storage.ledger, observe, relist), wakeup),
             relay=RelayConnection(str(config.relay), wakeup),
             slices=slices,
-            restorer=Restorer(config.bluetooth),
+            storage=storage,
             events=NodeEvents(api, config.node),
         )
-        presence = Presence(
-            api, config.namespace, config.node, lambda: _radios(bluez.state), wakeup
-        )
         batteries = Batteries(lambda: bluez.state, wakeup)
-        sources = _sources(
-            config, api, keyring, bluez, store, reconciler, actor, presence, batteries, wakeup
+        sources = Sources(
+            node=config.node,
+            namespace=config.namespace,
+            bluez=lambda: with_blocks(bluez.state),
+            relay=lambda: reconciler.relay.observed,
+            windows=reconciler.windows.states,
+            operators=lambda: presence.leadership.operators,
+            batteries=lambda: batteries.charge,
+            dropped_fields=lambda: frozenset(slices.publication.dropped_fields),
+            uninstall=lambda: actor.uninstall,
+            refusal=lambda: _text(config.refused),
+            ledger=lambda: storage.ledger.value,
+            is_loading=lambda: storage.is_loading,
+            is_connected=lambda: presence.is_connected,
+            failures=reconciler.executor.failures,
+            awaited=handler.awaited,
+            objects=objects,
+            bonds=BondFiles(config.bluetooth, lambda: bluez.state, wakeup),
+            claims=store,
+            bond_key=keyring.current,
         )
+        stack.push_async_callback(sources.stop)
         stack.push_async_callback(reconciler.stop)
-        stack.callback(bluez.subscribe(wakeup))
-        stack.callback(bluez.subscribe(presence.follow))
-        stack.callback(bluez.subscribe(batteries.follow))
-        await enter(sources.following(wakeup))
+        for subscriber in (wakeup, presence.follow, batteries.follow):
+            stack.callback(bluez.subscribe(subscriber))
         loop = Loop(
-            measurements.observing(sources.observe),
-            _reporting(config, reconciler, sources.objects, plugin),
+            measurements.observing(observe),
+            _reporting(config, reconciler, objects, plugin),
             measurements.measure_pass,
         )
         wakeup.wake = loop.wake
+        observe()  # starts the watches
         await enter(plugin)
         await _run_services(loop, bluez, presence, reconciler.relay, batteries)
 
@@ -176,36 +205,6 @@ def _reporting(
     return apply
 
 
-def _sources(
-    config: Config,
-    api: Api,
-    keyring: Keyring,
-    bluez: Client,
-    store: Store,
-    reconciler: Reconciler,
-    actor: Actor,
-    presence: Presence,
-    batteries: Batteries,
-    wakeup: Wakeup,
-) -> Sources:
-    return Sources(
-        node=config.node,
-        namespace=config.namespace,
-        bluez=lambda: with_blocks(bluez.state),
-        relay=lambda: reconciler.relay.observed,
-        windows=reconciler.windows.states,
-        operators=lambda: presence.operators,
-        batteries=lambda: batteries.charge,
-        dropped_fields=lambda: frozenset(reconciler.slices.publication.dropped_fields),
-        uninstall=lambda: actor.uninstall,
-        refusal=lambda: _text(config.refused),
-        objects=Objects(api, config.namespace, keyring),
-        bonds=BondFiles(config.bluetooth, lambda: bluez.state, wakeup),
-        claims=store,
-        bond_key=keyring.current,
-    )
-
-
 def _text(path: Path) -> str:
     """The text of a file, empty if it does not exist."""
     try:
@@ -215,14 +214,14 @@ def _text(path: Path) -> str:
 
 
 def _plugin(
-    config: Config, api: Api, store: Store, recorder: Recorder, observe: Callable[[], World]
+    config: Config, api: Api, store: Store, recorder: Recorder, handler: ControllerHandler
 ) -> Plugin:
     # A new name for each process: the kubelet waits up to two minutes before it tries a socket
     # again that did not answer (pkg/kubelet/pluginmanager/reconciler, Kubernetes 1.37).
     unique = str(uuid.uuid4())
     folders = {"plugins": config.plugins, "registry": config.registry}
     environment = NodeEnvironment(api, config.node, config.kubelet, config.cdi, unique, **folders)
-    return Plugin(environment, names.DRIVER, ControllerHandler(observe), store, recorder=recorder)
+    return Plugin(environment, names.DRIVER, handler, store, recorder=recorder)
 
 
 async def _run_services(

@@ -5,8 +5,10 @@ Every source can be unavailable and says so: `bluez.available`, `relay` None, `c
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import wraps
+from typing import Any, TypeVar, cast
 
 from bluezclient import Adapter, Address, Prompt, SeenDevice, State
 from uinputrelay import NodeState, Observed, PeripheralState
@@ -14,6 +16,7 @@ from uinputrelay import NodeState, Observed, PeripheralState
 from .claims.prepared import PreparedController
 from .kinds.adapter import Adapter as AdapterObject
 from .kinds.bond_secret import StoredBond
+from .kinds.ledger import BondKey, Ledger
 from .kinds.pairing_request import PairingRequest
 from .kinds.peripheral import Peripheral
 from .kinds.reasons import Reason
@@ -52,12 +55,21 @@ class WindowState:
 
 @dataclass(frozen=True, slots=True)
 class Cluster:
-    """The Kubernetes objects, once each kind has been listed; the requests oldest first."""
+    """The Kubernetes objects that this operator watches; the requests oldest first.
+
+    `radios` are those whose objects are included, None for all. The Secret or the Peripheral of an
+    `unread` device may exist although it is not included yet. `is_whole`: all objects of other
+    nodes are included, except their Secrets. `is_stale`: the objects are being listed again.
+    """
 
     adapters: Mapping[Address, AdapterObject] = field(default_factory=dict)
     peripherals: Mapping[Address, Peripheral] = field(default_factory=dict)
     requests: tuple[PairingRequest, ...] = ()
     bonds: Mapping[Address, StoredBond] = field(default_factory=dict)
+    radios: frozenset[Address] | None = None
+    unread: frozenset[Address] = frozenset()
+    is_whole: bool = True
+    is_stale: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,18 +83,35 @@ class Uninstall:
     active: bool = False
 
 
-BondKey = tuple[Address, Address]  # of the radio and of the device
+_Function = TypeVar("_Function", bound=Callable[..., object])
+
+
+def derived(function: _Function) -> _Function:
+    """Compute a function of a World only once for each World."""
+
+    @wraps(function)
+    def once(world: World) -> object:
+        if function not in world._derived:
+            world._derived[function] = function(world)
+        return world._derived[function]
+
+    return cast("_Function", once)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class World:
     """One instant. `now` is in seconds since the epoch.
 
-    `bond_files` are the complete bonds on this node's disk, `windows` the pairing windows by the
-    UID of their request. `claimed_buses` are the radios whose media buses are in a prepared claim.
+    `bond_files` are the complete bonds on this node's disk, and `changing_files` what is there of
+    all others. `storage_problem` says why that disk cannot be written. `windows` are the pairing
+    windows by the UID of their request. `claimed_buses` are the radios whose media buses are in a
+    prepared claim, and `awaited` the names of the devices that the kubelet has asked for in vain.
     `corrupt_files` are the CDI files that cannot be parsed, so that their devices are unknown.
-    `operators` are the nodes with a running operator, and the radios of each; None until they are
-    known. `taints_kept`: the API server keeps device taints.
+    `operators` are the nodes with a running operator, and the radios of each; None unless this
+    operator is the leader. `taints_kept`: the API server keeps device taints.
+    `is_connected`: the last renewal of the Lease has reached the API server.
+    `is_loading`: bluetoothd is being restarted to load bonds.
+    `failures`: the error of each action that keeps failing, by its target.
     `batteries`: the charge of connected devices, in percent, that only the kernel knows.
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
@@ -95,6 +124,13 @@ class World:
     relay: Observed | None = None
     cluster: Cluster | None = None
     bond_files: Mapping[BondKey, Mapping[str, bytes]] = field(default_factory=dict, repr=False)
+    changing_files: Mapping[BondKey, Mapping[str, bytes]] = field(default_factory=dict, repr=False)
+    ledger: Ledger = field(default_factory=Ledger)
+    storage_problem: str = ""
+    is_loading: bool = False
+    is_connected: bool = True
+    failures: Mapping[str, str] = field(default_factory=dict)
+    awaited: frozenset[str] = frozenset()
     prepared: tuple[PreparedController, ...] = ()
     claimed_buses: frozenset[Address] = frozenset()
     corrupt_files: tuple[str, ...] = ()
@@ -105,6 +141,7 @@ class World:
     uninstall: Uninstall = Uninstall()
     refusal: str = ""
     bond_key: str = ""
+    _derived: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @property
     def objects(self) -> Cluster:
@@ -123,18 +160,29 @@ class World:
         )
 
     @property
+    def is_stale(self) -> bool:
+        """Whether the objects may be outdated by more than a moment."""
+        return not self.is_connected or self.objects.is_stale
+
+    @property
     def is_leader(self) -> bool:
         """Whether this operator acts for radios that no operator serves."""
-        return bool(self.operators) and self.node == min(self.operators or ())
+        return self.operators is not None and self.objects.is_whole
 
+    @derived
     def radios(self) -> Mapping[Address, Adapter]:
         """The radios that bluetoothd shows now and that this operator serves."""
-        in_use = self.radios_in_use()
+        unserved = self.radios_in_use() | self.unread_radios()
         return {
             radio.address: radio
             for radio in self.bluez.adapters.values()
-            if radio.address not in in_use
+            if radio.address not in unserved
         }
+
+    def unread_radios(self) -> frozenset[Address]:
+        """The radios that have just appeared, so that their objects are not listed yet."""
+        present = frozenset(radio.address for radio in self.bluez.adapters.values())
+        return present - (present if self.objects.radios is None else self.objects.radios)
 
     def radios_in_use(self) -> frozenset[Address]:
         """Radios of this node whose addresses belong to radios of other nodes.
@@ -142,36 +190,51 @@ class World:
         Some cheap radios all have the same address. The first one is served, until it is unplugged
         or its operator is gone.
         """
-        radios = {radio.address for radio in self.bluez.adapters.values()}
+        adapters = (self.objects.adapters.get(r.address) for r in self.bluez.adapters.values())
         return frozenset(
-            address
-            for address, adapter in self.objects.adapters.items()
-            if address in radios
-            and adapter.status.node not in ("", self.node)
-            and not adapter.status.removed
-            and not self.is_gone(adapter.status.node)
+            adapter.address
+            for adapter in adapters
+            if adapter and adapter.status.node != self.node and not adapter.status.is_free
         )
 
-    def is_gone(self, node: str) -> bool:
-        """Whether the operator of a node has stopped, or the whole node."""
-        return self.operators is not None and node not in self.operators
+    @derived
+    def last_nodes(self) -> Mapping[Address, str]:
+        """The node where each radio was last seen. Without an Adapter, its Peripherals say it."""
+        peripherals = self.objects.peripherals.values()
+        return {
+            **{known.adapter: known.status.node for known in peripherals if known.adapter},
+            **{address: known.status.node for address, known in self.objects.adapters.items()},
+        }
 
-    def abandoned_adapters(self) -> frozenset[Address]:
-        """The radios whose operators are gone, if this operator is the leader."""
-        return frozenset(
-            address
-            for address, adapter in self.objects.adapters.items()
-            if self.is_leader and self.is_gone(adapter.status.node) and address not in self.radios()
-        )
-
+    @derived
     def owned_adapters(self) -> frozenset[Address]:
         """The radios that this operator serves: those of this node, plugged in or unplugged."""
-        last_seen_here = {
-            address
-            for address, adapter in self.objects.adapters.items()
-            if adapter.status.node == self.node
+        watched = self.last_nodes() if self.objects.radios is None else self.objects.radios
+        last_seen_here = (radio for radio in watched if self.last_nodes().get(radio) == self.node)
+        return frozenset((*last_seen_here, *self.radios()))
+
+    @derived
+    def abandoned_adapters(self) -> Mapping[Address, str]:
+        """The radios whose operators are gone, with their nodes, if this operator is the leader."""
+        return {
+            radio: node
+            for radio, node in (self.last_nodes().items() if self.is_leader else ())
+            if node not in (self.operators or ())
+            and radio not in self.owned_adapters()
+            and (node or not self.nodes_with(radio))
         }
-        return frozenset(last_seen_here | set(self.radios()))
+
+    def nodes_with(self, radio: Address) -> Sequence[str]:
+        """The nodes that have a radio with this address; only the leader knows them."""
+        return self._nodes_by_radio().get(radio, ())
+
+    @derived
+    def _nodes_by_radio(self) -> Mapping[Address, Sequence[str]]:
+        nodes: dict[Address, list[str]] = {}
+        for node, radios in (self.operators or {}).items():
+            for radio in radios:
+                nodes.setdefault(radio, []).append(node)
+        return nodes
 
     def window_of(self, request: PairingRequest) -> WindowState:
         """The pairing window of a request as it is; an empty one while it is not open."""

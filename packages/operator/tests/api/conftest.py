@@ -20,7 +20,7 @@ from bluetooth_operator.run import run
 from bluezclient import Address
 from bluezclient.testing import FakeBluez, Peer
 from dbus_fast.aio import MessageBus
-from draplugin.kube import NODES, RESOURCESLICES, SECRETS, Api, NotFound, Object, Resource
+from draplugin.kube import LEASES, NODES, RESOURCESLICES, SECRETS, Api, NotFound, Object, Resource
 from draplugin.testing.kubelet import FakeKubelet
 from uinputrelay import AbsInfo, DesiredState, NodeState, Observed, PeripheralState, Snapshot
 from uinputrelay.daemon import Daemon
@@ -250,5 +250,7 @@ async def clean(api: Api) -> None:
             await api.delete(resource, name, where)
     for item in await api.list(SECRETS, NAMESPACE):
         await api.delete(SECRETS, item["metadata"]["name"], NAMESPACE)
+    for item in await api.list(LEASES, NAMESPACE):
+        await api.delete(LEASES, item["metadata"]["name"], NAMESPACE)
     for item in await api.list(RESOURCESLICES):
         await api.delete(RESOURCESLICES, item["metadata"]["name"])

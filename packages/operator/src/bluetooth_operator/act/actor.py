@@ -9,25 +9,21 @@ from typing import assert_never, cast
 
 from bluezclient import Client
 from draplugin import Prepared
-from draplugin.kube import CRDS, NAMESPACES, RESOURCECLAIMS, SECRETS, Api, NotFound
+from draplugin.kube import CRDS, NAMESPACES, RESOURCECLAIMS, Api, NotFound
 
 from ..bonds.encryption import NO_KEYS, Keyring
 from ..claims.prepared import ADDRESS, device_nodes, record
-from ..kinds.bond_secret import secret_manifest
-from ..kinds.form import RawObject, render
+from ..kinds.form import RawObject
 from ..kinds.metadata import parse_metadata
 from ..kinds.resources import ADAPTERS, PERIPHERALS
 from ..plan.actions import (
     Action,
-    Adopt,
     ApiCall,
     BluezCall,
     CheckUninstall,
-    Delete,
     Disconnect,
-    RemoveFinalizer,
-    RepairStatus,
-    SaveBond,
+    IfAbandoned,
+    LoadBonds,
     SetAdapterAlias,
     SetBlocked,
     SetDeviceAlias,
@@ -36,12 +32,15 @@ from ..plan.actions import (
     SetTrusted,
     Unpair,
     UpdateClaimNodes,
-    WriteStatus,
+    Witness,
     log_keys,
 )
 from ..plan.events import Event
 from ..world import Uninstall
+from .api_calls import ApiCalls
 from .event_recorder import EventRecorder, regarding
+from .leadership import Leadership
+from .storage import BondStorage
 
 _log = logging.getLogger(__name__)
 
@@ -60,26 +59,35 @@ class Actor:
         api: Api,
         bluez: Client,
         update_claim: UpdateClaim,
+        storage: BondStorage,
+        leadership: Leadership,
         namespace: str,
         keyring: Keyring = NO_KEYS,
     ) -> None:
         self._api, self._bluez, self._namespace = api, bluez, namespace
-        self._update_claim = update_claim
-        self._keyring = keyring
+        self._update_claim, self._storage, self._leadership = update_claim, storage, leadership
         self._events = EventRecorder(api)
+        self._calls = ApiCalls(api, namespace, keyring, self._events)
         self.uninstall = Uninstall()
 
     async def execute(self, action: Action) -> None:
         """Execute one action; raises what the call raises."""
         match action:
-            case (
-                Adopt() | WriteStatus() | RepairStatus() | SaveBond() | Delete() | RemoveFinalizer()
-            ):
-                await self._call_api(action)
+            case IfAbandoned(inner, adapter, node):
+                if await self._leadership.is_abandoned(node, adapter):
+                    await self._calls.check_node(action)
+                    await self.execute(inner)
+                return
+            case LoadBonds(bonds):
+                for bond in bonds:
+                    await self._calls.check(Witness.secret(bond))
+                await self._storage.load(bonds)
             case CheckUninstall(deleted):
                 self.uninstall = Uninstall(deleted, await self._is_being_uninstalled())
             case UpdateClaimNodes():
                 await self._update_claim_nodes(action)
+            case _ if isinstance(action, ApiCall):
+                await self._calls.execute(action)
             case _:
                 await self._call_bluez(action)
         _log.info("done: %s", action.target, extra=log_keys(action))
@@ -93,40 +101,6 @@ class Actor:
             return True  # a kind without objects is gone at once, while the other one still waits
         found.append(await self._api.get(NAMESPACES, self._namespace))
         return any(parse_metadata(cast("RawObject", raw)).deleting for raw in found)
-
-    async def _call_api(self, action: ApiCall) -> None:
-        api = self._api
-        match action:
-            case Adopt(resource, name, finalizer, labels):
-                metadata = {"name": name, "labels": dict(labels), "finalizers": [finalizer]}
-                await api.apply(resource, {"metadata": metadata, "spec": {}})
-            case WriteStatus(resource, metadata, status, events):
-                place = {"name": metadata.name}
-                if metadata.namespace:
-                    place["namespace"] = metadata.namespace
-                await api.apply_status(resource, {"metadata": place, "status": render(status)})
-                about = regarding(resource, metadata.name, metadata.namespace, metadata.uid)
-                await self._events.record(about, events)
-            case RepairStatus(resource, known, members):
-                repair = {
-                    "metadata": {"resourceVersion": known.resource_version},
-                    "status": members,
-                }
-                namespace = known.namespace or None
-                await api.patch(resource, known.name, repair, namespace, subresource="status")
-            case SaveBond(bond):
-                manifest = secret_manifest(bond, self._namespace)
-                await api.apply(SECRETS, self._keyring.encrypt(bond, manifest))
-            case Delete(resource, name, namespace, uid):
-                await api.delete(resource, name, namespace, uid=uid)
-            case RemoveFinalizer(resource, name, remaining):
-                try:
-                    patch = {"metadata": {"finalizers": list(remaining)}}
-                    await api.patch(resource, name, patch)
-                except NotFound:
-                    return
-            case _:
-                assert_never(action)
 
     async def _call_bluez(self, call: BluezCall) -> None:
         bluez = self._bluez

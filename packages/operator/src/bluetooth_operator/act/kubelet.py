@@ -1,7 +1,7 @@
 """Prepares claims for the kubelet: decides which device nodes and mounts their containers get.
 
 The claim's parameters are checked here and recorded in its CDI file. The desired state of the relay
-is derived from these files. The plugin deletes the file, so unprepare has nothing to do.
+is derived from these files.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from .. import names
 from ..claims.parameters import Parameters
 from ..claims.prepared import device_nodes, record
 from ..kinds.reasons import Reason
+from ..plan.blocking import is_untrusted
 from ..plan.devices import devices, input_classes
 from ..plan.unpairing import is_being_unpaired
 from ..world import World
@@ -28,10 +29,20 @@ REPLACEMENT_INTERVAL = 0.05  # seconds
 
 
 class ControllerHandler:
-    """The driver's half of the kubelet plugin; `observe` returns the World at this instant."""
+    """The driver's half of the kubelet plugin; `observe` returns the World at this instant.
 
-    def __init__(self, observe: Callable[[], World]) -> None:
-        self._observe = observe
+    Calls `changed` when `awaited` may have changed.
+    """
+
+    def __init__(
+        self, observe: Callable[[], World], changed: Callable[[], None] = lambda: None
+    ) -> None:
+        self._observe, self._changed = observe, changed
+        self._refused: dict[str, frozenset[str]] = {}
+
+    def awaited(self) -> frozenset[str]:
+        """The devices of refused claims. After a restart, the kubelet soon asks for them again."""
+        return frozenset[str]().union(*self._refused.values())
 
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
         """Return the devices of the claim, with the mirrors that exist now.
@@ -47,10 +58,18 @@ class ControllerHandler:
                 raise Refused(message, Reason.RELAY_ERROR)
             await asyncio.sleep(REPLACEMENT_INTERVAL)
             world = self._observe()
-        return [_prepare(world, claim, allocation) for allocation in claim.allocations]
+        try:
+            prepared = [_prepare(world, claim, allocation) for allocation in claim.allocations]
+        except Refused:
+            self._refused[claim.uid] = frozenset(each.device for each in claim.allocations)
+            self._changed()
+            raise
+        self._refused.pop(claim.uid, None)
+        return prepared
 
     async def unprepare(self, ref: ClaimRef) -> None:
-        """Do nothing: the plugin has deleted the claim's CDI file, and there is no other state."""
+        """Forget a refused claim. The plugin deletes the CDI file of a prepared one."""
+        self._refused.pop(ref.uid, None)
 
 
 def _is_used(world: World, allocation: Allocation) -> bool:
@@ -75,6 +94,9 @@ def _controller(world: World, claim: Claim, allocation: Allocation) -> Prepared:
     if is_being_unpaired(world, address):
         message = f"Controller {address} is being unpaired. Claim another controller."
         raise Refused(message, Reason.UNPAIRING)
+    if is_untrusted(world, address) and not world.claims_on(address):
+        message = f"Controller {address} is blocked. Set spec.trusted of its Peripheral to true."
+        raise Refused(message, Reason.NOT_TRUSTED)
     if world.relay is None:
         message = "The relay on this node does not answer. Its pod is probably starting."
         raise Refused(message, Reason.RELAY_UNAVAILABLE)

@@ -1,8 +1,7 @@
-"""Shows the other operators that this one runs, and finds out which of them run.
+"""Renews the node's Lease, which shows the leader that this operator runs.
 
-Each operator renews its own Lease and reads all of them. If a Lease stays the same for a minute,
-its operator has stopped, or the whole node. The times in Leases are not compared, because the
-clocks of nodes differ, and a Raspberry Pi has no real-time clock.
+A renewal also shows the operator that it can reach the API server. After one has failed, the leader
+may have acted for this node, and its watches may be dead without an error.
 """
 
 from __future__ import annotations
@@ -12,26 +11,24 @@ import logging
 import time
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
-from typing import cast
 
 from bluezclient import Address
-from draplugin.kube import LEASES, NODES, Api, ApiError, reference
+from draplugin.kube import LEASES, NODES, Api, ApiError, Unavailable, reference
 
-from .. import names
-from ..kinds.form import RawObject
-from ..kinds.lease import OperatorLease, lease_manifest, parse_lease
+from ..kinds.lease import GONE_AFTER, lease_manifest
+from .leadership import Leadership
 
 _log = logging.getLogger(__name__)
 
 RENEW_EVERY = 15.0  # seconds
-GONE_AFTER = 60.0
+# A server without power does not refuse a request. Together these are the longest time for which
+# its return is not noticed.
+TIMEOUT, RETRY_AFTER = 15.0, 5.0
 
 
 class Presence:
-    """Keeps `operators` up to date: the nodes with a running operator, and the radios of each.
-
-    It is None until it is known. `radios` returns the radios of this node. `changed` is called
-    after each change. While the API server is unavailable, nothing changes.
+    """`radios` returns the radios of this node. `changed` is called after each attempt to renew
+    that changes something, and `returned` after the first renewal that follows a failed one.
     """
 
     def __init__(
@@ -41,14 +38,16 @@ class Presence:
         node: str,
         radios: Callable[[], Iterable[Address]],
         changed: Callable[[], None],
+        returned: Callable[[], None],
     ) -> None:
         self._api, self._namespace, self._node = api, namespace, node
-        self._radios, self._changed = radios, changed
+        self._radios, self._changed, self._returned = radios, changed, returned
         self._owner: Mapping[str, str] | None = None
         self._renewed: frozenset[Address] = frozenset()
         self._due = asyncio.Event()
-        self._read_first: dict[OperatorLease, float] = {}
-        self.operators: Mapping[str, frozenset[Address]] | None = None
+        self._was_away = False
+        self.leadership = Leadership(api, namespace, node, changed)
+        self.is_connected = False
 
     def follow(self, *_: object) -> None:
         """Renew the Lease immediately if the radios have changed; a subscriber of bluetoothd."""
@@ -56,39 +55,43 @@ class Presence:
             self._due.set()
 
     async def run(self) -> None:
-        """Renew and read until cancelled."""
+        """Renew until cancelled."""
         while True:
             self._due.clear()
             try:
                 await self._renew()
-                self._update(await self._read())
-            except ApiError as error:
-                _log.debug("leases: %s", error)
-                # The other operators could not renew their Leases either.
-                self._read_first.clear()
+            except (ApiError, TimeoutError) as error:
+                await asyncio.sleep(self._failed(error))
+                continue
             with suppress(TimeoutError):
-                await asyncio.wait_for(self._due.wait(), RENEW_EVERY)
+                async with asyncio.timeout(RENEW_EVERY):
+                    await self._due.wait()
 
     async def _renew(self) -> None:
-        if self._owner is None:
-            self._owner = reference(await self._api.get(NODES, self._node))
-        self._renewed = frozenset(self._radios())
-        lease = lease_manifest(self._owner, self._renewed, self._namespace, time.time(), GONE_AFTER)
-        await self._api.apply(LEASES, lease)
+        now, self._renewed = time.time(), frozenset(self._radios())
+        async with asyncio.timeout(TIMEOUT):
+            self._owner = self._owner or reference(await self._api.get(NODES, self._node))
+            lease = lease_manifest(self._owner, self._renewed, self._namespace, now)
+            await self._api.apply(LEASES, lease)
+            self._set_connected(True)
+            await self.leadership.step(self._owner, now)
 
-    async def _read(self) -> list[OperatorLease]:
-        selector = "=".join(names.OPERATOR_LABEL)
-        found = await self._api.list(LEASES, self._namespace, label_selector=selector)
-        return [parse_lease(cast("RawObject", raw)) for raw in found]
+    def _failed(self, error: ApiError | TimeoutError) -> float:
+        """Returns the seconds until the next attempt."""
+        is_away = isinstance(error, Unavailable | TimeoutError)
+        _log.log(logging.DEBUG if is_away else logging.WARNING, "leases: %r", error)
+        self._owner = None  # the Node may have been replaced
+        self.leadership.give_up()
+        # A refusal is an answer, and must not stop the operator.
+        self._set_connected(not is_away)
+        self._was_away = is_away
+        asked = error.retry_after if isinstance(error, ApiError) else None
+        return min(max(RETRY_AFTER if is_away else RENEW_EVERY, asked or 0), GONE_AFTER)
 
-    def _update(self, leases: Iterable[OperatorLease]) -> None:
-        now = asyncio.get_running_loop().time()
-        self._read_first = {lease: self._read_first.get(lease, now) for lease in leases}
-        operators = {
-            lease.node: lease.radios
-            for lease, since in self._read_first.items()
-            if now - since < GONE_AFTER
-        }
-        if operators != self.operators:
-            self.operators = operators
+    def _set_connected(self, is_connected: bool) -> None:
+        if is_connected and self._was_away:
+            self._was_away = False
+            self._returned()
+        if is_connected != self.is_connected:
+            self.is_connected = is_connected
             self._changed()

@@ -12,7 +12,7 @@ from .executor import Executor
 from .node_events import NodeEvents
 from .publication import Publication
 from .relay import RelayConnection
-from .restorer import Restorer
+from .storage import BondStorage
 from .windows import Windows
 
 
@@ -24,7 +24,7 @@ class Reconciler:
     windows: Windows
     relay: RelayConnection
     slices: SlicePublisher
-    restorer: Restorer
+    storage: BondStorage
     events: NodeEvents
     _publication: Publication = field(default_factory=Publication)
 
@@ -35,8 +35,8 @@ class Reconciler:
         self.events.set_problem(plan.problem)
         if plan.relay is not None:
             self.relay.apply(plan.relay)
-        if plan.absent_radios is not None:
-            self.restorer.apply(plan.absent_radios)
+        if plan.storage is not None:
+            self.storage.apply(plan.storage)
         return None if plan.devices is None else self._publish(plan.devices)
 
     def _publish(self, devices: tuple[Device, ...]) -> float | None:

@@ -11,6 +11,7 @@ import asyncio
 import logging
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from dataclasses import replace
 
 from bluezclient import (
@@ -24,10 +25,12 @@ from bluezclient import (
     SeenDevice,
 )
 from bluezclient.classify import kind
+from draplugin.kube import ApiError
 
 from ..kinds.reasons import Reason
 from ..plan.pairing_window import DesiredWindow
 from ..world import PairingFailure, WindowState
+from .tickets import Tickets
 
 _log = logging.getLogger(__name__)
 
@@ -44,9 +47,13 @@ class Windows:
     """The pairing windows of this operator; calls `changed` whenever the state of one changes."""
 
     def __init__(
-        self, client: Client, agent: AgentRegistration, changed: Callable[[], None]
+        self,
+        client: Client,
+        agent: AgentRegistration,
+        tickets: Tickets,
+        changed: Callable[[], None],
     ) -> None:
-        self._client, self._agent, self._changed = client, agent, changed
+        self._client, self._agent, self._tickets, self._changed = client, agent, tickets, changed
         self._windows: dict[Address, _Window] = {}
 
     def states(self) -> Mapping[str, WindowState]:
@@ -62,7 +69,7 @@ class Windows:
             self._windows.pop(adapter).task.cancel()
         for adapter, sharing in requests.items():
             if adapter not in self._windows:
-                window = _Window(self._client, self._agent, self._changed, adapter)
+                window = _Window(self._client, self._agent, self._tickets, self._changed, adapter)
                 self._windows[adapter] = window
             self._windows[adapter].set_requests(sharing)
 
@@ -82,14 +89,16 @@ class _Window:
         self,
         client: Client,
         agent: AgentRegistration,
+        tickets: Tickets,
         changed: Callable[[], None],
         adapter: Address,
     ) -> None:
         self._client, self._agent, self._changed, self._adapter = client, agent, changed, adapter
+        self._tickets = tickets
         self._requests: Mapping[str, DesiredWindow] = {}
         self._pairings: dict[str, WindowState] = {}
         self._turns: Counter[str] = Counter()
-        self._retry_at: dict[str, float] = {}
+        self._resting: set[str] = set()
         self._problem = ""
         self._seen: dict[Address, SeenDevice] = {}
         self._window: PairingWindow | None = None
@@ -179,8 +188,7 @@ class _Window:
     def _may_pair(self, uid: str) -> bool:
         """Whether the device is not paired yet, and the last attempt ended a while ago."""
         state = self._pairings.get(uid)
-        now = asyncio.get_running_loop().time()
-        return state is None or (state.failure is not None and self._retry_at[uid] <= now)
+        return state is None or (state.failure is not None and uid not in self._resting)
 
     def _is_in_pairing_mode(self, address: Address | None) -> bool:
         """Whether discovery sees the device now, and it is not connected with an older bond."""
@@ -195,18 +203,34 @@ class _Window:
         keys = {"adapter": str(request.adapter), "peripheral": str(device)}
         self._set(request, WindowState(approved=device))
         try:
+            await self._tickets.take(request, device)
+        except (ApiError, OSError) as error:
+            message = f"it was not begun, because its bond could not be saved: {error}"
+            self._failed(request, PairingFailure(Reason.BOND_NOT_SAVED, message), keys)
+            return
+        try:
             paired = await window.pair(device, deadline=PAIRING_TIMEOUT)
         except BluezError as error:
-            reason = _reason(error)
-            _log.warning("pairing %s failed: %s: %s", device, reason, error, extra=keys)
-            failure = PairingFailure(reason, str(error), error.bond_removed)
-            loop = asyncio.get_running_loop()
-            self._retry_at[request.uid] = loop.time() + RETRY_AFTER
-            loop.call_later(RETRY_AFTER, self._woken.set)
-            self._set(request, WindowState(failure=failure))
-        else:
-            _log.info("paired %s", paired.address, extra=keys)
-            self._set(request, WindowState(paired=paired.address))
+            failure = PairingFailure(_reason(error), str(error), error.bond_removed)
+            self._failed(request, failure, keys)
+            return
+        _log.info("paired %s", paired.address, extra=keys)
+        with suppress(OSError):  # the next pass writes the ledger again, and reports a failure
+            self._tickets.resolved(request, paired.address)
+        self._set(request, WindowState(paired=paired.address))
+
+    def _failed(
+        self, request: DesiredWindow, failure: PairingFailure, keys: Mapping[str, str]
+    ) -> None:
+        def retry() -> None:
+            self._resting.discard(request.uid)
+            self._woken.set()
+
+        message = "pairing %s failed: %s: %s"
+        _log.warning(message, request.device, failure.reason, failure.message, extra=keys)
+        self._resting.add(request.uid)
+        asyncio.get_running_loop().call_later(RETRY_AFTER, retry)
+        self._set(request, WindowState(failure=failure))
 
     async def _answer(self, prompt: Prompt) -> bool | str | None:
         """Answer a prompt about the device that is being paired, once the user has answered it."""

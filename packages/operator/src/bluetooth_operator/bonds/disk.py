@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import os
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 
 from bluezclient import Address, State
-from bluezclient.storage import watch_bonds
+from bluezclient.storage import read_bond, same_digests, watch_bonds
 
-from ..world import BondKey
+from ..kinds.ledger import BondKey, digests
 
 _log = logging.getLogger(__name__)
 RESTART_AFTER = 5.0  # seconds
+LEAST_BLOCKS = 4  # a bond has up to three files, and each is replaced by a copy
+
+Files = Mapping[BondKey, Mapping[str, bytes]]
 
 
 class BondFiles:
@@ -24,13 +28,35 @@ class BondFiles:
         self._files: dict[BondKey, Mapping[str, bytes]] = {}
         self._watches: dict[Address, asyncio.Task[None]] = {}
 
-    def read(self) -> Mapping[BondKey, Mapping[str, bytes]]:
-        """The files of each device that is bonded now.
+    def read(self, recheck: bool = False) -> tuple[Files, Files]:
+        """The complete files of the devices that are bonded now, and the present files of the rest.
 
-        The files of other devices are dropped, because their next bond has other keys.
+        Files count as complete only some time after their last change. With `recheck`, those of
+        an earlier pairing are recognised at once.
         """
-        self._files = {key: files for key, files in self._files.items() if self._is_bonded(*key)}
-        return dict(self._files)
+        devices = self._bluez().devices.values()
+        bonded = [(d.adapter_address, d.address) for d in devices if d.bonded and d.adapter_address]
+        self._files = {key: self._files[key] for key in bonded if key in self._files}
+        changing = {}
+        for key in bonded:
+            known = self._files.get(key)
+            if recheck or known is None:
+                bond = read_bond(self._root, *key)
+                files = bond.files if bond else {}
+                if known is None or not same_digests(digests(known), digests(files)):
+                    changing[key] = files
+        return {key: files for key, files in self._files.items() if key not in changing}, changing
+
+    def problem(self) -> str:
+        """Why bluetoothd cannot write its files; empty if it can."""
+        try:
+            volume = os.statvfs(self._root)
+        except OSError as error:
+            return f"{self._root} cannot be used: {error.strerror}"
+        if volume.f_flag & os.ST_RDONLY:
+            return f"{self._root} is read-only"
+        is_full = volume.f_blocks and volume.f_bfree < LEAST_BLOCKS
+        return f"{self._root} is full" if is_full else ""
 
     def _is_bonded(self, adapter: Address, device: Address) -> bool:
         known = self._bluez().device(device, adapter)

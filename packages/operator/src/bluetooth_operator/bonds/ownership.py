@@ -1,6 +1,6 @@
 """Decides which bonds belong to the operator, and which controllers it therefore serves.
 
-A bond belongs to the operator if a Secret, a Peripheral or an open PairingRequest names it.
+A bond belongs to the operator if a Secret or a Peripheral names it, or if it was just made.
 bluetoothd can have other, foreign bonds: those made before the operator was installed, and those of
 devices that paired without approval. Kernels older than autumn 2024 accept a Just Works pairing
 without asking the agent.
@@ -12,12 +12,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from bluezclient import Address, Device
-from bluezclient.storage import Bond, same_pairing
 
 from ..kinds.bond_secret import StoredBond
-from ..kinds.metadata import parse_address
+from ..kinds.ledger import BondKey
 from ..kinds.pairing_request import PairingRequest
-from ..world import World
+from ..world import World, derived
+from .standing import Standing, candidate, standings, ticket_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,41 +35,42 @@ class Controller:
         return None if self.device is None else self.device.bonded
 
 
+@derived
 def owned_bonds(world: World) -> Mapping[Address, Address | None]:
     """The bonds that belong to the operator: the radio of each device, None for any radio.
 
     A device has one bond. If it is paired again on another radio, the newest pairing counts.
     """
+    newer = (key for key, standing in standings(world).items() if standing is Standing.NEWER)
     return {
         **{address: known.adapter for address, known in world.objects.peripherals.items()},
         **{address: bond.adapter for address, bond in world.objects.bonds.items()},
-        **{
-            address: request.adapter
-            for request in world.objects.requests
-            if (address := paired_device(world, request)) is not None
-        },
+        **{key[1]: key[0] for key in sorted(newer, key=lambda key: _number(world, key))},
     }
+
+
+def _number(world: World, key: BondKey) -> int:
+    ticket = ticket_of(world, key)
+    return ticket.number if ticket else 0
 
 
 def paired_device(world: World, request: PairingRequest) -> Address | None:
     """The device whose bond was made for an open request; None while there is no such bond.
 
-    The state of the window has the device. `status.peripheral` has it too, because the window is
-    lost when the operator or bluetoothd restarts. If the operator was killed before it wrote that,
-    the bond itself shows it: see `_is_new`.
+    The ticket shows that, and later the Secret. An older bond of the device does not count, also
+    if the request had paired it and the new keys were lost with the pod.
     """
-    window = world.window_of(request)
-    address = window.bonding or window.paired or parse_address(request.status.peripheral)
-    if request.status.phase != "Open" or request.adapter is None:
+    adapter, address, metadata = request.adapter, candidate(world, request), request.metadata
+    if request.status.phase != "Open" or adapter is None or address is None:
         return None
-    if address is None and window.approved is None and request.status.holds("Pairing"):
-        address = request.device if _is_new(world, request) else None
-    stored = world.objects.bonds.get(address) if address else None
-    if stored is not None and stored.namespace not in ("", request.metadata.namespace):
+    stored, standing = world.objects.bonds.get(address), standings(world).get((adapter, address))
+    if stored is not None and stored.namespace not in ("", metadata.namespace):
         # The device advertised a private address, so only the pairing has shown whose it is.
         return None
-    device = world.bluez.device(address, request.adapter) if address else None
-    return address if device is not None and device.bonded else None
+    if standing is Standing.STORED:
+        return address if stored is not None and stored.request == metadata.uid else None
+    ticket = ticket_of(world, (adapter, address)) if standing is Standing.NEWER else None
+    return address if ticket is not None and ticket.request == metadata.uid else None
 
 
 def is_first_to_approve(world: World, request: PairingRequest) -> bool:
@@ -91,24 +92,6 @@ def is_first_to_approve(world: World, request: PairingRequest) -> bool:
     return approval(request) == min(approvals, default=None)
 
 
-def _is_new(world: World, request: PairingRequest) -> bool:
-    """Whether the bond of the approved device is newer than the approval.
-
-    An older one is in a Secret, or is a foreign bond and therefore blocked.
-    """
-    adapter, address = request.adapter, request.device
-    device = world.bluez.device(address, adapter) if address else None
-    if adapter is None or address is None or device is None or device.blocked:
-        return False
-    if not is_first_to_approve(world, request):
-        return False
-    stored, files = world.objects.bonds.get(address), world.bond_files.get((adapter, address))
-    if stored is None or stored.adapter != adapter or stored.request == request.metadata.uid:
-        return True
-    old = Bond(adapter, address, stored.files)
-    return files is not None and not same_pairing(Bond(adapter, address, files), old)
-
-
 def foreign_bonds(world: World, adapter: Address) -> tuple[Device, ...]:
     """The devices on a radio whose bonds do not belong to the operator, by address."""
     if world.cluster is None:
@@ -124,15 +107,21 @@ def foreign_bonds(world: World, adapter: Address) -> tuple[Device, ...]:
     return tuple(sorted(foreign, key=lambda device: device.address))
 
 
-def controllers(world: World) -> Iterator[Controller]:
+@derived
+def controllers(world: World) -> tuple[Controller, ...]:
     """The bonded devices that this operator serves, by address.
 
     While bluetoothd is unavailable or the radio is unplugged, the stored bonds are used instead, so
     that no controller disappears.
     """
+    return tuple(_controllers(world))
+
+
+def _controllers(world: World) -> Iterator[Controller]:
     served = world.owned_adapters()
     bonded = [device for device in world.bluez.devices.values() if device.bonded]
-    for address, radio in sorted(owned_bonds(world).items()):
+    here = (item for item in owned_bonds(world).items() if item[1] is None or item[1] in served)
+    for address, radio in sorted(here):
         devices = (device for device in bonded if device.address == address)
         device = next((dev for dev in devices if radio in (None, dev.adapter_address)), None)
         adapter = radio or (device.adapter_address if device else None)

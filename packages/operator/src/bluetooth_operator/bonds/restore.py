@@ -1,20 +1,19 @@
 """Writes the stored bonds to disk, before bluetoothd reads them.
 
-This is done once when the pod starts, and afterwards by the class `act.restorer.Restorer`. Both
-write the bonds of all radios of the cluster, because each radio can be plugged in here, and
-bluetoothd reads its bonds when it appears.
+A pod gets the bonds of the radios that the node has or had last. `plan.local_bonds` decides about
+those of a radio that appears later.
 """
 
 from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import cast
 
-from bluezclient import Address
-from bluezclient.storage import Bond, has_bluetooth_sockets, restore
+from bluezclient import Address, PermissionDenied
+from bluezclient.storage import Bond, has_bluetooth_sockets, kernel_adapters, restore
 from draplugin.kube import SECRETS, Api, ApiError, Object
 from uinputrelay.health import Health
 
@@ -22,42 +21,59 @@ from .. import names
 from ..config import Config
 from ..kinds.bond_secret import StoredBond
 from ..kinds.form import MalformedObject, RawObject
+from ..kinds.metadata import parse_metadata
+from ..kinds.resources import ADAPTERS
 from .encryption import Keyring
+from .ledger_file import LedgerFile
 
 _log = logging.getLogger(__name__)
 
-RETRY_EVERY = 5.0  # seconds
+RETRY_EVERY, LONGEST_WAIT = 5.0, 120.0  # seconds
 KERNEL_MODULE = Path("/sys/module/bluetooth")
 # bluetoothd's container waits for this file in the storage directory (deploy/base/operator.yaml).
 RESTORED = "restored"
 
 
 async def restore_in_pod(config: Config) -> None:
-    """Restore every bond if the pod is new, and then let its bluetoothd start.
+    """Restore the bonds of this node's radios if the pod is new, and then let bluetoothd start.
 
     The storage directory is as old as the pod. If only the operator's container starts again,
     bluetoothd is running and would not read new files.
     """
     restored = config.bluetooth / RESTORED
     if not restored.exists():
-        await restore_all(config, Health(config.health).report)
+        bonds = await _read(config, _secrets_of_node, Health(config.health).report)
+        write_bonds(config.bluetooth, bonds, LedgerFile(config.bluetooth))
         restored.touch()
 
 
-async def restore_all(config: Config, report: Callable[[str], None] = lambda _: None) -> None:
-    """Restore every bond. It is not an error if there are none.
+async def restore_all(config: Config) -> None:
+    """Restore the bonds of all radios, for a bluetoothd that the operator cannot restart."""
+    write_bonds(config.bluetooth, await _read(config, _all_secrets, lambda _: None), None)
+
+
+async def _read(
+    config: Config,
+    secrets: Callable[[Api, Config], Awaitable[list[Object]]],
+    report: Callable[[str], None],
+) -> list[StoredBond]:
+    """Try until the API server answers, and call `report` with each problem.
 
     bluetoothd must not start before: it reads the bonds when it starts, and without them no
-    controller works. So this tries again until the API server answers, and calls `report` with
-    the problem.
+    controller works.
     """
     _check_network()
     keyring = Keyring.read(config.bond_keys)
     async with await Api.connect(config.kubeconfig, manager=names.FIELD_MANAGER) as api:
         _log.info("reading the bonds from the Secrets in namespace %s", config.namespace)
-        bonds = list(stored_bonds(await _secrets(api, config.namespace, report), keyring))
-    for adapter in sorted({bond.adapter for bond in bonds}):
-        write_bonds(config.bluetooth, adapter, (b for b in bonds if b.adapter == adapter))
+        while True:
+            try:
+                return list(stored_bonds(await secrets(api, config), keyring))
+            except ApiError as error:
+                wait = min(max(RETRY_EVERY, error.retry_after or 0), LONGEST_WAIT)
+                _log.warning("cannot read the bonds; retrying in %.0f s: %s", wait, error)
+                report(f"The bonds cannot be read, and bluetoothd needs them to start: {error}")
+            await asyncio.sleep(wait)
 
 
 def _check_network() -> None:
@@ -65,15 +81,25 @@ def _check_network() -> None:
         _log.error("the kernel has Bluetooth, but not for this pod: set hostNetwork: true in it")
 
 
-async def _secrets(api: Api, namespace: str, report: Callable[[str], None]) -> Sequence[Object]:
-    """The Secrets with bonds, as soon as the API server returns them."""
-    while True:
-        try:
-            return await api.list(SECRETS, namespace, label_selector=names.ADAPTER_LABEL)
-        except ApiError as error:
-            _log.warning("cannot read the bonds; retrying in %.0f s: %s", RETRY_EVERY, error)
-            report(f"The bonds cannot be read, and bluetoothd needs them to start: {error}")
-        await asyncio.sleep(RETRY_EVERY)
+async def _all_secrets(api: Api, config: Config) -> list[Object]:
+    return await api.list(SECRETS, config.namespace, label_selector=names.ADAPTER_LABEL)
+
+
+async def _secrets_of_node(api: Api, config: Config) -> list[Object]:
+    """A radio that was last seen here may appear late, because it loads its firmware first."""
+    adapters = await api.list(ADAPTERS, field_selector=f"status.node={config.node}")
+    last_seen = {parse_metadata(cast("RawObject", raw)).name for raw in adapters}
+    radios = ",".join(sorted(last_seen | _plugged_in()))
+    selector = f"{names.ADAPTER_LABEL} in ({radios})"
+    return await api.list(SECRETS, config.namespace, label_selector=selector) if radios else []
+
+
+def _plugged_in() -> set[str]:
+    try:
+        return {radio.address.dashes for radio in kernel_adapters() if radio.address}
+    except (PermissionDenied, OSError) as error:
+        _log.debug("the kernel does not list its radios: %s", error)
+        return set()
 
 
 def stored_bonds(secrets: Iterable[Object], keyring: Keyring) -> Iterator[StoredBond]:
@@ -86,9 +112,19 @@ def stored_bonds(secrets: Iterable[Object], keyring: Keyring) -> Iterator[Stored
 
 
 def write_bonds(
-    root: Path, adapter: Address, stored: Iterable[StoredBond], *, keep: bool = True
+    root: Path, bonds: Sequence[StoredBond], ledger: LedgerFile | None, *, keep: bool = True
 ) -> None:
-    """Write the bonds of one radio. `keep`: bonds that are already on disk stay as they are."""
+    """Write bonds and record them. `keep`: those that are already on disk stay as they are."""
+    for adapter in sorted({bond.adapter for bond in bonds}):
+        of_radio = [bond for bond in bonds if bond.adapter == adapter]
+        written = _write_radio(root, adapter, of_radio, keep)
+        if ledger is not None:
+            ledger.write(ledger.value.with_restored(b for b in of_radio if b.device in written))
+
+
+def _write_radio(
+    root: Path, adapter: Address, stored: Iterable[StoredBond], keep: bool
+) -> frozenset[Address]:
     readable = []
     for bond in stored:
         if bond.files or not bond.problem:
@@ -109,6 +145,7 @@ def write_bonds(
         len(report.kept),
         len(report.refused),
     )
+    return report.written
 
 
 def _report(level: int, device: Address, what: str) -> None:

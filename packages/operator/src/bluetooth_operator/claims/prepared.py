@@ -71,18 +71,18 @@ class PreparedController:
         A mirror that the relay had to create again is another one, also if it has the same number.
 
         This stays true until the claim is released. Additional mirrors change nothing for the
-        claim. Without any mirror the result is False, because the relay has probably not reported
-        them yet.
+        claim. Without any mirror the relay has probably not reported them yet. Then only the record
+        counts, which has more nodes than the next container gets after they have changed.
         """
         present = {delivered(mirror) for mirror in mirrors}
         is_gone = any(not node.is_among(present) for node in self.nodes)
-        return bool(self.problem) or (bool(present) and is_gone)
+        return bool(self.problem) or (is_gone if present else len(self.nodes) > len(self.numbers))
 
     def outdated(self, mirrors: Iterable[NodeState]) -> bool:
         """Whether the next container would get other nodes than the controller's mirrors."""
-        if self.problem:
-            return False
         present = {delivered(mirror) for mirror in mirrors}
+        if self.problem or not present:
+            return False
         numbers = {(node.major, node.minor) for node in present}
         return self.moved(mirrors) and (numbers != self.numbers or not present.issubset(self.nodes))
 

@@ -7,6 +7,7 @@ from typing import Self
 
 from bluezclient import Address
 
+from .. import names
 from .conditions import Condition
 from .form import RawObject, renamed, section, status_of
 from .metadata import Metadata, address_named, parse_metadata
@@ -31,9 +32,10 @@ class AdapterStatus:
     conditions: tuple[Condition, ...] = ()
 
     @property
-    def removed(self) -> bool:
-        """Whether the radio was unplugged from `node`."""
-        return any(known.reason == Reason.ADAPTER_REMOVED for known in self.conditions)
+    def is_free(self) -> bool:
+        """Whether the radio was unplugged from `node`, or the leader has found that node gone."""
+        reasons = (Reason.ADAPTER_REMOVED, Reason.OPERATOR_GONE)
+        return not self.node or any(known.reason in reasons for known in self.conditions)
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,3 +60,14 @@ class Adapter:
         spec, problem = section(AdapterSpec, raw, "spec")
         status, malformed = status_of(AdapterStatus, raw)
         return cls(address_named(metadata), metadata, spec, status, problem, malformed)
+
+    @property
+    def adapter(self) -> Address:
+        """The radio, under the name that it has in the other kinds."""
+        return self.address
+
+    @property
+    def also_on(self) -> tuple[str, ...]:
+        """The other nodes that have a radio with this address, as the leader has found."""
+        listed = (self.metadata.annotations or {}).get(names.ALSO_ON_ANNOTATION, "")
+        return tuple(filter(None, listed.split(",")))

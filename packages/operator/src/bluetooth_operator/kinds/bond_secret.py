@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import binascii
 import json
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -21,7 +22,7 @@ from uinputrelay.model import MAX_NODES
 from .. import names
 from .form import MalformedObject, RawObject
 from .formats import FORMAT, format_problem
-from .metadata import parse_address, parse_metadata
+from .metadata import Metadata, Version, parse_address, parse_metadata
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +33,7 @@ class StoredBond:
     they are not known. `key` is the name of the key with which the Secret is encrypted, empty if it
     is not. `problem` names a part that cannot be read; the other parts are used, and the Secret is
     not written. `remedy` says what a user can do about it. `refusal` says why the keys cannot be
-    restored.
+    restored. `pairing` is the number of the pairing's ticket, 0 if it is not known.
     """
 
     adapter: Address
@@ -45,6 +46,8 @@ class StoredBond:
     problem: str = ""
     refusal: str = field(default="", compare=False)
     remedy: str = field(default="", compare=False)
+    pairing: int = 0
+    version: Version = field(default=Version(), compare=False)
 
 
 def secret_name(device: Address) -> str:
@@ -75,9 +78,20 @@ def parse_secret(raw: RawObject) -> StoredBond:
     namespace, annotations = metadata.label(names.NAMESPACE_LABEL), metadata.annotations or {}
     request = annotations.get(names.REQUEST_ANNOTATION, "")
     bond = StoredBond(adapter, device, {}, namespace=namespace, request=request)
+    bond = replace(bond, pairing=_pairing(metadata), version=metadata.version)
     if problem := format_problem(annotations.get(names.FORMAT_ANNOTATION)):
         return replace(bond, problem=problem, refusal=problem, remedy="Update the operator.")
     return _with_data(replace(bond, key=metadata.label(names.KEY_LABEL)), raw.get("data"))
+
+
+def _pairing(metadata: Metadata) -> int:
+    """A number above the Secret's own version is from a backup of another cluster, and older."""
+    texts = (
+        (metadata.annotations or {}).get(names.PAIRING_ANNOTATION, ""),
+        metadata.resource_version,
+    )
+    number, version = (int(text) if re.fullmatch("[0-9]{1,20}", text) else 0 for text in texts)
+    return number if number <= version else 0
 
 
 def _with_data(bond: StoredBond, data: object) -> StoredBond:
@@ -133,7 +147,11 @@ def secret_manifest(bond: StoredBond, namespace: str) -> dict[str, Any]:
     if bond.snapshots:
         data[names.NODES_KEY] = write_snapshots(bond.snapshots)
     labels = {names.ADAPTER_LABEL: bond.adapter.dashes, names.NAMESPACE_LABEL: bond.namespace}
-    annotations = {names.FORMAT_ANNOTATION: FORMAT, names.REQUEST_ANNOTATION: bond.request}
+    annotations = {
+        names.FORMAT_ANNOTATION: FORMAT,
+        names.REQUEST_ANNOTATION: bond.request,
+        names.PAIRING_ANNOTATION: str(bond.pairing or ""),
+    }
     return {
         "metadata": {
             "name": secret_name(bond.device),

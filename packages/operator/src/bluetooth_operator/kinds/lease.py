@@ -1,4 +1,7 @@
-"""Lease: each operator renews one, named like its node, and lists the radios of the node in it."""
+"""Lease: each operator renews one, named like its node, and lists the radios of the node in it.
+
+One more Lease names the leader.
+"""
 
 from __future__ import annotations
 
@@ -12,37 +15,50 @@ from bluezclient import Address
 from .. import names
 from .form import RawObject, renamed, section
 from .formats import FORMAT
-from .metadata import parse_address, parse_metadata
+from .metadata import Version, parse_address, parse_metadata, precondition
+
+GONE_AFTER = 60.0  # seconds without a renewal
 
 
 @dataclass(frozen=True, slots=True)
 class _Spec:
-    """The part of the spec (coordination.k8s.io/v1) that changes with each renewal."""
+    """The part of the spec (coordination.k8s.io/v1) that the operator reads."""
 
+    holder: str = renamed("holderIdentity", "")
     renew_time: str = renamed("renewTime", "")
 
 
 @dataclass(frozen=True, slots=True)
 class OperatorLease:
-    """The Lease of the operator on one node. `renewed` is a text that each renewal changes."""
+    """One Lease. `renewed` is a text that each renewal changes.
 
-    node: str
+    `elects` is false for an operator of 0.1.0, which takes no part in the election.
+    """
+
+    name: str
+    holder: str
     radios: frozenset[Address]
     renewed: str
+    elects: bool
+    version: Version
 
 
 def parse_lease(raw: RawObject) -> OperatorLease:
     """Parse a Lease. Raises MalformedObject if it has no name."""
-    metadata = parse_metadata(raw)
-    listed = (metadata.annotations or {}).get(names.ADAPTERS_ANNOTATION, "").split(",")
+    metadata, spec = parse_metadata(raw), section(_Spec, raw, "spec")[0]
+    annotations = metadata.annotations or {}
+    listed = annotations.get(names.ADAPTERS_ANNOTATION, "").split(",")
     radios = frozenset(address for text in listed if (address := parse_address(text)) is not None)
-    return OperatorLease(metadata.name, radios, section(_Spec, raw, "spec")[0].renew_time)
+    elects = names.FORMAT_ANNOTATION in annotations
+    return OperatorLease(
+        metadata.name, spec.holder, radios, spec.renew_time, elects, metadata.version
+    )
 
 
 def lease_manifest(
-    node: Mapping[str, str], radios: Iterable[Address], namespace: str, now: float, duration: float
+    node: Mapping[str, str], radios: Iterable[Address], namespace: str, now: float
 ) -> dict[str, Any]:
-    """The Lease that the operator on this node applies. `duration` is in seconds.
+    """The Lease that the operator on this node applies.
 
     `node` refers to the Node object, with which the Lease is deleted.
     """
@@ -58,7 +74,16 @@ def lease_manifest(
         },
         "spec": {
             "holderIdentity": node["name"],
-            "leaseDurationSeconds": round(duration),
+            "leaseDurationSeconds": round(GONE_AFTER),
             "renewTime": time,
         },
     }
+
+
+def leader_manifest(
+    node: Mapping[str, str], namespace: str, now: float, over: Version | None
+) -> dict[str, Any]:
+    """The Lease that makes this node the leader, if the present one has the version `over`."""
+    manifest = lease_manifest(node, (), namespace, now)
+    manifest["metadata"] |= {"name": names.LEADER_LEASE, **precondition(over)}
+    return manifest

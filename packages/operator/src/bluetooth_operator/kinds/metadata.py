@@ -11,6 +11,25 @@ from .form import MalformedObject, RawObject, renamed, section
 
 
 @dataclass(frozen=True, slots=True)
+class Version:
+    """One state of one object."""
+
+    uid: str = ""
+    resource_version: str = ""
+
+
+def precondition(over: Version | None) -> dict[str, str]:
+    """The metadata with which an apply only changes this version or, with None, only creates.
+
+    The server compares the resource version only if the object exists, and none has the version 1.
+    With a UID it creates nothing (k8s.io/apiserver pkg/endpoints/handlers/patch.go).
+    """
+    if over is None:
+        return {"resourceVersion": "1"}
+    return {"uid": over.uid, "resourceVersion": over.resource_version}
+
+
+@dataclass(frozen=True, slots=True)
 class Metadata:
     """Kubernetes' ObjectMeta. Times are RFC 3339 strings, empty if they are not set."""
 
@@ -29,6 +48,11 @@ class Metadata:
     def key(self) -> str:
         """`namespace/name`, or `name` for a cluster-wide object."""
         return f"{self.namespace}/{self.name}" if self.namespace else self.name
+
+    @property
+    def version(self) -> Version:
+        """The UID and the resource version."""
+        return Version(self.uid, self.resource_version)
 
     @property
     def deleting(self) -> bool:

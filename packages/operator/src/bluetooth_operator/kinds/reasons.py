@@ -21,6 +21,7 @@ class Reason(StrEnum):
     ADAPTER_PRESENT = "AdapterPresent"
     DEVICES_BLOCKED = "DevicesBlocked"
     ADDRESS_IN_USE = "AddressInUse"
+    BONDS_NOT_LOADED = "BondsNotLoaded"
     OPERATOR_GONE = "OperatorGone"
 
     # Any object
@@ -34,6 +35,7 @@ class Reason(StrEnum):
     BOND_REMOVED = "BondRemoved"
     BOND_INVALID = "BondInvalid"
     SAVING_BOND = "SavingBond"
+    BOND_NOT_SAVED = "BondNotSaved"
     STORED = "Stored"
     PARTLY_LOST = "PartlyLost"
     SECRET_UNREADABLE = "SecretUnreadable"  # noqa: S105 - a reason
@@ -41,6 +43,8 @@ class Reason(StrEnum):
     NO_INPUT_NODE = "NoInputNode"
     RELAY_UNAVAILABLE = "RelayUnavailable"
     RELAY_ERROR = "RelayError"
+    TOO_MANY_DEVICES = "TooManyDevices"
+    NOT_TRUSTED = "NotTrusted"
     UNPAIRING = "Unpairing"
 
     # PairingRequest that waits or listens

@@ -33,7 +33,9 @@ class BondCollector(Collector):
         )
         world = self._latest()
         if world is not None and world.cluster is not None:
-            states = Counter(map(self._is_restored, world.cluster.bonds.values()))
+            # Those of an unplugged radio are restored when it returns, at the latest.
+            bonds = (b for b in world.cluster.bonds.values() if b.adapter in world.radios())
+            states = Counter(map(self._is_restored, bonds))
             metric.add_metric(["restored"], states[True])
             metric.add_metric(["refused"], states[False])
         yield metric

@@ -2,93 +2,162 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
-from collections.abc import Callable, Iterator
-from typing import Generic, TypeVar, cast
+from collections.abc import Callable, Iterable, Iterator, Mapping, Set
+from functools import partial
+from typing import cast
 
-from draplugin.kube import SECRETS, Api, Object, Reflector
+from bluezclient import Address
+from draplugin.kube import SECRETS, Api, Object, Reflector, Resource
 
-from .. import names
 from ..bonds.encryption import NO_KEYS, Keyring
 from ..kinds.adapter import Adapter
+from ..kinds.bond_secret import StoredBond
 from ..kinds.form import MalformedObject, RawObject
 from ..kinds.pairing_request import PairingRequest
 from ..kinds.peripheral import Peripheral
 from ..kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from ..world import Cluster
+from .selections import WHOLE_CLUSTER, Selection, Value, by_name, last_seen_on, of_radio, on_node
 
 _log = logging.getLogger(__name__)
 
-Value = TypeVar("Value")
-
-
-class TypedObjects(Generic[Value]):
-    """The objects of one reflector as typed values, each parsed once for each of its versions.
-
-    An object that cannot be parsed is logged once and left out.
-    """
-
-    def __init__(self, reflector: Reflector, parse: Callable[[RawObject], Value]) -> None:
-        self.reflector = reflector
-        self._parse = parse
-        self._parsed: dict[str, tuple[Object, Value | None]] = {}
-
-    def values(self) -> Iterator[Value]:
-        """The typed values of the objects as they are now."""
-        before, self._parsed = self._parsed, {}
-        for key, raw in self.reflector.items.items():
-            known = before.get(key)
-            entry = known if known and known[0] is raw else (raw, self._try_to_parse(key, raw))
-            self._parsed[key] = entry
-            if entry[1] is not None:
-                yield entry[1]
-
-    def _try_to_parse(self, key: str, raw: Object) -> Value | None:
-        try:
-            return self._parse(cast("RawObject", raw))
-        except MalformedObject as error:
-            _log.error("%s %s is ignored: %s", self.reflector.resource.kind, key, error)
-            return None
+_IDENTITY = ("name", "namespace", "uid", "resourceVersion")
 
 
 class Objects:
-    """The objects of the operator's three kinds, and the bond Secrets in its own namespace.
+    """Watches what `selections` names, and calls `changed` after each change and each list."""
 
-    Of Peripherals and Secrets it watches only those with the label that an operator has given them.
-    They include those of other nodes. A user can pair a controller here that was paired there, and
-    then the operator has to know whose it is, and whether it is being unpaired. And one operator
-    marks the objects of nodes that no longer answer.
-    """
+    def __init__(
+        self,
+        api: Api,
+        node: str,
+        namespace: str,
+        changed: Callable[[], None],
+        keyring: Keyring = NO_KEYS,
+    ) -> None:
+        self._api, self._node, self._namespace, self._changed = api, node, namespace, changed
+        self._parsers: Mapping[Resource, Callable[[RawObject], Value]] = {
+            ADAPTERS: Adapter.parse,
+            PERIPHERALS: Peripheral.parse,
+            PAIRINGREQUESTS: PairingRequest.parse,
+            SECRETS: keyring.parse,
+        }
+        self._watches: dict[Selection, tuple[Reflector, asyncio.Task[None]]] = {}
+        self._radios: Set[Address] = frozenset()
+        self.listed = False
 
-    def __init__(self, api: Api, namespace: str, keyring: Keyring = NO_KEYS) -> None:
-        self._adapters = TypedObjects(Reflector(api, ADAPTERS), Adapter.parse)
-        peripherals = Reflector(api, PERIPHERALS, label_selector=names.ADAPTER_LABEL)
-        self._peripherals = TypedObjects(peripherals, Peripheral.parse)
-        self._requests = TypedObjects(Reflector(api, PAIRINGREQUESTS), PairingRequest.parse)
-        secrets = Reflector(api, SECRETS, namespace, label_selector=names.ADAPTER_LABEL)
-        self._secrets = TypedObjects(secrets, keyring.parse)
+    def read(self, present: Set[Address], paired: Set[Address], whole: bool) -> Cluster | None:
+        """The objects as they were last known; None until those of the node's radios are listed.
 
-    @property
-    def reflectors(self) -> tuple[Reflector, ...]:
-        """What keeps the copies up to date; the caller starts and stops them."""
-        kinds = (self._adapters, self._peripherals, self._requests, self._secrets)
-        return tuple(objects.reflector for objects in kinds)
-
-    @property
-    def listed(self) -> bool:
-        """Whether every kind has been listed."""
-        return all(reflector.synced for reflector in self.reflectors)
-
-    def read(self) -> Cluster | None:
-        """The objects as they were last known; None until every kind has been listed."""
+        This also starts and ends watches. `present` are the radios that are plugged in, `paired`
+        the devices that are being paired. With `whole`, the objects of all nodes are included.
+        """
+        # Only at the start, because each change of a Peripheral would arrive twice.
+        kinds = (ADAPTERS,) if self.listed else (ADAPTERS, PERIPHERALS)
+        of_node = [on_node(kind, self._node) for kind in kinds]
+        known = self._values([*of_node, *_of_radios(self._radios)])
+        radios = {*present, *last_seen_on(self._node, known)}
+        # At the start an Adapter is kept, since it can show that a Peripheral's node is outdated.
+        self._radios = radios if self.listed else radios | set(self._radios)
+        own = _of_radios(self._radios)
+        named = list(by_name(self._values(own), paired))
+        mine = [*of_node, *own, *(selection for _, selection in named)]
+        self._watch({*mine, *(WHOLE_CLUSTER if whole else ())})
+        self.listed = self.listed or self._are_synced(mine)
         if not self.listed:
             return None
-        return Cluster(
-            adapters={adapter.address: adapter for adapter in self._adapters.values()},
-            peripherals={known.address: known for known in self._peripherals.values()},
-            requests=tuple(sorted(self._requests.values(), key=_age)),
-            bonds={bond.device: bond for bond in self._secrets.values()},
+        listed = frozenset(radio for radio in self._radios if self._are_synced(of_radio(radio)))
+        is_whole = whole and all(self._watches[each][0].current for each in WHOLE_CLUSTER)
+        others = self._values(WHOLE_CLUSTER if is_whole else ())
+        values = _newest(self._entries(mine))
+        return _cluster(
+            [*(value for value in others if value.adapter not in listed), *values],
+            radios=listed,
+            unread=frozenset(device for device, each in named if not self._are_synced([each])),
+            is_whole=is_whole,
+            is_stale=any(r.synced and not r.current for r in (self._watches[s][0] for s in mine)),
         )
+
+    def relist(self) -> None:
+        """Doubt all copies until they are listed again."""
+        for reflector, _ in self._watches.values():
+            reflector.relist()
+
+    async def stop(self) -> None:
+        """End all watches."""
+        tasks = [task for _, task in self._watches.values()]
+        self._watch(set())
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    def _watch(self, wanted: Set[Selection]) -> None:
+        for selection in self._watches.keys() - wanted:
+            self._watches.pop(selection)[1].cancel()
+        for selection in sorted(wanted - self._watches.keys(), key=repr):
+            resource = selection.resource
+            namespace = self._namespace if resource is SECRETS else None
+            keep = partial(parse_entry, resource.kind, self._parsers[resource])
+            reflector = Reflector(
+                self._api, resource, namespace, selection.labels, selection.fields, keep=keep
+            )
+            reflector.subscribe(lambda _: self._changed())
+            reflector.subscribe_to_lists(self._changed)
+            task = asyncio.create_task(reflector.run(), name=f"watch of {resource.plural}")
+            self._watches[selection] = reflector, task
+
+    def _are_synced(self, selections: Iterable[Selection]) -> bool:
+        return all(self._watches[selection][0].synced for selection in selections)
+
+    def _entries(self, selections: Iterable[Selection]) -> Iterator[Object]:
+        for selection in selections:
+            if selection in self._watches:
+                entries = self._watches[selection][0].items.values()
+                yield from (entry for entry in entries if "value" in entry)
+
+    def _values(self, selections: Iterable[Selection]) -> Iterator[Value]:
+        return (entry["value"] for entry in self._entries(selections))
+
+
+def parse_entry(kind: str, parse: Callable[[RawObject], Value], raw: Object) -> Object:
+    """What a reflector keeps of an object. One that cannot be parsed is logged and has no value."""
+    metadata = {name: raw["metadata"][name] for name in _IDENTITY if name in raw["metadata"]}
+    try:
+        return {"metadata": metadata, "value": parse(cast("RawObject", raw))}
+    except MalformedObject as error:
+        _log.error("%s %s is ignored: %s", kind, metadata["name"], error)
+        return {"metadata": metadata}
+
+
+def _of_radios(radios: Iterable[Address]) -> list[Selection]:
+    return [selection for radio in sorted(radios) for selection in of_radio(radio)]
+
+
+def _newest(entries: Iterable[Object]) -> list[Value]:
+    """The values, of two versions of an object the later one last; see `Reflector.includes`."""
+    ordered = sorted(entries, key=lambda entry: int(entry["metadata"].get("resourceVersion") or 0))
+    return [entry["value"] for entry in ordered]
+
+
+def _cluster(
+    values: list[Value],
+    *,
+    radios: frozenset[Address],
+    unread: frozenset[Address],
+    is_whole: bool,
+    is_stale: bool,
+) -> Cluster:
+    requests = {v.metadata.uid: v for v in values if isinstance(v, PairingRequest)}
+    return Cluster(
+        adapters={v.address: v for v in values if isinstance(v, Adapter)},
+        peripherals={v.address: v for v in values if isinstance(v, Peripheral)},
+        requests=tuple(sorted(requests.values(), key=_age)),
+        bonds={v.device: v for v in values if isinstance(v, StoredBond)},
+        radios=radios,
+        unread=unread,
+        is_whole=is_whole,
+        is_stale=is_stale,
+    )
 
 
 def _age(request: PairingRequest) -> tuple[str, str]:

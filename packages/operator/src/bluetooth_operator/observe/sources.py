@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import AsyncIterator, Callable, Mapping
-from contextlib import AsyncExitStack, asynccontextmanager
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from bluezclient import Address, State
@@ -13,6 +11,7 @@ from uinputrelay import Observed
 
 from ..bonds.disk import BondFiles
 from ..claims.prepared import prepared_buses, prepared_controllers
+from ..kinds.ledger import Ledger
 from ..world import Uninstall, WindowState, World
 from .clock import Clock
 from .objects import Objects
@@ -32,51 +31,56 @@ class Sources:
     dropped_fields: Callable[[], frozenset[str]]
     uninstall: Callable[[], Uninstall]
     refusal: Callable[[], str]
+    ledger: Callable[[], Ledger]
+    is_loading: Callable[[], bool]
+    is_connected: Callable[[], bool]
+    failures: Callable[[], Mapping[str, str]]
+    awaited: Callable[[], frozenset[str]]
     objects: Objects
     bonds: BondFiles
     claims: Store
     bond_key: str = ""
     clock: Clock = field(default_factory=Clock)
 
-    @asynccontextmanager
-    async def following(self, changed: Callable[..., None]) -> AsyncIterator[None]:
-        """Keep the objects and the bond files up to date for as long as the block runs."""
-        async with AsyncExitStack() as stack:
-            stack.push_async_callback(self.bonds.stop)
-            for reflector in self.objects.reflectors:
-                reflector.subscribe(changed)
-                await stack.enter_async_context(reflector)
-            listing = asyncio.create_task(self._report_first_lists(changed), name="first lists")
-            stack.callback(listing.cancel)
-            yield
-
-    async def _report_first_lists(self, changed: Callable[..., None]) -> None:
-        """Report when everything is listed. On a new cluster there is no object to report."""
-        for reflector in self.objects.reflectors:
-            await reflector.wait_synced()
-        changed()
+    async def stop(self) -> None:
+        """End the watches that `observe` has started."""
+        await self.bonds.stop()
+        await self.objects.stop()
 
     def observe(self) -> World:
         """Everything that is known at this instant."""
         bluez = self.bluez()
-        self.bonds.follow(radio.address for radio in bluez.adapters.values())
+        radios = {radio.address for radio in bluez.adapters.values()}
+        self.bonds.follow(radios)
         windows, claims = self.windows(), tuple(self.claims.prepared())
+        ledger, operators, uninstall = self.ledger(), self.operators(), self.uninstall()
+        paired = {device for _, device in ledger.tickets}
+        paired |= {device for w in windows.values() for device in (w.bonding, w.paired) if device}
+        complete, changing = self.bonds.read(recheck=bool(ledger.tickets))
         return World(
             now=self.clock.now(ignore_steps=bool(windows)),
             node=self.node,
             namespace=self.namespace,
             bluez=bluez,
             relay=self.relay(),
-            cluster=self.objects.read(),
-            bond_files=self.bonds.read(),
+            # During an uninstallation each operator may be the last one.
+            cluster=self.objects.read(radios, paired, operators is not None or uninstall.active),
+            bond_files=complete,
+            changing_files=changing,
+            ledger=ledger,
+            storage_problem=self.bonds.problem(),
+            is_loading=self.is_loading(),
+            is_connected=self.is_connected(),
+            failures=self.failures(),
+            awaited=self.awaited(),
             prepared=tuple(prepared_controllers(claims)),
             claimed_buses=frozenset(prepared_buses(claims)),
             corrupt_files=tuple(map(str, self.claims.corrupt_files().values())),
             windows=windows,
-            operators=self.operators(),
+            operators=operators,
             batteries=self.batteries(),
             taints_kept="taints" not in self.dropped_fields(),
-            uninstall=self.uninstall(),
+            uninstall=uninstall,
             refusal=self.refusal(),
             bond_key=self.bond_key,
         )

@@ -10,26 +10,54 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from bluezclient import Address
-from draplugin.kube import Resource
+from draplugin.kube import SECRETS, Resource
 from uinputrelay import NodeState
 
 from ..claims.prepared import PreparedController
 from ..kinds.adapter import AdapterStatus
-from ..kinds.bond_secret import StoredBond
-from ..kinds.metadata import Metadata
+from ..kinds.bond_secret import StoredBond, secret_name
+from ..kinds.metadata import Metadata, Version
 from ..kinds.pairing_request import PairingRequestStatus
 from ..kinds.peripheral import PeripheralStatus
+from ..kinds.resources import PERIPHERALS
 from .events import Event
 
 
 @dataclass(frozen=True, slots=True)
+class Witness:
+    """An object without which a write would be wrong, so it is read again just before.
+
+    It must exist and not be deleted, and a request must be open. Secrets need no `namespace`.
+    """
+
+    resource: Resource
+    name: str
+    uid: str
+    namespace: str = ""
+    resource_version: str = ""
+
+    @classmethod
+    def of(cls, resource: Resource, metadata: Metadata) -> Witness:
+        """This object, in any version."""
+        return cls(resource, metadata.name, metadata.uid, metadata.namespace)
+
+    @classmethod
+    def secret(cls, bond: StoredBond) -> Witness:
+        """The Secret of a bond, in this version."""
+        version = bond.version
+        return cls(SECRETS, secret_name(bond.device), version.uid, "", version.resource_version)
+
+
+@dataclass(frozen=True, slots=True)
 class Adopt:
-    """Apply the labels and finalizers that the operator owns; creates an object that is missing."""
+    """Apply the operator's labels and finalizer to the version `over`; None creates the object."""
 
     resource: Resource
     name: str
     finalizer: str
     labels: Mapping[str, str] = field(default_factory=dict, hash=False)
+    over: Version | None = None
+    witness: Witness | None = None
 
     @property
     def target(self) -> str:
@@ -67,15 +95,79 @@ class RepairStatus:
 
 
 @dataclass(frozen=True, slots=True)
+class Annotate:
+    """Set an annotation, unless the object has changed. None removes it."""
+
+    resource: Resource
+    metadata: Metadata
+    name: str
+    value: str | None
+
+    @property
+    def target(self) -> str:
+        """Kind and name."""
+        return f"annotation of {self.resource.kind} {self.metadata.key}"
+
+
+@dataclass(frozen=True, slots=True)
+class LoadBonds:
+    """Write bonds to the disk, and restart bluetoothd, which reads them only then."""
+
+    bonds: tuple[StoredBond, ...]
+
+    @property
+    def target(self) -> str:
+        """There is one bluetoothd."""
+        return "loading of bonds"
+
+
+@dataclass(frozen=True, slots=True)
+class FinishUnpairing:
+    """Delete the Secret of a deleted Peripheral, and then let the API server delete that."""
+
+    metadata: Metadata
+
+    @property
+    def target(self) -> str:
+        """The Peripheral."""
+        return f"deletion of Peripheral {self.metadata.name} and its Secret"
+
+
+@dataclass(frozen=True, slots=True)
+class IfAbandoned:
+    """An action of the leader, unless it finds just before that the radio has an operator.
+
+    `node` is where the radio was last seen, if anywhere. `has_object`: its Adapter exists.
+    """
+
+    action: Action
+    adapter: Address
+    node: str
+    has_object: bool
+
+    @property
+    def target(self) -> str:
+        """That of the action."""
+        return self.action.target
+
+
+def secret_target(device: Address) -> str:
+    """The target of `SaveBond`."""
+    return f"Secret of {device}"
+
+
+@dataclass(frozen=True, slots=True)
 class SaveBond:
-    """Apply the Secret that keeps a bond."""
+    """Write the Secret that keeps a bond over the version `over`; None creates it."""
 
     bond: StoredBond
+    over: Version | None = None
+    witness: Witness | None = None
 
     @property
     def target(self) -> str:
         """The device."""
-        return f"Secret of {self.bond.device}"
+        return secret_target(self.bond.device)
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,19 +187,16 @@ class Delete:
 
 @dataclass(frozen=True, slots=True)
 class RemoveFinalizer:
-    """Leave only `remaining` finalizers on an object, so that its deletion can proceed.
-
-    A patch and not an apply, which would create the object again if it is gone.
-    """
+    """Remove a finalizer, so that the deletion can proceed, unless the object has changed."""
 
     resource: Resource
-    name: str
-    remaining: tuple[str, ...]
+    metadata: Metadata
+    finalizer: str
 
     @property
     def target(self) -> str:
         """Kind and name."""
-        return f"finalizer of {self.resource.kind} {self.name}"
+        return f"finalizer of {self.resource.kind} {self.metadata.name}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -226,8 +315,17 @@ BluezCall = (
     | Disconnect
     | Unpair
 )
-ApiCall = Adopt | WriteStatus | RepairStatus | SaveBond | Delete | RemoveFinalizer
-Action = ApiCall | CheckUninstall | UpdateClaimNodes | BluezCall
+ApiCall = (
+    Adopt
+    | WriteStatus
+    | RepairStatus
+    | Annotate
+    | SaveBond
+    | Delete
+    | RemoveFinalizer
+    | FinishUnpairing
+)
+Action = ApiCall | IfAbandoned | CheckUninstall | LoadBonds | UpdateClaimNodes | BluezCall
 
 _KEYS = {"Adapter": "adapter", "Peripheral": "peripheral", "PairingRequest": "request"}
 
@@ -243,9 +341,13 @@ def log_keys(action: Action) -> dict[str, str]:
             return {"adapter": str(adapter), "peripheral": str(device)}
         case _RadioCall(adapter):
             return {"adapter": str(adapter)}
-        case WriteStatus(resource, metadata) | RepairStatus(resource, metadata):
-            return _object_key(resource, metadata.key)
-        case Adopt(resource, name) | RemoveFinalizer(resource, name):
+        case IfAbandoned(inner):
+            return log_keys(inner)
+        case FinishUnpairing(metadata):
+            return _object_key(PERIPHERALS, metadata.key)
+        case WriteStatus() | RepairStatus() | Annotate() | RemoveFinalizer():
+            return _object_key(action.resource, action.metadata.key)
+        case Adopt(resource, name):
             return _object_key(resource, name)
         case Delete(resource, name, namespace):
             return _object_key(resource, f"{namespace}/{name}" if namespace else name)

@@ -10,6 +10,7 @@ from bluezclient import Address, Device, readable
 
 from .. import names
 from ..bonds.ownership import foreign_bonds
+from ..bonds.standing import Standing, standings
 from ..kinds.adapter import Adapter, AdapterStatus
 from ..kinds.conditions import Condition, condition, settle
 from ..kinds.reasons import Reason
@@ -25,7 +26,9 @@ from .actions import (
     SetPowered,
     WriteStatus,
 )
+from .blocking import unwanted
 from .events import adapter_events
+from .local_bonds import awaits_bonds, is_starting, loading_problem
 
 MAX_LISTED = 8  # devices in one message
 READ_BLOCKS_EVERY = 5.0  # seconds; bluetoothd sends no signal when rfkill no longer blocks a radio
@@ -37,13 +40,18 @@ def adapters(world: World) -> Iterator[Action]:
     for address in sorted(world.owned_adapters()):
         adapter, radio = world.objects.adapters.get(address), radios.get(address)
         if adapter is None:
-            yield _adopt(address)
+            if radio is not None:
+                yield Adopt(ADAPTERS, address.dashes, names.ADAPTER_FINALIZER)
             continue
-        yield from _finalizer(adapter, radio)
-        yield from _status(world, adapter, radio)
+        yield from finalizer(adapter, radio)
+        if not is_starting(world, address):
+            yield from _status(world, adapter, radio)
         if radio is not None:
             yield from _radio(world, adapter, radio)
-    yield from _unserved(world)
+    for radio in world.bluez.adapters.values():
+        # A device that knows the address could connect to it instead of the radio that is served.
+        if radio.address in world.radios_in_use() and radio.powered:
+            yield SetPowered(radio.address, False)
 
 
 def instants(world: World) -> Iterator[float]:
@@ -52,43 +60,25 @@ def instants(world: World) -> Iterator[float]:
         yield world.now + READ_BLOCKS_EVERY
 
 
-def _unserved(world: World) -> Iterator[Action]:
-    """Report the radios whose operators are gone, and switch off those that must not be used."""
-    for address in sorted(world.abandoned_adapters()):
-        adapter = world.objects.adapters[address]
-        yield from _finalizer(adapter, None)
-        ready = condition("Ready", False, *operator_gone(adapter))
-        yield from _write(world, adapter, replace(adapter.status, powered=False), [ready])
-    for radio in world.bluez.adapters.values():
-        # A device that knows the address could connect to it instead of the radio that is served.
-        if radio.address in world.radios_in_use() and radio.powered:
-            yield SetPowered(radio.address, False)
-
-
-def operator_gone(adapter: Adapter) -> tuple[Reason, str]:
+def operator_gone(node: str) -> tuple[Reason, str]:
     """The reason and the message for objects of a radio whose operator is gone."""
-    if not adapter.status.node:
+    if not node:
         message = "No node has this radio. It was restored from a backup. Plug it into a node."
         return Reason.ADAPTER_REMOVED, message
     return Reason.OPERATOR_GONE, (
-        f"The operator on node {adapter.status.node} does not answer. Check the node and its pod of"
+        f"The operator on node {node} does not answer. Check the node and its pod of"
         " the DaemonSet bluetooth-operator, or plug the radio into another node."
     )
 
 
-def _adopt(address: Address) -> Adopt:
-    return Adopt(ADAPTERS, address.dashes, names.ADAPTER_FINALIZER)
-
-
-def _finalizer(adapter: Adapter, radio: bluezclient.Adapter | None) -> Iterator[Action]:
+def finalizer(adapter: Adapter, radio: bluezclient.Adapter | None) -> Iterator[Action]:
     """Keep a deleted Adapter while its radio is present: the operator would adopt it again."""
     metadata = adapter.metadata
     present = metadata.has_finalizer(names.ADAPTER_FINALIZER)
     if metadata.deleting and present and radio is None:
-        remaining = metadata.finalizers_without(names.ADAPTER_FINALIZER)
-        yield RemoveFinalizer(ADAPTERS, metadata.name, remaining)
+        yield RemoveFinalizer(ADAPTERS, metadata, names.ADAPTER_FINALIZER)
     elif not metadata.deleting and not present:
-        yield _adopt(adapter.address)
+        yield Adopt(ADAPTERS, metadata.name, names.ADAPTER_FINALIZER, over=metadata.version)
 
 
 def _status(
@@ -99,12 +89,13 @@ def _status(
         node=world.node,
         powered=radio is not None and radio.powered,
     )
-    yield from _write(world, adapter, status, _conditions(world, adapter, radio))
+    yield from write(world, adapter, status, _conditions(world, adapter, radio))
 
 
-def _write(
+def write(
     world: World, adapter: Adapter, status: AdapterStatus, conditions: Iterable[Condition]
 ) -> Iterator[WriteStatus]:
+    """Write a status with these conditions, unless the Adapter has it."""
     metadata, known = adapter.metadata, adapter.status.conditions
     status = replace(
         status,
@@ -127,10 +118,12 @@ def _conditions(
             Reason.ADAPTER_PRESENT,
             f"The radio is plugged into node {world.node}. Unplug it, and this object is deleted.",
         )
-    others = [node for node, radios in (world.operators or {}).items() if adapter.address in radios]
-    if radio is not None and others not in ([], [world.node]):
-        yield _address_in_use(world, sorted(set(others) - {world.node}))
-    devices = foreign_bonds(world, adapter.address)
+    others = [node for node in adapter.also_on if node != world.node]
+    if radio is not None and others:
+        yield _address_in_use(world, others)
+    # Outdated bonds are about to be removed.
+    foreign = foreign_bonds(world, adapter.address)
+    devices = [d for d in foreign if standings(world).get(d.key) is not Standing.OUTDATED]
     if devices:
         yield _foreign(devices)
 
@@ -179,13 +172,20 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
     if radio.blocked:
         command = f'Run "rfkill unblock bluetooth" on node {world.node}.'
         return Reason.ADAPTER_BLOCKED, f"The radio is blocked by rfkill. {command}"
+    if awaits_bonds(world, address) and (problem := loading_problem(world)):
+        message = f"The bonds of the radio cannot be loaded on node {world.node}: {problem}."
+        return Reason.BONDS_NOT_LOADED, f"{message} If this lasts, restart the operator's pod."
     if not radio.powered:
         return Reason.ADAPTER_POWERED_OFF, "The radio is off. The operator is switching it on."
     return None
 
 
 def _radio(world: World, adapter: Adapter, radio: bluezclient.Adapter) -> Iterator[Action]:
-    if not radio.powered and not radio.blocked:
+    unblocked = [device for device in unwanted(world, radio.address) if not device.blocked]
+    yield from (SetBlocked(radio.address, device.address, True) for device in unblocked)
+    # bluetoothd leaves a radio off (AutoEnable=false). A device that connects before its bond is
+    # loaded is told that its key is unknown, and some then forget it.
+    if not (radio.powered or radio.blocked or unblocked or awaits_bonds(world, radio.address)):
         yield SetPowered(radio.address, True)
     # bluetoothd makes radios pairable when an agent is registered, a window while it pairs.
     if radio.pairable and not any(window.approved for window in world.windows.values()):
@@ -194,6 +194,3 @@ def _radio(world: World, adapter: Adapter, radio: bluezclient.Adapter) -> Iterat
     alias = readable(adapter.spec.alias) or radio.name
     if alias and alias != radio.alias:
         yield SetAdapterAlias(radio.address, readable(adapter.spec.alias))
-    for device in foreign_bonds(world, radio.address):
-        if not device.blocked:
-            yield SetBlocked(radio.address, device.address, True)

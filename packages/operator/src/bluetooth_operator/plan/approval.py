@@ -13,24 +13,22 @@ from ..bonds.ownership import is_first_to_approve, paired_device
 from ..kinds.pairing_request import PairingRequest
 from ..kinds.reasons import Reason
 from ..world import World
+from .local_bonds import awaits_bonds
 
 
 def approved_device(world: World, request: PairingRequest) -> Address | None:
     """The device that may be paired now for a request; None if there is none.
 
-    The approval is recorded in the condition Pairing first: after a restart it distinguishes a bond
-    that was made for the request from an older one. For the same reason the files of an existing
-    bond have to be known.
+    The approval is recorded in the condition Pairing first, and the device's Secret is read.
     """
     device, adapter = request.device, request.adapter
     if device is None or adapter is None or not is_first_to_approve(world, request):
         return None
+    if world.is_stale or device in world.objects.unread or awaits_bonds(world, adapter):
+        return None
     peripheral = world.objects.peripherals.get(device)
     if peripheral is not None and peripheral.metadata.deleting:
         # Its new bond would be removed too.
-        return None
-    known = world.bluez.device(device, adapter)
-    if known is not None and known.bonded and (adapter, device) not in world.bond_files:
         return None
     return None if refusal(world, request) else device
 

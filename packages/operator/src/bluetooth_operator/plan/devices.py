@@ -18,7 +18,9 @@ from uinputrelay.model import MAX_NODES
 
 from .. import names
 from ..bonds.ownership import Controller, controllers
+from ..kinds.metadata import parse_address
 from ..world import World
+from .blocking import is_untrusted
 from .claim_nodes import reason_to_evict
 from .unpairing import is_being_unpaired
 
@@ -39,17 +41,26 @@ def devices(world: World) -> tuple[Device, ...]:
     """Every device of this node's pool: controllers by address, then media buses.
 
     A device that a claim has is listed until the claim is released, also if its radio has moved to
-    another node.
+    another node. Only its taints can evict the pod, also one whose claim was never prepared.
     """
-    radios = sorted(world.owned_adapters() | world.claimed_buses)
+    # A radio whose Adapter was deleted keeps its controllers, which are still paired.
+    known = world.owned_adapters() & {*world.objects.adapters, *world.radios()}
+    suffix = names.MEDIA_SUFFIX
+    awaited_buses = _addresses(n.removesuffix(suffix) for n in world.awaited if n.endswith(suffix))
+    radios = sorted(known | world.claimed_buses | awaited_buses)
     buses = [_media_bus(world, adapter) for adapter in radios]
     listed = {controller.address for controller in controllers(world)}
-    moved_away = sorted({claimed.address for claimed in world.prepared} - listed)
+    claimed = {claimed.address for claimed in world.prepared} | _addresses(world.awaited)
+    moved_away = sorted(claimed - listed)
     return (
         *(_controller(world, controller) for controller in controllers(world)),
         *(_moved_away(address) for address in moved_away),
         *buses,
     )
+
+
+def _addresses(texts: Iterable[str]) -> set[Address]:
+    return {address for text in texts if (address := parse_address(text)) is not None}
 
 
 def _moved_away(address: Address) -> Device:
@@ -164,7 +175,7 @@ def _taints(world: World, controller: Controller) -> Iterator[Taint]:
         yield Taint(names.TAINT_DISCONNECTED, "NoExecute")
     # A pod may tolerate `disconnected` for ever, so that alone does not end its claim.
     unpairing = is_being_unpaired(world, controller.address)
-    if not mirrors or unpairing:
+    if not mirrors or unpairing or is_untrusted(world, controller.address):
         yield Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule")
     if unpairing or reason_to_evict(world, controller.address):
         yield Taint(names.TAINT_NODE_MOVED, "NoExecute")

@@ -37,6 +37,7 @@ _EXPECTED = (
     Reason.SAVING_BOND,
     Reason.NO_INPUT_NODE,
     Reason.UNPAIRING,
+    Reason.NOT_TRUSTED,
     bluezclient.Reason.DISCONNECTED_BY_HOST,  # ends the connection of each pairing
 )
 
@@ -95,7 +96,7 @@ def _changes(
 def _is_notable(old: Condition | None, new: Condition) -> bool:
     if new.type == "Ready":
         # Its other reasons are those of the other conditions.
-        return new.reason in (Reason.UNPAIRING, Reason.INVALID_SPEC)
+        return new.reason in (Reason.UNPAIRING, Reason.INVALID_SPEC, Reason.NOT_TRUSTED)
     if new.type != "Connected":
         return True
     if new.holds:

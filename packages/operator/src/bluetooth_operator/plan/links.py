@@ -42,6 +42,7 @@ _LASTING = frozenset(
     }
 )
 
+_NO_EVIDENCE = (Reason.NEVER_CONNECTED, Reason.BLUETOOTH_UNAVAILABLE)
 _RADIO_PROBLEMS = (Reason.ADAPTER_REMOVED, Reason.ADAPTER_POWERED_OFF)
 
 
@@ -51,7 +52,7 @@ def last_disconnection(world: World, controller: Controller) -> tuple[Reason, fl
     If it has not connected since the operator started, its Peripheral has the answer.
     """
     link = world.bluez.links.get((controller.adapter, controller.address))
-    if link is not None and link.reason is not Reason.NEVER_CONNECTED:
+    if link is not None and link.reason not in _NO_EVIDENCE:
         return link.reason, link.since
     peripheral = world.objects.peripherals.get(controller.address)
     for known in peripheral.status.conditions if peripheral else ():
@@ -64,7 +65,8 @@ def last_disconnection(world: World, controller: Controller) -> tuple[Reason, fl
 
 def connected_condition(world: World, controller: Controller) -> Condition:
     """The condition Connected of a device, with the reasons of `bluezclient.Reason`."""
-    if not world.bluez.available:
+    # The wake press depends on Asleep, also if bluetoothd starts late after a reboot.
+    if not world.bluez.available and last_disconnection(world, controller)[0] is not Reason.ASLEEP:
         reason, message = Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
         return condition("Connected", None, reason, message)
     device = controller.device

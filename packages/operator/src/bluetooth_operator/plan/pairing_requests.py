@@ -12,17 +12,22 @@ from dataclasses import dataclass, field, replace
 from bluezclient import Address
 
 from ..bonds.ownership import paired_device
+from ..bonds.standing import open_requests
 from ..kinds.conditions import condition, rfc3339, seconds, settle
+from ..kinds.metadata import parse_address
 from ..kinds.pairing_request import ListedDevice, PairingRequest, PairingRequestStatus, Phase
 from ..kinds.reasons import Reason
 from ..kinds.resources import PAIRINGREQUESTS
 from ..world import PairingFailure, World
 from .actions import Action, Delete, WriteStatus
-from .adapters import operator_gone, radio_problem
+from .adapters import MAX_LISTED, operator_gone, radio_problem
 from .approval import refusal
 from .events import PROGRESS, request_events
+from .local_bonds import is_starting
 from .pairing_window import MAX_OPEN, expires_at, has_expired, has_to_wait
 from .passkeys import passkey, required_step
+from .secrets import saving_problem
+from .unpairing import is_being_unpaired
 
 MAX_SEEN = 16
 MAX_NAME = 248  # the longest name in the Bluetooth Core specification, vol. 3 part C 3.2.2
@@ -33,10 +38,14 @@ UNKNOWN_RSSI = 127  # Core specification, vol. 4 part E 7.7.65.2
 _TRY_AGAIN = "Hold its pairing buttons again. If it was paired with another host, remove it there."
 _SET_PIN = "Set spec.confirm to its PIN, and hold its pairing buttons again."
 _PAIR_AGAIN = "Put the device into pairing mode, and create another PairingRequest."
-_OLD_BOND = "Its earlier bond is still in the Secret. To restore it, restart the operator's pod."
+_OLD_BOND = "Its earlier bond is loaded again at the end of this request."
 _ADVICE = {
     Reason.PIN_REQUIRED: "Create another PairingRequest with its PIN in spec.confirm.",
     Reason.STALE_KERNEL_KEY: "Restart the operator's pod, and create another PairingRequest.",
+}
+_ADVICE_WHILE_OPEN = {
+    Reason.PIN_REQUIRED: _SET_PIN,
+    Reason.BOND_NOT_SAVED: "The operator tries again.",
 }
 # After these failures the window stays open, and the device is paired again when it is seen.
 RETRIED = (
@@ -48,6 +57,7 @@ RETRIED = (
     Reason.PIN_REQUIRED,
     Reason.NOT_BONDED,
     Reason.PAIRING_FAILED,
+    Reason.BOND_NOT_SAVED,
 )
 LISTENING = (*RETRIED, *PROGRESS)
 
@@ -66,12 +76,18 @@ class _Outcome:
 def pairing_requests(world: World) -> Iterator[Action]:
     """The next step of every request that this operator serves."""
     for request in world.objects.requests:
-        if request.metadata.deleting or not _is_served(world, request):
-            continue
-        if request.finished:
-            yield from _delete(world, request)
-        else:
-            yield from _write(world, request, _next(world, request))
+        if _is_served(world, request):
+            yield from step(world, request)
+
+
+def step(world: World, request: PairingRequest) -> Iterator[Action]:
+    """The next step of one request."""
+    if request.metadata.deleting:
+        return
+    if request.finished:
+        yield from _delete(world, request)
+    elif request.adapter is None or not is_starting(world, request.adapter):
+        yield from _write(world, request, _next(world, request))
 
 
 def instants(world: World) -> Iterator[float]:
@@ -83,11 +99,21 @@ def instants(world: World) -> Iterator[float]:
 
 
 def _is_served(world: World, request: PairingRequest) -> bool:
-    """Whether this operator serves the radio, or is the leader and no operator serves it."""
-    if request.adapter in world.owned_adapters():
-        return True
-    is_unknown = request.adapter not in world.objects.adapters
-    return (is_unknown and world.is_leader) or request.adapter in world.abandoned_adapters()
+    """Whether this operator serves the radio. The leader answers for one without an Adapter."""
+    is_known = request.adapter in world.objects.adapters or request.adapter in world.radios()
+    return is_known and request.adapter in world.owned_adapters()
+
+
+def is_revoked(world: World, request: PairingRequest) -> bool:
+    """Whether a user unpairs a device that the request may have paired on a node that is gone."""
+    device = parse_address(request.status.peripheral) or request.device
+    return (
+        request.adapter in world.abandoned_adapters()
+        and request.status.holds("Pairing")
+        and not (request.finished or request.metadata.deleting)
+        and device is not None
+        and is_being_unpaired(world, device)
+    )
 
 
 def _delete_at(request: PairingRequest) -> float | None:
@@ -103,6 +129,9 @@ def _delete(world: World, request: PairingRequest) -> Iterator[Delete]:
 
 def _next(world: World, request: PairingRequest) -> _Outcome:
     status = replace(request.status, passkey=passkey(world.window_of(request).prompt))
+    if is_revoked(world, request):
+        message = f"{request.device} was unpaired while its node did not answer. {_PAIR_AGAIN}"
+        return _finish(world, status, "Failed", Reason.UNPAIRING, message)
     obstacle = None if has_expired(world, request) else _obstacle(world, request)
     if obstacle is not None:
         reason, message = obstacle
@@ -122,22 +151,24 @@ def _obstacle(world: World, request: PairingRequest) -> tuple[Reason, str] | Non
     """Why the window cannot be open now."""
     if request.problem:
         return Reason.INVALID_SPEC, f"{request.problem}. Create another PairingRequest."
-    if request.adapter in world.abandoned_adapters():
-        return operator_gone(world.objects.adapters[request.adapter])
-    if request.adapter is None or request.adapter not in world.owned_adapters():
+    if request.adapter is not None and request.adapter in world.abandoned_adapters():
+        return operator_gone(world.abandoned_adapters()[request.adapter])
+    if request.adapter is None or not _is_served(world, request):
         return Reason.ADAPTER_UNKNOWN, _unknown(world, request)
     problem = radio_problem(world, request.adapter)
     if problem is None and request.status.closes_at is None and has_to_wait(world, request):
         message = (
-            f"Namespace {request.metadata.namespace} has {MAX_OPEN} open PairingRequests. This one"
-            " opens when one of them has ended."
+            f"Namespace {request.metadata.namespace} has {MAX_OPEN} open PairingRequests on node"
+            f" {world.node}. This one opens when one of them has ended."
         )
         return Reason.TOO_MANY_REQUESTS, message
     return problem
 
 
 def _unknown(world: World, request: PairingRequest) -> str:
-    known = ", ".join(address.dashes for address in sorted(world.objects.adapters))
+    addresses = sorted(world.objects.adapters)
+    known = ", ".join(address.dashes for address in addresses[:MAX_LISTED])
+    known += f" and {len(addresses) - MAX_LISTED} more" if len(addresses) > MAX_LISTED else ""
     return (
         f"No adapter {request.spec.adapter!r} exists in this cluster. Known adapters:"
         f' {known or "none"}. Run "kubectl get adapters" to list them.'
@@ -147,8 +178,16 @@ def _unknown(world: World, request: PairingRequest) -> str:
 def _paired(
     world: World, request: PairingRequest, device: Address, status: PairingRequestStatus
 ) -> _Outcome:
-    """The device is bonded: the request ends as soon as the bond is saved."""
-    if not _is_saved(world, request, device):
+    """The device is bonded: the request ends as soon as the bond is saved.
+
+    Other requests for the device end first. So they need no clock to recognise the pairing.
+    """
+    if problem := saving_problem(world, request.adapter or Address.ZERO, device):
+        message = f"{device} is paired, but its bond cannot be saved: {problem}."
+        if (expires_at(request) or 0) <= world.now:
+            return _finish(world, status, "Failed", Reason.BOND_NOT_SAVED, message)
+        return _Outcome("Open", Reason.BOND_NOT_SAVED, message, pairing=True, status=status)
+    if not _is_saved(world, request, device) or _approving_too(world, request):
         message = f"{device} is paired. Its bond is being saved."
         return _Outcome("Open", Reason.SAVING_BOND, message, pairing=True, status=status)
     message = f'{device} is paired. To see its state, run "kubectl get peripheral {device.dashes}".'
@@ -171,7 +210,7 @@ def _ended(world: World, request: PairingRequest, status: PairingRequestStatus) 
         return _finish(world, status, "Failed", *refused)
     other = _paired_for_another(world, request)
     if other is not None:
-        status = replace(status, peripheral=other.status.peripheral)
+        status = replace(status, peripheral=(paired_device(world, other) or Address.ZERO).dashes)
         message = f"{request.device} was paired for PairingRequest {other.metadata.name}."
         return _finish(world, status, "Paired", Reason.PAIRED, message)
     failure = world.window_of(request).failure
@@ -191,19 +230,26 @@ def _failed(request: PairingRequest, failure: PairingFailure, advice: str) -> st
 
 
 def _paired_for_another(world: World, request: PairingRequest) -> PairingRequest | None:
-    """The request of the same namespace for which the device was paired after both approved it."""
-    approved_at, device = request.status.since("Pairing"), request.device
-    if not approved_at or device is None:
-        return None
-    pairings = (
+    """The open request of the same namespace for which the device was paired and saved."""
+    for other in _approving_too(world, request):
+        device = paired_device(world, other)
+        if device is not None and _is_saved(world, other, device):
+            return other
+    return None
+
+
+def _approving_too(world: World, request: PairingRequest) -> list[PairingRequest]:
+    """The other open requests of the same namespace and radio that have approved the device."""
+    return [
         other
-        for other in world.objects.requests
-        if other.status.phase == "Paired"
+        for other in open_requests(world).values()
+        if other is not request
+        and (other.adapter, other.device) == (request.adapter, request.device)
         and other.metadata.namespace == request.metadata.namespace
-        and (other.adapter, other.status.peripheral) == (request.adapter, device.dashes)
-        and other.status.finished_at > approved_at
-    )
-    return next(pairings, None)
+        and other.status.holds("Pairing")
+        and request.status.holds("Pairing")
+        and not other.metadata.deleting
+    ]
 
 
 def _finish(
@@ -269,7 +315,7 @@ def _progress(world: World, request: PairingRequest, device: Address) -> tuple[R
     if window.approved is not None:
         return Reason.PAIRING, f"Pairing {device}."
     if window.failure is not None:
-        advice = _SET_PIN if window.failure.reason == Reason.PIN_REQUIRED else _TRY_AGAIN
+        advice = _ADVICE_WHILE_OPEN.get(window.failure.reason, _TRY_AGAIN)
         return window.failure.reason, _failed(request, window.failure, advice)
     known = world.bluez.device(device, request.adapter)
     if known is not None and known.connected and known.bonded:

@@ -19,8 +19,7 @@ from ..world import World
 from .approval import approved_device
 
 SHORTEST_PAIRING = 30.0  # seconds
-ABANDONED_AFTER = 120.0  # seconds
-MAX_OPEN = 4  # requests of one namespace that are open at the same time
+MAX_OPEN = 4  # requests of one namespace that are open on a node at the same time
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,16 +102,12 @@ def has_to_wait(world: World, request: PairingRequest) -> bool:
 
 
 def _is_counted(world: World, request: PairingRequest) -> bool:
-    """Whether a request has a window, or gets one as soon as it need not wait.
-
-    An open request that expired a while ago is on a node that does not run any more.
-    """
+    """Whether a request has a window on this node, or gets one as soon as it need not wait."""
     if request.finished or request.metadata.deleting:
         return False
-    if request.status.phase != "Open":
-        return not request.problem and request.adapter in world.radios()
-    expiry = expires_at(request)
-    return expiry is None or expiry + ABANDONED_AFTER > world.now
+    if request.status.phase == "Open":
+        return request.adapter in world.owned_adapters()
+    return not request.problem and request.adapter in world.radios()
 
 
 def _is_unplugged(world: World, request: PairingRequest) -> bool:

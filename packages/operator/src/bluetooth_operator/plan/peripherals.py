@@ -10,61 +10,87 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bluezclient import Device, Link, readable
+from uinputrelay.model import MAX_PERIPHERALS
 
 from .. import names
 from ..bonds.ownership import Controller, controllers
-from ..kinds.adapter import Adapter
+from ..bonds.standing import open_requests, ticket_of
 from ..kinds.bond_secret import secret_name
 from ..kinds.conditions import Condition, condition, settle
 from ..kinds.peripheral import Peripheral, PeripheralStatus
 from ..kinds.reasons import Reason
-from ..kinds.resources import PERIPHERALS
+from ..kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from ..world import World
-from .actions import Action, Adopt, SetBlocked, SetDeviceAlias, SetTrusted, WriteStatus
-from .adapters import operator_gone, radio_problem
+from .actions import (
+    Action,
+    Adopt,
+    FinishUnpairing,
+    SetBlocked,
+    SetDeviceAlias,
+    SetTrusted,
+    Witness,
+    WriteStatus,
+)
+from .adapters import radio_problem
 from .claim_nodes import reason_to_evict
 from .devices import input_classes, is_connected, snapshots_of
 from .events import peripheral_events
 from .links import connected_condition
-from .unpairing import is_being_unpaired, release, unpair, unpair_stored
+from .local_bonds import is_starting
+from .relay import relayed_devices
+from .secrets import saving_problem
+from .unpairing import is_being_unpaired, unpair
 
 
 def peripherals(world: World) -> Iterator[Action]:
     """Create missing Peripherals, update those of this node's radios, and unpair deleted ones."""
     if world.cluster is None:
         return
-    remaining = dict(world.objects.peripherals)
     for controller in controllers(world):
-        peripheral = remaining.pop(controller.address, None)
-        if peripheral is None:
-            yield _adopt(controller)
-        elif peripheral.metadata.deleting:
-            yield from _unpair(world, peripheral, controller)
-        else:
-            yield from _keep(world, peripheral, controller)
-    served, abandoned = world.owned_adapters(), world.abandoned_adapters()
-    for _, peripheral in sorted(remaining.items()):
-        if peripheral.adapter in served:
+        if controller.address not in world.objects.unread:
+            yield from _served(world, controller)
+    listed = {controller.address for controller in controllers(world)} | world.objects.unread
+    for address, peripheral in world.objects.peripherals.items():
+        # With a Secret it has moved, and the operator of that radio changes its label.
+        is_left = address not in listed and address not in world.objects.bonds
+        if is_left and peripheral.adapter in world.owned_adapters():
             yield from _without_bond(world, peripheral)
-        elif peripheral.adapter in abandoned:
-            yield from _abandoned(world, peripheral, world.objects.adapters[peripheral.adapter])
 
 
-def _adopt(controller: Controller) -> Adopt:
-    return Adopt(
-        PERIPHERALS,
-        controller.address.dashes,
-        names.PERIPHERAL_FINALIZER,
-        {names.ADAPTER_LABEL: controller.adapter.dashes},
-    )
+def _served(world: World, controller: Controller) -> Iterator[Action]:
+    peripheral = world.objects.peripherals.get(controller.address)
+    if peripheral is not None and peripheral.metadata.deleting:
+        yield from _unpair(world, peripheral, controller)
+    elif peripheral is None or peripheral.adapter != controller.adapter:
+        yield from _adopt(world, controller, peripheral)
+    else:
+        yield from _keep(world, peripheral, controller)
+
+
+def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) -> Iterator[Adopt]:
+    """Create the Peripheral, or move it to this radio. It follows the Secret, if there is one."""
+    stored, witness = controller.stored, None
+    if stored is not None and stored.adapter != controller.adapter:
+        return
+    if stored is not None:
+        witness = Witness.secret(stored)
+    elif peripheral is None:
+        ticket = ticket_of(world, (controller.adapter, controller.address))
+        request = open_requests(world).get(ticket.request) if ticket else None
+        if request is None:
+            return
+        witness = Witness.of(PAIRINGREQUESTS, request.metadata)
+    name, labels = controller.address.dashes, {names.ADAPTER_LABEL: controller.adapter.dashes}
+    over = peripheral.metadata.version if peripheral else None
+    yield Adopt(PERIPHERALS, name, names.PERIPHERAL_FINALIZER, labels, over, witness)
 
 
 def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
-    finalized = peripheral.metadata.has_finalizer(names.PERIPHERAL_FINALIZER)
-    if not finalized or peripheral.adapter != controller.adapter:
-        yield _adopt(controller)
-    conditions = _conditions(world, peripheral, controller)
-    yield from _write(world, peripheral, _facts(world, peripheral, controller), conditions)
+    if not peripheral.metadata.has_finalizer(names.PERIPHERAL_FINALIZER):
+        yield from _adopt(world, controller, peripheral)
+    if not is_starting(world, controller.adapter):
+        conditions = _conditions(world, peripheral, controller)
+        yield from write(world, peripheral, _facts(world, peripheral, controller), conditions)
     if not peripheral.problem:
         yield from _spec(peripheral, controller)
 
@@ -77,7 +103,7 @@ def _unpair(world: World, peripheral: Peripheral, controller: Controller) -> Ite
         message = f"The device is in use. Delete the pods that use these claims: {claims}."
     ready = condition("Ready", False, Reason.UNPAIRING, message)
     _, *others = _conditions(world, peripheral, controller)
-    yield from _write(world, peripheral, status, (ready, *others))
+    yield from write(world, peripheral, status, (ready, *others))
     yield from unpair(world, peripheral, controller)
 
 
@@ -86,7 +112,7 @@ def _spec(peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
     device, spec = controller.device, peripheral.spec
     if device is None or not device.bonded:
         return
-    if device.blocked:
+    if device.blocked and spec.trusted:
         yield SetBlocked(controller.adapter, controller.address, False)
     if device.trusted != spec.trusted:
         yield SetTrusted(controller.adapter, controller.address, spec.trusted)
@@ -96,12 +122,13 @@ def _spec(peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
         yield SetDeviceAlias(controller.adapter, controller.address, readable(spec.alias))
 
 
-def _write(
+def write(
     world: World,
     peripheral: Peripheral,
     status: PeripheralStatus,
     conditions: Sequence[Condition],
 ) -> Iterator[WriteStatus]:
+    """Write a status with these conditions, unless the Peripheral has it."""
     generation = peripheral.metadata.generation
     known = peripheral.status.conditions
     status = replace(
@@ -118,7 +145,7 @@ def _facts(world: World, peripheral: Peripheral, controller: Controller) -> Peri
     """The status without its conditions."""
     device, known = controller.device, peripheral.status
     claims = (str(claimed.claim) for claimed in world.claims_on(controller.address))
-    paired_at, request = _pairing(world, peripheral)
+    paired_at, request = _pairing(world, controller)
     return PeripheralStatus(
         address=controller.address.colons,
         device_name=(device.name if device else None) or known.device_name,
@@ -144,14 +171,15 @@ def battery(world: World, device: Device | None) -> int | None:
     return world.batteries.get(device.address)
 
 
-def _pairing(world: World, peripheral: Peripheral) -> tuple[str, str]:
+def _pairing(world: World, controller: Controller) -> tuple[str, str]:
     """When the device was paired last and by which request, as long as that request exists."""
+    made_for = controller.stored.request if controller.stored else None
     pairings = (
         (request.status.finished_at, request.metadata.key)
         for request in world.objects.requests
-        if request.status.peripheral == peripheral.metadata.name and request.finished
+        if request.metadata.uid == made_for and request.finished
     )
-    return max(pairings, default=("", ""))
+    return next(pairings, ("", ""))
 
 
 def _conditions(
@@ -169,6 +197,9 @@ def _conditions(
 
 def _ready(peripheral: Peripheral, needed: Sequence[Condition]) -> Condition:
     """Whether a pod can claim the device, asleep or awake: the first condition it lacks, if any."""
+    if not peripheral.spec.trusted:
+        message = "The device is blocked, because spec.trusted is false. Set it to true to use it."
+        return condition("Ready", False, Reason.NOT_TRUSTED, message)
     missing = next((needs for needs in needed if not needs.holds), None)
     if missing is not None:
         return condition("Ready", False, missing.reason, missing.message)
@@ -205,6 +236,10 @@ def _bonded(world: World, controller: Controller, link: Link | None) -> Conditio
 
 def _stored(world: World, controller: Controller) -> Condition:
     stored, name = controller.stored, secret_name(controller.address)
+    problem = saving_problem(world, controller.adapter, controller.address)
+    if problem and not (stored and stored.problem):
+        message = f"The bond cannot be saved, and is lost with the operator's pod: {problem}."
+        return condition("BondStored", False, Reason.BOND_NOT_SAVED, message)
     if stored is None or stored.adapter != controller.adapter:
         message = "The bond is being saved. This takes a few seconds after the pairing."
         return condition("BondStored", False, Reason.SAVING_BOND, message)
@@ -225,6 +260,12 @@ def _stored(world: World, controller: Controller) -> Condition:
 
 
 def _input_ready(world: World, controller: Controller) -> Condition:
+    if controller.address not in relayed_devices(world):
+        message = (
+            f"Node {world.node} has more than {MAX_PERIPHERALS} devices, which is the most that a"
+            " relay serves. Unpair another one, or pair this one on another node."
+        )
+        return condition("InputReady", False, Reason.TOO_MANY_DEVICES, message)
     if world.relay is None:
         message = (
             f"The relay on node {world.node} does not answer. If this lasts, look at the pods of"
@@ -253,31 +294,11 @@ def _input_ready(world: World, controller: Controller) -> Condition:
     return condition("InputReady", False, Reason.NO_INPUT_NODE, message)
 
 
-def _abandoned(world: World, peripheral: Peripheral, adapter: Adapter) -> Iterator[Action]:
-    """Update or unpair a Peripheral whose operator is gone.
-
-    Its pods end with the node. If the node returns, bluetoothd there starts without the bond,
-    because the Secret is gone.
-    """
-    if peripheral.metadata.deleting:
-        if is_being_unpaired(world, peripheral.address):
-            stored = world.objects.bonds.get(peripheral.address)
-            yield from unpair_stored(world, peripheral, stored)
-        return
-    problem = operator_gone(adapter)
-    changed = {
-        "Ready": condition("Ready", False, *problem),
-        "Connected": condition("Connected", None, *problem),
-    }
-    known = peripheral.status
-    conditions = [changed.get(old.type, old) for old in known.conditions]
-    yield from _write(world, peripheral, replace(known, connected=False), conditions)
-
-
 def _without_bond(world: World, peripheral: Peripheral) -> Iterator[Action]:
     """Update or release a Peripheral that has neither a bond nor a Secret."""
     if peripheral.metadata.deleting:
-        yield from release(peripheral)
+        if is_being_unpaired(world, peripheral.address):
+            yield FinishUnpairing(peripheral.metadata)
         return
     message = "The device has no bond any more. Pair it again, or delete this Peripheral."
     conditions = [
@@ -293,4 +314,4 @@ def _without_bond(world: World, peripheral: Peripheral) -> Iterator[Action]:
         paired_at=known.paired_at,
         request=known.request,
     )
-    yield from _write(world, peripheral, status, conditions)
+    yield from write(world, peripheral, status, conditions)

@@ -4,21 +4,30 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bluezclient import Address
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState
 from uinputrelay.model import MAX_NODES, MAX_PERIPHERALS
 
 from ..bonds.ownership import Controller, controllers
 from ..claims import demand
-from ..world import World
+from ..world import World, derived
 from .devices import snapshots_of
 from .wake_press import is_awake
 
 
 def desired_state(world: World) -> DesiredState:
     """The whole desired state; it includes controllers that are asleep or not claimed."""
-    peripherals = [_peripheral(world, controller) for controller in controllers(world)]
-    reserved = demand.reserved_numbers(world.prepared)
-    return DesiredState(tuple(peripherals[:MAX_PERIPHERALS]), reserved)
+    relayed = (each for each in controllers(world) if each.address in relayed_devices(world))
+    peripherals = tuple(_peripheral(world, controller) for controller in relayed)
+    return DesiredState(peripherals, demand.reserved_numbers(world.prepared))
+
+
+@derived
+def relayed_devices(world: World) -> frozenset[Address]:
+    """The controllers that the relay has room for. One that has mirrors keeps them."""
+    known = {state.address for state in (world.relay.peripherals if world.relay else ())}
+    addresses = (controller.address for controller in controllers(world))
+    return frozenset(sorted(addresses, key=lambda each: each.colons not in known)[:MAX_PERIPHERALS])
 
 
 def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:

@@ -11,10 +11,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from .. import names
-from ..kinds.resources import ADAPTERS
+from ..kinds.resources import ADAPTERS, PERIPHERALS
 from ..world import World
 from .actions import Action, CheckUninstall, RemoveFinalizer
-from .unpairing import release
 
 
 def check(world: World) -> Iterator[CheckUninstall]:
@@ -31,10 +30,10 @@ def check(world: World) -> Iterator[CheckUninstall]:
 def uninstall(world: World) -> Iterator[Action]:
     """Release all objects. Objects of other nodes too, whose operators may have ended already."""
     yield from check(world)
-    for adapter in world.objects.adapters.values():
-        metadata = adapter.metadata
-        if metadata.has_finalizer(names.ADAPTER_FINALIZER):
-            remaining = metadata.finalizers_without(names.ADAPTER_FINALIZER)
-            yield RemoveFinalizer(ADAPTERS, metadata.name, remaining)
-    for peripheral in world.objects.peripherals.values():
-        yield from release(peripheral)
+    for resource, objects, finalizer in (
+        (ADAPTERS, world.objects.adapters.values(), names.ADAPTER_FINALIZER),
+        (PERIPHERALS, world.objects.peripherals.values(), names.PERIPHERAL_FINALIZER),
+    ):
+        for known in objects:
+            if known.metadata.has_finalizer(finalizer):
+                yield RemoveFinalizer(resource, known.metadata, finalizer)

@@ -5,15 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bluezclient import Address
-from draplugin.kube import SECRETS
 
-from .. import names
 from ..bonds.ownership import Controller
-from ..kinds.bond_secret import StoredBond, secret_name
 from ..kinds.peripheral import Peripheral
-from ..kinds.resources import PERIPHERALS
 from ..world import World
-from .actions import Action, Delete, Disconnect, RemoveFinalizer, SetTrusted, Unpair
+from .actions import Action, Disconnect, FinishUnpairing, SetTrusted, Unpair
 
 
 def is_being_unpaired(world: World, address: Address) -> bool:
@@ -46,22 +42,4 @@ def unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iter
     elif device is not None and device.bonded:
         yield Unpair(adapter, address)
     else:
-        yield from unpair_stored(world, peripheral, controller.stored)
-
-
-def unpair_stored(
-    world: World, peripheral: Peripheral, stored: StoredBond | None
-) -> Iterator[Action]:
-    """The last steps: delete the Secret, then release the Peripheral."""
-    if stored is not None:
-        yield Delete(SECRETS, secret_name(peripheral.address), world.namespace)
-    else:
-        yield from release(peripheral)
-
-
-def release(peripheral: Peripheral) -> Iterator[RemoveFinalizer]:
-    """Let the API server delete the Peripheral."""
-    metadata = peripheral.metadata
-    if metadata.has_finalizer(names.PERIPHERAL_FINALIZER):
-        remaining = metadata.finalizers_without(names.PERIPHERAL_FINALIZER)
-        yield RemoveFinalizer(PERIPHERALS, metadata.name, remaining)
+        yield FinishUnpairing(peripheral.metadata)

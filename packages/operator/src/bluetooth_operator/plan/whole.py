@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from draplugin import Device
 from uinputrelay import DesiredState
@@ -10,10 +10,11 @@ from uinputrelay import DesiredState
 from ..kinds.reasons import Reason
 from ..world import World
 from . import (
-    absent_radios,
     adapters,
     claim_nodes,
     devices,
+    leader,
+    local_bonds,
     node_problem,
     pairing_requests,
     pairing_window,
@@ -24,8 +25,8 @@ from . import (
     uninstall,
     wake_press,
 )
-from .absent_radios import AbsentRadio
-from .actions import Action
+from .actions import Action, BluezCall, Unpair, UpdateClaimNodes
+from .local_bonds import Storage
 from .pairing_window import DesiredWindow
 
 
@@ -33,7 +34,7 @@ from .pairing_window import DesiredWindow
 class Plan:
     """Actions and desired states.
 
-    If `devices`, `relay` or `absent_radios` is None, the slice, the relay or the files of bonds
+    If `devices`, `relay` or `storage` is None, the slice, the relay or the files of bonds
     stay as they are. Without any device the slice is deleted. `next_instant` is the time at which
     the plan changes without any event, in seconds since the epoch. `problem` says why the node has
     no usable radio.
@@ -43,7 +44,7 @@ class Plan:
     windows: tuple[DesiredWindow, ...] = ()
     devices: tuple[Device, ...] | None = None
     relay: DesiredState | None = None
-    absent_radios: tuple[AbsentRadio, ...] | None = None
+    storage: Storage | None = None
     next_instant: float | None = None
     problem: tuple[Reason, str] | None = None
 
@@ -54,8 +55,20 @@ def plan(world: World) -> Plan:
     Before that, the operator knows neither the stored bonds nor the Peripherals, and its desired
     state would remove every mirror from the relay.
     """
-    if world.cluster is None:
+    if world.cluster is None or world.is_loading:
         return Plan()
+    whole = _plan(world)
+    return _without_writes(whole) if world.is_stale else whole
+
+
+def _without_writes(whole: Plan) -> Plan:
+    """What a node does with objects that may be outdated: its controllers go on working."""
+    local = (action for action in whole.actions if isinstance(action, BluezCall | UpdateClaimNodes))
+    actions = tuple(action for action in local if not isinstance(action, Unpair))
+    return replace(whole, actions=actions, devices=None, storage=None)
+
+
+def _plan(world: World) -> Plan:
     if world.uninstall.active:
         return Plan(tuple(uninstall.uninstall(world)))
     instants = (
@@ -68,15 +81,17 @@ def plan(world: World) -> Plan:
             *uninstall.check(world),
             *repairs.repairs(world),
             *adapters.adapters(world),
+            *local_bonds.local_bonds(world),
             *secrets.secrets(world),
             *peripherals.peripherals(world),
             *pairing_requests.pairing_requests(world),
             *claim_nodes.claim_nodes(world),
+            *leader.leader(world),
         ),
         windows=tuple(pairing_window.desired_windows(world)),
         devices=devices.devices(world),
         relay=relay.desired_state(world),
-        absent_radios=tuple(absent_radios.absent_radios(world)) if world.bluez.available else None,
+        storage=local_bonds.storage(world) if world.bluez.available else None,
         next_instant=min((at for at in instants if at > world.now), default=None),
         problem=node_problem.node_problem(world),
     )

@@ -1,0 +1,142 @@
+"""Measure what other nodes cost an operator.
+
+    python packages/operator/benchmarks/fleet.py
+
+The operator has 4 controllers, and is a process of its own on a real API server, as in memory.py.
+Each other node is an Adapter, a Lease, and 4 Peripherals with Secrets. The CPU time is that for a
+controller that connects or disconnects, which is a pass and its writes. The traffic is counted by
+a proxy, with TLS and without the headers of TCP, for five minutes so that each watch is renewed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+import tempfile
+from collections.abc import AsyncIterator
+from contextlib import AsyncExitStack, asynccontextmanager, nullcontext
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import memory
+from bluetooth_operator import names
+from bluezclient.testing import FakeBluez, private_bus
+from draplugin.kube import LEASES, NODES, Api
+from draplugin.testing import FakeKubelet
+from uinputrelay.daemon import Daemon
+
+from harness.cluster.controlplane import ControlPlane, start
+from harness.scenario import load
+from harness.scenario.system import NAMESPACE, account_token, install
+
+CONTROLLERS, CHANGES = 4, 8
+SETTLE, IDLE, MONTH = 15.0, 300.0, 30 * 86400  # seconds
+# The number of other nodes, and whether the operator is the leader.
+FLEETS = ((0, False), (0, True), (100, False), (100, True), (625, True), (1250, True))
+
+
+class Proxy:
+    """Counts the bytes between the operator and the API server."""
+
+    def __init__(self, server: str) -> None:
+        self.bytes, self._server = 0, urlsplit(server)
+
+    async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        upstream = await asyncio.open_connection(self._server.hostname, self._server.port)
+        copies = self._copy(reader, upstream[1]), self._copy(upstream[0], writer)
+        await asyncio.gather(*copies, return_exceptions=True)
+
+    async def _copy(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        try:
+            while data := await reader.read(1 << 16):
+                self.bytes += len(data)
+                writer.write(data)
+        finally:
+            writer.close()
+
+
+@dataclass(frozen=True)
+class Cost:
+    """MiB, ms, and GB a month; the traffic of a leader is not measured."""
+
+    resident: float
+    peak: float
+    cpu: float
+    traffic: float
+
+
+@asynccontextmanager
+async def node(plane: ControlPlane, api: Api, port: int) -> AsyncIterator[tuple[int, FakeBluez]]:
+    """Run the operator with its fakes; yield its PID and its bluetoothd."""
+    async with AsyncExitStack() as stack:
+        enter = stack.enter_async_context
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="op-")))
+        bus = stack.enter_context(private_bus())
+        token = await account_token(api, plane.kubeconfig, memory.NODE)
+        memory.write_account(folder / "account", plane.kubeconfig, token)
+        bluez = await enter(FakeBluez.on_bus(bus))
+        adapter = bluez.add_adapter(memory.RADIO)
+        memory.add_controllers(bluez, adapter, folder / "bluetooth", CONTROLLERS)
+        relay, ready = Daemon(memory.Relay(), str(folder / "relay.sock")), asyncio.Event()
+        stack.callback(asyncio.create_task(relay.serve(ready)).cancel)
+        await ready.wait()
+        await enter(FakeKubelet(folder / "kubelet"))
+        yield await enter(memory.operator(plane, folder, bus, port)), bluez
+
+
+def cpu_seconds(pid: int) -> float:
+    threads = Path(f"/proc/{pid}/task").glob("*/schedstat")
+    return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
+
+
+async def measure(plane: ControlPlane, api: Api, is_leader: bool) -> Cost:
+    """A leader is measured within a minute, before it takes the other nodes for gone."""
+    await api.delete(LEASES, names.LEADER_LEASE, NAMESPACE)
+    proxy = Proxy(plane.server)
+    server = await asyncio.start_server(proxy.serve, urlsplit(plane.server).hostname)
+    async with (
+        nullcontext() if is_leader else load.another_leader(api),
+        node(plane, api, server.sockets[0].getsockname()[1]) as (pid, bluez),
+    ):
+        await asyncio.sleep(SETTLE)
+        path, before = next(path for path in bluez.objects if "dev_" in path), cpu_seconds(pid)
+        for change in (bluez.disconnect_device, bluez.connect_device) * (CHANGES // 2):
+            change(path)
+            await asyncio.sleep(3)
+        cpu, before = (cpu_seconds(pid) - before) / CHANGES, proxy.bytes
+        await asyncio.sleep(0 if is_leader or "--no-traffic" in sys.argv else IDLE)
+        status = memory.fields(Path(f"/proc/{pid}/status"))
+    server.close()
+    resident, peak = (int(status[name].split()[0]) / 1024 for name in ("VmRSS", "VmHWM"))
+    return Cost(resident, peak, cpu * 1e3, (proxy.bytes - before) / IDLE * MONTH / 1e9)
+
+
+async def measure_all(plane: ControlPlane) -> None:
+    async with await Api.connect(plane.kubeconfig, manager=names.FIELD_MANAGER) as api:
+        await api.create(NODES, {"metadata": {"name": memory.NODE}})
+        await load.store_controllers(api, memory.RADIO, CONTROLLERS)
+        alone: dict[bool, Cost] = {}
+        added = 0
+        for others, is_leader in FLEETS:
+            await load.add_nodes(api, range(added, others))
+            added, cost = others, await measure(plane, api, is_leader)
+            first = alone.setdefault(is_leader, cost)
+            traffic = "" if is_leader else f", idle {cost.traffic:.2f} GB a month"
+            print(
+                f"{'leader' if is_leader else 'other':6} with {others * 4:4} foreign controllers:"
+                f" {cost.resident:5.1f} MiB ({cost.resident / first.resident:.2f} x),"
+                f" peak {cost.peak:5.1f} MiB,"
+                f" {cost.cpu:5.1f} ms a change ({cost.cpu / first.cpu:.2f} x){traffic}",
+                flush=True,
+            )
+
+
+def main() -> None:
+    with start() as plane:
+        install(plane.kubectl)
+        asyncio.run(measure_all(plane))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,142 @@
+"""Executes actions against the API server.
+
+A plan is made from copies, which can be outdated at any time. So each write has the version of the
+object as a precondition, and what depends on a second object reads that one first. Either raises
+Conflict if the copy was outdated.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import Any, assert_never, cast
+
+from bluezclient import Address
+from draplugin.kube import SECRETS, Api, Conflict, NotFound, Object, Resource
+
+from .. import names
+from ..bonds.encryption import Keyring
+from ..kinds.adapter import Adapter
+from ..kinds.bond_secret import secret_manifest, secret_name
+from ..kinds.form import RawObject, render
+from ..kinds.metadata import Metadata, parse_metadata, precondition
+from ..kinds.resources import ADAPTERS, PERIPHERALS
+from ..plan.actions import (
+    Adopt,
+    Annotate,
+    ApiCall,
+    Delete,
+    FinishUnpairing,
+    IfAbandoned,
+    RemoveFinalizer,
+    RepairStatus,
+    SaveBond,
+    Witness,
+    WriteStatus,
+)
+from .event_recorder import EventRecorder, regarding
+
+
+class ApiCalls:
+    """`namespace` is that of the Secrets."""
+
+    def __init__(self, api: Api, namespace: str, keyring: Keyring, events: EventRecorder) -> None:
+        self._api, self._namespace, self._keyring, self._events = api, namespace, keyring, events
+
+    async def execute(self, action: ApiCall) -> None:
+        """Execute one action; raises what the call raises."""
+        api = self._api
+        match action:
+            case Adopt(resource, name, finalizer, labels, over, witness):
+                await self.check(witness)
+                metadata = {"name": name, "labels": dict(labels), "finalizers": [finalizer]}
+                await api.apply(resource, {"metadata": metadata | precondition(over), "spec": {}})
+            case WriteStatus():
+                await self._write_status(action)
+            case RepairStatus(resource, known, members):
+                await self._patch(resource, known, {"status": members}, "status")
+            case Annotate(resource, known, name, value):
+                await self._patch(resource, known, {"metadata": {"annotations": {name: value}}})
+            case SaveBond(bond, over, witness):
+                await self.check(witness)
+                manifest = secret_manifest(bond, self._namespace)
+                manifest["metadata"] |= precondition(over)
+                await api.apply(SECRETS, self._keyring.encrypt(bond, manifest))
+            case Delete(resource, name, namespace, uid):
+                await api.delete(resource, name, namespace, uid=uid)
+            case RemoveFinalizer(resource, known, finalizer):
+                await self._remove_finalizer(resource, known, finalizer)
+            case FinishUnpairing(known):
+                await self._finish_unpairing(known)
+            case _:
+                assert_never(action)
+
+    async def check(self, witness: Witness | None) -> None:
+        """Raise Conflict unless the object is still as the plan needs it."""
+        if witness is None:
+            return
+        namespace = self._namespace if witness.resource is SECRETS else witness.namespace or None
+        found = await self._get(witness.resource, witness.name, namespace)
+        metadata = _metadata(found)
+        if (
+            metadata.uid != witness.uid
+            or metadata.deleting
+            or witness.resource_version not in ("", metadata.resource_version)
+            or (found.get("status") or {}).get("phase", "Open") != "Open"
+        ):
+            raise Conflict(f"{witness.resource.kind} {witness.name} has changed")
+
+    async def check_node(self, action: IfAbandoned) -> None:
+        """Raise Conflict unless the Adapter still names the node, or is still absent."""
+        found = await self._get(ADAPTERS, action.adapter.dashes)
+        node = Adapter.parse(cast("RawObject", found)).status.node if found else None
+        if node != (action.node if action.has_object else None):
+            raise Conflict(f"Adapter {action.adapter.dashes} has changed")
+
+    async def _write_status(self, action: WriteStatus) -> None:
+        resource, known = action.resource, action.metadata
+        place = {"name": known.name, **precondition(known.version)}
+        if known.namespace:
+            place["namespace"] = known.namespace
+        await self._api.apply_status(resource, {"metadata": place, "status": render(action.status)})
+        about = regarding(resource, known.name, known.namespace, known.uid)
+        await self._events.record(about, action.events)
+
+    async def _finish_unpairing(self, known: Metadata) -> None:
+        # The Secret is read first. If the Peripheral exists after that, it is not of a new pairing.
+        name = secret_name(Address(known.name))
+        secret = await self._get(SECRETS, name, self._namespace)
+        peripheral = _metadata(await self._get(PERIPHERALS, known.name))
+        if peripheral.uid != known.uid:
+            raise Conflict(f"Peripheral {known.name} is already gone")
+        if secret.get("type") == names.SECRET_TYPE:
+            await self._api.delete(SECRETS, name, self._namespace, uid=_metadata(secret).uid)
+        await self._remove_finalizer(PERIPHERALS, peripheral, names.PERIPHERAL_FINALIZER)
+
+    async def _remove_finalizer(self, resource: Resource, known: Metadata, finalizer: str) -> None:
+        if known.has_finalizer(finalizer):
+            remaining = list(known.finalizers_without(finalizer))
+            with suppress(NotFound):
+                await self._patch(resource, known, {"metadata": {"finalizers": remaining}})
+
+    async def _patch(
+        self,
+        resource: Resource,
+        known: Metadata,
+        patch: Mapping[str, Any],
+        subresource: str | None = None,
+    ) -> None:
+        metadata = {**patch.get("metadata", {}), "resourceVersion": known.resource_version}
+        body, namespace = {**patch, "metadata": metadata}, known.namespace or None
+        await self._api.patch(resource, known.name, body, namespace, subresource=subresource)
+
+    async def _get(self, resource: Resource, name: str, namespace: str | None = None) -> Object:
+        """An object; an empty one if it does not exist."""
+        try:
+            return await self._api.get(resource, name, namespace)
+        except NotFound:
+            return {}
+
+
+def _metadata(found: Object) -> Metadata:
+    return parse_metadata(cast("RawObject", found)) if found else Metadata()

@@ -1,0 +1,71 @@
+"""Changes bluetoothd's storage directory: loads and removes bonds, and keeps the ledger."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from bluezclient import Client, DeadlineExceeded, State
+from bluezclient.storage import restore
+
+from ..bonds import bluetoothd
+from ..bonds.ledger_file import LedgerFile
+from ..bonds.restore import write_bonds
+from ..kinds.bond_secret import StoredBond
+from ..plan.local_bonds import Storage
+
+_log = logging.getLogger(__name__)
+
+BLUETOOTHD_START = 10.0  # seconds; on a Raspberry Pi it needs about one
+
+
+class BondStorage:
+    """`root` is the directory. While `is_loading`, bluetoothd is away on purpose."""
+
+    def __init__(self, root: Path, bluez: Client) -> None:
+        self._root, self._bluez = root, bluez
+        self._problem = ""
+        self.ledger = LedgerFile(root)
+        self.is_loading = False
+        bluetoothd.release(root)  # the last process may have been killed during `load`
+
+    def apply(self, storage: Storage) -> None:
+        """A failure is logged once. The next plan has the same."""
+        try:
+            for adapter, device in sorted(storage.removed):
+                if restore(self._root, adapter, (), unpaired=[device]).removed:
+                    keys = {"adapter": str(adapter), "peripheral": str(device)}
+                    _log.info("the bond of %s is removed from this node", device, extra=keys)
+            self.ledger.write(storage.ledger)
+            self._problem = ""
+        except OSError as error:
+            if str(error) != self._problem:
+                _log.error("the bonds on disk cannot be updated: %s", error)
+            self._problem = str(error)
+
+    async def load(self, bonds: Sequence[StoredBond]) -> None:
+        """Write bonds while bluetoothd is stopped, and wait until it shows its radios again."""
+        radios = len(self._bluez.state.adapters)
+
+        def is_back(state: State) -> bool:
+            return state.available and len(state.adapters) >= radios
+
+        self.is_loading, was_running = True, False
+        try:
+            try:
+                if was_running := await bluetoothd.stop(self._root):
+                    _log.info("bluetoothd is restarted to load %d bonds", len(bonds))
+                    await self._until(lambda state: not state.available)
+                write_bonds(self._root, bonds, self.ledger, keep=False)
+            finally:
+                bluetoothd.release(self._root)
+            if was_running:
+                await self._until(is_back)
+        finally:
+            self.is_loading = False
+
+    async def _until(self, holds: Callable[[State], bool]) -> None:
+        with suppress(DeadlineExceeded):
+            await self._bluez.until(holds, BLUETOOTHD_START, allow_unavailable=True)

@@ -1,0 +1,85 @@
+"""Reads and writes the ledger."""
+
+from __future__ import annotations
+
+import json
+import logging
+from pathlib import Path
+from typing import Any
+
+from bluezclient import Address
+
+from ..kinds.formats import FORMAT, format_problem
+from ..kinds.ledger import BondKey, Ledger, Ticket
+
+_log = logging.getLogger(__name__)
+
+FILE = "ledger.json"
+
+
+class LedgerFile:
+    """The ledger in bluetoothd's storage directory, which ignores files that it does not know."""
+
+    def __init__(self, root: Path) -> None:
+        self._path = root / FILE
+        self.value = self._written = self._read()
+
+    def write(self, ledger: Ledger) -> None:
+        """Set `value`, and write it unless the file has it. Raises OSError."""
+        self.value = ledger
+        if ledger != self._written:
+            temporary = self._path.with_suffix(".new")
+            temporary.write_text(json.dumps(_to_json(ledger)))
+            temporary.replace(self._path)
+            self._written = ledger
+
+    def _read(self) -> Ledger:
+        try:
+            return _from_json(json.loads(self._path.read_bytes()))
+        except FileNotFoundError:
+            return Ledger()
+        except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
+            # Without a ledger each Secret counts as newer than the disk, so none is overwritten.
+            aside = self._path.replace(self._path.with_suffix(".unreadable"))
+            _log.error("the ledger cannot be read, and is now in %s: %r", aside, error)
+            return Ledger()
+
+
+def _to_json(ledger: Ledger) -> dict[str, Any]:
+    return {
+        "format": FORMAT,
+        "stored": {"/".join(map(str, key)): keys for key, keys in ledger.stored.items()},
+        "tickets": {
+            "/".join(map(str, key)): {
+                "request": ticket.request,
+                "namespace": ticket.namespace,
+                "number": ticket.number,
+                "hadSecret": ticket.had_secret,
+                "before": {str(device): keys for device, keys in ticket.before.items()},
+            }
+            for key, ticket in ledger.tickets.items()
+        },
+    }
+
+
+def _from_json(form: Any) -> Ledger:
+    if problem := format_problem(form["format"]):
+        raise ValueError(problem)
+    return Ledger(
+        {_key(text): dict(keys) for text, keys in form["stored"].items()},
+        {
+            _key(text): Ticket(
+                str(ticket["request"]),
+                str(ticket["namespace"]),
+                int(ticket["number"]),
+                bool(ticket["hadSecret"]),
+                {Address(device): dict(keys) for device, keys in ticket["before"].items()},
+            )
+            for text, ticket in form["tickets"].items()
+        },
+    )
+
+
+def _key(text: str) -> BondKey:
+    adapter, device = text.split("/")
+    return Address(adapter), Address(device)

@@ -1,0 +1,29 @@
+"""Which bonded devices must not connect: those with a foreign bond, and the untrusted ones.
+
+bluetoothd's property Trusted is not enough, because a bonded input device connects without it
+(BlueZ profiles/input/server.c). Blocked also ends the present connection.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bluezclient import Address, Device
+
+from ..bonds.ownership import controllers, foreign_bonds
+from ..world import World
+
+
+def is_untrusted(world: World, address: Address) -> bool:
+    """Whether a user has set `spec.trusted` of a device to false."""
+    peripheral = world.objects.peripherals.get(address)
+    return peripheral is not None and not peripheral.spec.trusted
+
+
+def unwanted(world: World, adapter: Address) -> Iterator[Device]:
+    """The devices of a radio that have to be blocked."""
+    yield from foreign_bonds(world, adapter)
+    for controller in controllers(world):
+        device = controller.device if controller.adapter == adapter else None
+        if device is not None and device.bonded and is_untrusted(world, controller.address):
+            yield device

@@ -1,0 +1,163 @@
+"""What the pods of the simulated node need: a relay, and a kubelet that prepares their claims."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextvars import ContextVar
+from dataclasses import replace
+from typing import Any, ParamSpec, TypeVar
+
+from bluetooth_operator import names
+from bluezclient import Address
+from draplugin import ClaimRef
+from draplugin.driver.claimservice import ClaimService
+from uinputrelay import AbsInfo, DesiredState, NodeState, Observed, PeripheralState, Snapshot
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+DISK_LATENCY = 0.01  # seconds
+RETRY_AFTER = 1.0  # seconds; the kubelet's first retries are that fast
+# The process of the operator that runs the present code.
+PROCESS: ContextVar[Any] = ContextVar("PROCESS")
+
+
+async def call_disk(function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+    """Replace `asyncio.to_thread`, which the fake clock does not know.
+
+    A killed process neither starts the function nor gets its result.
+    """
+    process = PROCESS.get(None)
+    await asyncio.sleep(DISK_LATENCY)
+    if process and process.end.done():
+        await asyncio.Event().wait()
+    return function(*args, **kwargs)
+
+
+PAD_NODE = Snapshot(
+    *("Pad", 5, 0x054C, 0x0CE6, 1),
+    types={0: (), 1: (0x130, 0x131), 3: (0, 1)},
+    absinfo={code: AbsInfo(128, 0, 255) for code in (0, 1)},
+)
+
+
+class Relay:
+    """The relay and the connection to it. It creates each desired mirror at once.
+
+    A new mirror gets the lowest number that no other has and that no claim has reserved.
+    """
+
+    def __init__(self) -> None:
+        self._changed: Callable[[], None] = lambda: None
+        self.desired = DesiredState()
+        self._learned: set[str] = set()
+        self._mirrors: dict[tuple[str, str], NodeState] = {}
+        self._created = 0
+
+    def connect(self, changed: Callable[[], None]) -> Relay:
+        self._changed = changed
+        return self
+
+    async def run(self) -> None:
+        await asyncio.Event().wait()
+
+    async def wait_for_first_state(self) -> None:
+        """Do nothing: the state is known at once."""
+
+    def apply(self, desired: DesiredState) -> None:
+        if desired != self.desired:
+            self.desired = desired
+            self._update()
+
+    def learn(self, address: Address) -> None:
+        """Find the input node of a controller that has connected."""
+        self._learned.add(address.colons)
+        self._update()
+
+    def restart(self) -> None:
+        """Lose all mirrors, as when the relay's pod is replaced."""
+        self._mirrors.clear()
+        self._update()
+
+    def paths(self, address: Address) -> list[str]:
+        return [node.path for key, node in self._mirrors.items() if key[0] == address.colons]
+
+    @property
+    def observed(self) -> Observed:
+        mirrors = self._mirrors.items()
+        return Observed(
+            tuple(
+                PeripheralState(each.address, tuple(m for k, m in mirrors if k[0] == each.address))
+                for each in self.desired.peripherals
+            )
+        )
+
+    def _update(self) -> None:
+        wanted = {
+            (each.address, snapshot.fingerprint): snapshot
+            for each in self.desired.peripherals
+            for snapshot in [node.snapshot for node in each.nodes]
+            or [PAD_NODE] * (each.address in self._learned)
+        }
+        self._mirrors = {key: node for key, node in self._mirrors.items() if key in wanted}
+        for key in sorted(wanted.keys() - self._mirrors.keys()):
+            taken = {n.minor for n in (*self._mirrors.values(), *self.desired.reserved)}
+            minor = min(set(range(67, 128)) - taken)
+            self._created += 1
+            node = NodeState(wanted[key], f"/dev/input/event{minor - 64}", 13, minor)
+            self._mirrors[key] = replace(node, device=f"input{self._created}")
+        self._changed()
+
+
+class Kubelet:
+    """Calls the operator's claim service, and repeats each call until it succeeds.
+
+    `process` returns the running operator.
+    """
+
+    def __init__(self, process: Callable[[], Any]) -> None:
+        self._process = process
+
+    async def prepare(self, claim: ClaimRef, retry_after: float = RETRY_AFTER) -> None:
+        """Prepare a claim, as before its pod's first container starts."""
+
+        async def call(service: ClaimService) -> str:
+            return (await service.prepare_claims([claim]))[claim.uid].error
+
+        await self._repeat(call, retry_after)
+
+    async def unprepare(self, claim: ClaimRef, retry_after: float = RETRY_AFTER) -> None:
+        """Unprepare a claim, as after its pod has ended."""
+
+        async def call(service: ClaimService) -> str:
+            return (await service.unprepare_claims([claim]))[claim.uid].error
+
+        await self._repeat(call, retry_after)
+
+    async def _repeat(self, call: Callable[[ClaimService], Awaitable[str]], after: float) -> None:
+        while await self._try(call) != "":  # noqa: ASYNC110 - each try is a call
+            await asyncio.sleep(after)
+
+    async def _try(self, call: Callable[[ClaimService], Awaitable[str]]) -> str:
+        """Return the error; a killed operator does not answer."""
+        process = self._process()
+        if process is None or process.claims is None:
+            return "connection refused"
+        answer = asyncio.create_task(call(process.claims), context=process.context.copy())
+        ends: set[asyncio.Future[Any]] = {answer, process.end}
+        await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
+        return answer.result() if answer.done() else "connection reset"
+
+
+def allocated_claim(ref: ClaimRef, device: Address, node: str = "node-1") -> dict[str, Any]:
+    """The ResourceClaim of a running pod, with one controller."""
+    result = {"request": "controller", "driver": names.DRIVER, "pool": node}
+    return {
+        "metadata": {"name": ref.name, "namespace": ref.namespace, "uid": ref.uid},
+        "spec": {},
+        "status": {
+            "allocation": {"devices": {"results": [{**result, "device": device.dashes}]}},
+            "reservedFor": [{"resource": "pods", "name": "player", "uid": "uid-player"}],
+        },
+    }

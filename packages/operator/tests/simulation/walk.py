@@ -1,0 +1,339 @@
+"""A random walk through what users and faults do to a fleet, and what has to hold after each."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import math
+import random
+from dataclasses import dataclass
+
+from bluetooth_operator import names
+from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
+from bluezclient import Address
+from draplugin import ClaimRef
+from draplugin.kube import RESOURCECLAIMS, Conflict, Unavailable
+
+from .bluetoothd import DEVICE
+from .fleet import Fleet, Pad, secret_key, secret_of, until
+from .node import Node
+from .pods import allocated_claim
+from .server import now
+
+STEPS = 16
+PAUSES = (0, 0.1, 1, 2, 3, 5, 10, 20, 90)  # seconds after a step
+STRANGER = Address("BA:D0:00:00:00:01")
+# A silent watch is noticed after 330 s. A request that it has hidden is then open for a minute.
+SETTLE, QUIET = 520, 70
+
+
+@dataclass
+class Pod:
+    """`paths` are the nodes that its container has; None before it has started."""
+
+    claim: ClaimRef
+    node: Node
+    pad: Pad
+    task: asyncio.Task[None] | None = None
+    paths: list[str] | None = None
+
+
+class Walk:
+    """Each method with a name in `WEIGHTS` is a step."""
+
+    def __init__(self, fleet: Fleet, seed: int) -> None:
+        self.fleet, self.server, self.rng = fleet, fleet.server, random.Random(seed)
+        self.pods: list[Pod] = []
+        self.tasks: list[asyncio.Task[None]] = []
+        self.revoked: dict[Address, int] = {}  # the keys up to this one
+        self.key_at_request: dict[str, dict[Address, int]] = {}
+
+    async def run(self) -> None:
+        fleet, rng = self.fleet, self.rng
+        for pad in fleet.pads[:2]:
+            await fleet.pair(rng.choice(fleet.radios), pad)
+        try:
+            for name in rng.choices(list(WEIGHTS), list(WEIGHTS.values()), k=STEPS):
+                node, radio = rng.choice(fleet.nodes), rng.choice(fleet.radios)
+                pad = rng.choices(fleet.pads, (5, 2, 1))[0]
+                if rng.random() < 0.5:  # faults matter most where the controller is
+                    node = fleet.node_of(pad.radio) or node
+                print(f"{now() % 1e5:7.1f} {name} {node.name} {radio} {pad.address}")
+                await getattr(self, name)(node, radio, pad)
+                await asyncio.sleep(rng.choice(PAUSES))
+            await self._heal()
+            self._check_history()
+            self._check_keys()
+            self._check_pods()
+            await self._check_the_end()
+        finally:
+            for task in self.tasks:
+                task.cancel()
+
+    # -- what users do
+
+    async def pair(self, node: Node, radio: Address, pad: Pad) -> None:
+        await self.request(node, radio, pad, approved=True)
+        self.fleet.hold_buttons(pad, self.fleet.node_of(radio))
+
+    async def interrupted_pairing(self, node: Node, radio: Address, pad: Pad) -> None:
+        key = pad.key
+        await self.pair(node, radio, pad)
+        await until(lambda: pad.key != key, 10)
+        await asyncio.sleep(self.rng.uniform(0, 4))
+        fault = self.rng.choice([self.kill, self.replace_pod, self.go_offline, self.move_radio])
+        print("        then", fault.__name__)
+        await fault(self.fleet.node_of(radio) or node, radio, pad)
+
+    async def request(self, _: Node, radio: Address, pad: Pad, approved: bool = False) -> None:
+        name = self.fleet.request(radio, pad if approved else None)
+        self.key_at_request[name] = {pad.address: pad.key for pad in self.fleet.pads}
+
+    async def approve(self, _: Node, __: Address, pad: Pad) -> None:
+        for name, request in self._unfinished()[-1:]:
+            spec = {**request["spec"], "device": request["spec"]["device"] or pad.address.colons}
+            self.server.update(PAIRINGREQUESTS, name, spec=spec)
+
+    async def hold_buttons(self, node: Node, _: Address, pad: Pad) -> None:
+        self.fleet.hold_buttons(pad, node)
+
+    async def cancel(self, *_: object) -> None:
+        for name, _ in self._unfinished()[-1:]:
+            self.server.delete(PAIRINGREQUESTS, name)
+
+    async def unpair(self, _: Node, __: Address, pad: Pad) -> None:
+        if self.fleet.has_peripheral(pad):
+            self.revoked[pad.address] = pad.key
+            self.server.delete(PERIPHERALS, pad.address.dashes)
+            for pod in [pod for pod in self.pods if pod.pad is pad]:
+                self._end(pod)
+
+    async def distrust(self, _: Node, __: Address, pad: Pad) -> None:
+        if found := self.server.stored.get(("Peripheral", pad.address.dashes)):
+            spec = {"trusted": not found["spec"].get("trusted", True)}
+            self.server.update(PERIPHERALS, pad.address.dashes, spec=spec)
+
+    async def delete_adapter(self, _: Node, radio: Address, __: Pad) -> None:
+        if ("Adapter", radio.dashes) in self.server.stored:
+            self.server.delete(ADAPTERS, radio.dashes)
+
+    async def connect(self, _: Node, __: Address, pad: Pad) -> None:
+        self.fleet.wake(pad)
+
+    async def sleep(self, _: Node, __: Address, pad: Pad) -> None:
+        self.fleet.sleep(pad)
+
+    async def claim(self, node: Node, _: Address, pad: Pad) -> None:
+        taints = self.fleet.taints(node, pad.address.dashes)
+        if taints is None or taints - {"disconnected"} or any(p.pad is pad for p in self.pods):
+            return
+        name = f"claim-{len(self.tasks)}"
+        pod = Pod(ClaimRef("games", name, f"uid-{name}"), node, pad)
+        self.server.create(RESOURCECLAIMS, allocated_claim(pod.claim, pad.address, node.name))
+
+        async def start() -> None:
+            await node.kubelet.prepare(pod.claim, retry_after=15)
+            file = node.folder / "cdi" / f"{names.DRIVER}-{pod.claim.uid}.json"
+            (device,) = json.loads(file.read_text())["devices"]
+            pod.paths = [each["path"] for each in device["containerEdits"]["deviceNodes"]]
+
+        pod.task = asyncio.create_task(start())
+        self.pods.append(pod)
+        self.tasks.append(pod.task)
+
+    async def release(self, *_: object) -> None:
+        for pod in self.pods[:1]:
+            self._end(pod)
+
+    def _end(self, pod: Pod) -> None:
+        self.pods.remove(pod)
+        pod.task.cancel()
+        self.tasks.append(asyncio.create_task(pod.node.kubelet.unprepare(pod.claim, 15)))
+
+    async def unplug(self, _: Node, radio: Address, __: Pad) -> None:
+        self.fleet.move(radio, None)
+
+    async def move_radio(self, _: Node, radio: Address, __: Pad) -> None:
+        self.fleet.move(radio, self.rng.choice(self.fleet.nodes))
+
+    async def stranger(self, node: Node, *_: object) -> None:
+        """An old kernel accepts a pairing without asking."""
+        bluetoothd = node.bluetoothd
+        for radio in list(bluetoothd.radios)[:1] if bluetoothd.is_running else ():
+            if bluetoothd.path_of(radio, STRANGER) not in bluetoothd.objects:
+                path = bluetoothd.add_device(bluetoothd.path_of(radio), STRANGER, Trusted=False)
+                bluetoothd.write_bond(path, 1)
+
+    # -- faults
+
+    async def kill(self, node: Node, *_: object) -> None:
+        await node.kill()
+        self._later(node.start)
+
+    async def kill_bluetoothd(self, node: Node, *_: object) -> None:
+        await node.stop_bluetoothd()
+        self._later(node.start)
+
+    async def replace_pod(self, node: Node, *_: object) -> None:
+        await node.delete_pod()
+        self._later(node.start)
+
+    async def replace_relay(self, node: Node, *_: object) -> None:
+        node.relay.restart()
+
+    async def go_offline(self, node: Node, *_: object) -> None:
+        node.network.go_offline()
+        self._later(lambda: setattr(node.network, "is_online", True))
+
+    async def disturb_watch(self, node: Node, *_: object) -> None:
+        if watches := node.network.watches:
+            seconds = self.rng.choice((0, 5, 100, math.inf))
+            for watch in self.rng.sample(watches, min(len(watches), self.rng.randint(1, 3))):
+                print("        watch of", watch.kind, seconds)
+                watch.stall(seconds, error=self.rng.choice((0, 410, 500)))
+
+    async def api_errors(self, node: Node, *_: object) -> None:
+        errors = (Conflict("409"), Unavailable("429", retry_after=3), Unavailable("500"))
+        node.network.errors += self.rng.choices(errors, k=self.rng.randint(1, 8))
+
+    async def fill_disk(self, node: Node, *_: object) -> None:
+        if (node.bluetoothd.root / "restored").exists():
+            node.bluetoothd.is_disk_full = True
+            self._later(lambda: setattr(node.bluetoothd, "is_disk_full", False))
+
+    async def step_clock(self, node: Node, *_: object) -> None:
+        node.clock_error = self.rng.choice((-3600, -100, 100, 3600))
+
+    def _later(self, repair) -> None:
+        async def wait(seconds: float) -> None:
+            await asyncio.sleep(seconds)
+            repair()
+
+        self.tasks.append(asyncio.create_task(wait(self.rng.choice((1, 5, 40, 120, 200)))))
+
+    # -- what has to hold
+
+    async def _heal(self) -> None:
+        for pad in self.fleet.pads:
+            self.fleet.hold_buttons(pad, None)
+        for node in self.fleet.nodes:
+            node.network.is_online, node.bluetoothd.is_disk_full = True, False
+            node.network.errors.clear()
+            node.start()
+        await asyncio.sleep(SETTLE)
+        for pod in list(self.pods):
+            if "node-moved" in (self.fleet.taints(pod.node, pod.pad.address.dashes) or ()):
+                self._end(pod)  # as the eviction controller does
+        await asyncio.sleep(20)
+
+    def _unfinished(self) -> list[tuple[str, dict]]:
+        return [
+            (name, found)
+            for (kind, name), found in self.server.stored.items()
+            if kind == "PairingRequest"
+            and found.get("status", {}).get("phase", "Open") in ("Pending", "Open")
+        ]
+
+    def _check_history(self) -> None:
+        newest: dict[str, int] = {}
+        for (kind, name), before, after in self.server.log:
+            if kind == "Secret":
+                key = secret_key(after)
+                assert key is None or key >= newest.get(name, 0), (
+                    "an older key replaced a newer one"
+                )
+                assert before or key != newest.get(name), "an unpaired key is stored again"
+                newest[name] = key or newest[name]
+            elif after and after.get("status", {}).get("phase") == "Paired":
+                device = Address(after["status"]["peripheral"])
+                old = self.key_at_request.get(name, {}).get(device, 0)
+                key = newest.get(f"bluetooth-bond-{device.dashes}", 0)
+                assert key > old or self._had_an_older(name), f"{name} is Paired without a pairing"
+
+    def _had_an_older(self, name: str) -> bool:
+        """Whether the request has shared the pairing of one that was open before it."""
+        return "was paired for PairingRequest" in self.fleet.status("PairingRequest", name).get(
+            "message", "was paired for PairingRequest"
+        )
+
+    def _check_keys(self) -> None:
+        fleet = self.fleet
+        for pad in fleet.pads:
+            log = self.server.log
+            was_stored = any(k[1] == secret_of(pad) and secret_key(v) == pad.key for k, _, v in log)
+            peripheral = self.server.stored.get(("Peripheral", pad.address.dashes))
+            assert not (peripheral and "deletionTimestamp" in peripheral["metadata"]), "it hangs"
+            if pad.key <= self.revoked.get(pad.address, 0):
+                assert not fleet.is_usable(pad), f"{pad.address} is unpaired and usable"
+                assert fleet.stored_key(pad) != pad.key, f"{pad.address} is unpaired and stored"
+            elif was_stored and not self._was_deleted_since(pad):
+                assert fleet.stored_key(pad) == pad.key, f"the key of {pad.address} is lost"
+                works = bool(fleet.node_of(pad.radio)) and peripheral["spec"].get("trusted", True)
+                assert fleet.is_usable(pad) == works, f"{pad.address} is usable: {not works}"
+            assert peripheral or not fleet.is_usable(pad), f"{pad.address} is usable and unknown"
+        for node in fleet.nodes:
+            self._check_disk(node)
+
+    def _was_deleted_since(self, pad: Pad) -> bool:
+        """A deletion that waited for a node also ends a pairing that was made meanwhile."""
+        return pad.address in self.revoked and not self.fleet.has_peripheral(pad)
+
+    def _check_disk(self, node: Node) -> None:
+        for interfaces in node.bluetoothd.objects.values():
+            device = interfaces.get(DEVICE, {})
+            if device.get("Address") == STRANGER.colons:
+                assert device["Blocked"], "a stranger is not blocked"
+        for info in node.bluetoothd.root.glob("*/A0:*/info"):
+            radio, device = Address(info.parents[1].name), Address(info.parent.name)
+            where = f"{node.name} has the key of {device} for {radio}"
+            assert self.fleet.node_of(radio) in (None, node), f"{where}, which has moved"
+            assert self.fleet.status("Peripheral", device.dashes), f"{where}, which is unpaired"
+
+    def _check_pods(self) -> None:
+        for pod in self.pods:
+            taints = self.fleet.taints(pod.node, pod.pad.address.dashes)
+            assert taints is not None, f"nothing can evict the pod of {pod.claim}"
+            if pod.paths is not None:
+                assert pod.paths == pod.node.relay.paths(pod.pad.address), "a pod has other nodes"
+
+    async def _check_the_end(self) -> None:
+        for name, request in self._unfinished():
+            # One that has never opened waits for its radio.
+            is_waiting = request["status"]["phase"] == "Pending"
+            assert is_waiting, f"{name} does not end: {request['status']['message']}"
+            assert not self.fleet.node_of(Address(request["spec"]["adapter"])), f"{name} waits"
+        before = len(self.server.log)
+        await asyncio.sleep(QUIET)
+        written = {
+            key for key, _, _ in self.server.log[before:] if key[0] not in ("Lease", "Event")
+        }
+        assert not written, "the writes do not stop"
+
+
+WEIGHTS = {
+    "pair": 4,
+    "interrupted_pairing": 3,
+    "request": 1,
+    "approve": 1,
+    "hold_buttons": 1,
+    "cancel": 1,
+    "unpair": 3,
+    "distrust": 1,
+    "delete_adapter": 1,
+    "connect": 2,
+    "sleep": 1,
+    "claim": 2,
+    "release": 1,
+    "unplug": 1,
+    "move_radio": 3,
+    "stranger": 1,
+    "kill": 2,
+    "kill_bluetoothd": 1,
+    "replace_pod": 2,
+    "replace_relay": 1,
+    "go_offline": 4,
+    "disturb_watch": 4,
+    "api_errors": 2,
+    "fill_disk": 1,
+    "step_clock": 1,
+}

@@ -1,0 +1,61 @@
+"""The script that restarts bluetoothd inside its container, with the operator's side of it."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+from collections.abc import AsyncIterator
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+from bluetooth_operator.bonds import bluetoothd
+
+from harness.containers.sandbox import IMAGE
+
+# Like bluetoothd it needs a moment to end.
+DAEMON = "trap 'kill $!; sleep 0.2; echo ended; exit' TERM; sleep 600 >/dev/null & echo $$; wait"
+
+
+@pytest.fixture
+async def script(tmp_path: Path) -> AsyncIterator[asyncio.subprocess.Process]:
+    command = (IMAGE / "bin/restartable", tmp_path, "sh", "-c", DAEMON)
+    process = await asyncio.create_subprocess_exec(*command, stdout=-1, start_new_session=True)
+    yield process
+    with suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)
+    await process.communicate()
+
+
+async def test_the_daemon_has_ended_when_stop_returns_and_starts_after_the_release(
+    script, tmp_path: Path
+) -> None:
+    for _ in range(3):
+        pid = int(await script.stdout.readline())
+        assert await bluetoothd.stop(tmp_path)
+        with pytest.raises(ProcessLookupError):
+            os.kill(pid, 0)
+        assert await script.stdout.readline() == b"ended\n"
+        bluetoothd.release(tmp_path)
+    assert script.returncode is None
+
+
+async def test_the_container_ends_with_a_daemon_that_crashes(script) -> None:
+    os.kill(int(await script.stdout.readline()), signal.SIGKILL)
+    assert await script.wait() == 128 + signal.SIGKILL
+
+
+@pytest.mark.parametrize("is_stopped", [False, True])
+async def test_sigterm_ends_the_daemon_first(script, tmp_path: Path, is_stopped: bool) -> None:
+    await script.stdout.readline()
+    if is_stopped:
+        await bluetoothd.stop(tmp_path)
+    script.terminate()
+    assert (await script.communicate())[0] == b"ended\n"
+    assert script.returncode == 0
+
+
+async def test_the_bluetoothd_of_a_host_is_not_stopped(tmp_path: Path) -> None:
+    assert not await bluetoothd.stop(tmp_path)
+    assert os.listdir(tmp_path) == []  # noqa: PTH208

@@ -152,6 +152,8 @@ async def allocate(s: Story) -> ClaimRef:
     claim = await s.api.apply(RESOURCECLAIMS, body | {"spec": {"devices": {"requests": [request]}}})
     ref = ClaimRef(namespace, "pad", claim["metadata"]["uid"])
     status = allocated_claim(ref, s.pad.address, s.home.name)["status"]
+    # Kubernetes would remove the reservation for a pod that does not exist.
+    status["reservedFor"][0] |= {"apiGroup": "example.com", "resource": "games"}
     await s.api.apply_status(RESOURCECLAIMS, body | {"status": status})
     return ref
 
@@ -191,6 +193,7 @@ async def test_400_foreign_controllers_cost_an_operator_that_does_not_lead_nothi
         await node.kill()
     async with load.another_leader(s.api):
         s.fleet.sleep(s.pad)
+        await requests_of_a_new_pod()  # it publishes the pad as the restored bond describes it
         await settle(s)
         alone = await requests_of_a_new_pod()
         await load.add_nodes(s.api, range(100))

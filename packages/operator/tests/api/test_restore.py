@@ -25,7 +25,9 @@ pytestmark = [pytest.mark.api, pytest.mark.quick]
 def files(root: Path) -> Mapping[str, bytes]:
     """Everything that bluetoothd would read, by path."""
     return {
-        str(path.relative_to(root)): path.read_bytes() for path in root.rglob("*") if path.is_file()
+        str(path.relative_to(root)): path.read_bytes()
+        for path in root.glob("*/**/*")
+        if path.is_file()
     }
 
 

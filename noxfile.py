@@ -48,7 +48,7 @@ COMPILING = {"HATCH_BUILD_HOOK_ENABLE_CUSTOM": "true"}
 SHARED = ROOT / ".nox" / "shared"
 # pytest loads these plugins by name, so no code imports them.
 DEPTRY_IGNORES = "DEP002=pytest-asyncio|pytest-timeout"
-UNIT = "not lab and not api and not cluster and not vm and not oracles and not images"
+UNIT = "not lab and not api and not cluster and not vm and not oracles and not images and not long"
 SLOWEST = ("--durations=20", "--durations-min=5")
 
 

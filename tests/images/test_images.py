@@ -93,7 +93,7 @@ def test_the_unit_tests_pass_on_arm64(arm64_image: Container, tmp_path: Path) ->
     ignored = [f"--ignore={tests}/{name}" for name in ("api", "lab")]
     # An emulated processor is ten times slower.
     pytest_command = ("pytest", "-q", "-p", "no:cacheprovider", "--timeout=600", tests, *ignored)
-    arm64_image.run("python3", "-m", *pytest_command, options=options)
+    arm64_image.run("python3", "-m", *pytest_command, "-m", "not long", options=options)
 
 
 def test_no_build_tool_is_left(image: Container) -> None:

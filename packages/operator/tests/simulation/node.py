@@ -6,6 +6,7 @@ import asyncio
 import base64
 import errno
 import os
+import random
 import shutil
 import time
 from collections.abc import Awaitable
@@ -23,7 +24,7 @@ from bluetooth_operator.observe.clock import Clock
 from bluezclient import Address, Client
 from bluezclient.testing import LoopbackBroker
 from draplugin.driver.claimservice import ClaimService
-from draplugin.kube import SECRETS, Api
+from draplugin.kube import SECRETS, Api, reflector
 
 from .bluetoothd import Bluetoothd
 from .network import Network
@@ -117,6 +118,8 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
     def open_bus(_: object, **keywords: Any) -> Any:
         return open_client(connect=PROCESS.get().connect_bus, **keywords)
 
+    # Reflectors spread their requests at random, and a walk has to be repeatable.
+    patch.setattr(reflector, "random", SimpleNamespace(Random=lambda: random.Random(now())))
     patch.setattr(Api, "connect", connect_api)
     patch.setattr(run, "Client", SimpleNamespace(open=open_bus))
     patch.setattr(run, "Plugin", _Plugin)

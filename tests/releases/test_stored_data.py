@@ -20,7 +20,7 @@ from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret
 from bluetooth_operator.kinds.form import render
 from bluetooth_operator.kinds.lease import parse_lease
-from bluetooth_operator.kinds.ledger import Ledger, Ticket, digests
+from bluetooth_operator.kinds.ledger import Ledger, Pairing, Ticket, digests
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.plan.actions import RepairStatus, SaveBond, UpdateClaimNodes, WriteStatus
@@ -198,7 +198,7 @@ def test_a_ledger_has_its_pairings_and_its_tickets(data) -> None:
     if data.release in ("beb849b", "9ec6a35"):
         assert ledger == Ledger()
     else:
-        assert ledger.stored == {(RADIO, PAD): keys}
+        assert ledger.stored == {(RADIO, PAD): Pairing(keys)}
         assert ledger.tickets == {
             (RADIO, PAD): Ticket("u", "bluetooth-system", 7, True, {PAD: keys})
         }

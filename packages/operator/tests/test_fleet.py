@@ -8,10 +8,12 @@ import errno
 import inotify_simple
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
+from bluezclient import Address
+from bluezclient.testing import Peer
 from draplugin.kube import SECRETS
 
 from .simulation.bluetoothd import ADAPTER, DEVICE
-from .simulation.fleet import Fleet, secret_of, until
+from .simulation.fleet import Fleet, Pad, secret_of, until
 from .simulation.story import Story
 
 pytestmark = [pytest.mark.looptime(noop_cycles=0), pytest.mark.asyncio]
@@ -144,6 +146,33 @@ async def test_bonds_are_saved_although_the_instances_of_inotify_are_used_up(sto
 
     monkeypatch.setattr(inotify_simple, "INotify", refuse)
     (await story()).check_pad_works()
+
+
+async def test_a_secret_that_goes_back_to_a_backup_gets_the_newer_key_again(story) -> None:
+    s = await story()
+    backup = s.server.stored["Secret", secret_of(s.pad)]
+    await s.fleet.pair(s.radio, s.pad)
+    s.server.update(SECRETS, secret_of(s.pad), **backup)
+    await asyncio.sleep(5)
+    s.check_pad_works()
+
+
+@pytest.mark.parametrize("namespace", ["games", "media"])
+async def test_the_secret_of_a_device_with_a_private_address_is_read_once_that_has_resolved(
+    story, namespace: str
+) -> None:
+    """It is on another radio, so not among the objects of the node. Only its owner may move it."""
+    s = await story()
+    private, key = Pad(Address("5A:11:22:33:44:55")), s.pad.key
+    s.other.bluetoothd.peers.append(Peer(private.address, identity=s.pad.address))
+    s.fleet.namespace = namespace
+    request = s.fleet.request(s.other_radio, private)
+    await asyncio.sleep(120)
+    assert s.pad.key != key
+    moved = ("Paired", s.pad.key, s.other_radio.dashes)
+    expected = moved if namespace == "games" else ("Expired", key, s.radio.dashes)
+    adapter = s.fleet.status("Peripheral", s.name)["adapter"]
+    assert (s.phase(request), s.fleet.stored_key(s.pad), adapter) == expected
 
 
 async def test_a_deleted_secret_is_written_again(story) -> None:
@@ -309,7 +338,7 @@ async def test_of_two_radios_with_one_address_the_first_is_served_until_it_is_un
 
 async def test_one_of_two_radios_that_appear_together_with_one_address_is_served(story) -> None:
     s = await story()
-    radio = type(s.radio)("04:00:00:00:00:09")
+    radio = Address("04:00:00:00:00:09")
     for node in (s.home, s.other):
         node.bluetoothd.plug_in(radio)
     await asyncio.sleep(300)

@@ -6,13 +6,15 @@ import pytest
 from bluetooth_operator import names
 from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.kinds.bond_secret import parse_secret
-from bluetooth_operator.kinds.ledger import Ledger, Ticket, digests
+from bluetooth_operator.kinds.ledger import Ledger, Pairing, Ticket, digests
 
 from .conftest import PAD, RADIO
 
 KEY = "7" * 32
 KEYS = digests({"info": f"[LinkKey]\nKey={KEY}".encode()})
-LEDGER = Ledger({(RADIO, PAD): KEYS}, {(RADIO, PAD): Ticket("uid", "games", 9, True, {PAD: KEYS})})
+LEDGER = Ledger(
+    {(RADIO, PAD): Pairing(KEYS, 4)}, {(RADIO, PAD): Ticket("uid", "games", 9, True, {PAD: KEYS})}
+)
 
 
 def test_the_next_process_reads_the_same_ledger_and_no_key(tmp_path) -> None:

@@ -12,7 +12,7 @@ from bluetooth_operator.__main__ import main
 from bluetooth_operator.bonds import restore
 from bluetooth_operator.config import Config
 from bluezclient import Address
-from draplugin.kube import Api, Unavailable
+from draplugin.kube import Api, Invalid, Unavailable
 
 from .simulation.server import matches
 
@@ -148,6 +148,18 @@ def test_a_pod_gets_the_bonds_of_its_own_radios_only(
     monkeypatch.setattr(restore, "kernel_adapters", lambda: [Mock(address=a) for a in plugged_in])
     asyncio.run(restore.restore_in_pod(Config(node=node, bluetooth=tmp_path)))
     assert {Address(path.parents[1].name) for path in tmp_path.rglob("info")} == expected
+
+
+@pytest.mark.looptime
+@pytest.mark.asyncio
+async def test_with_the_crds_of_an_earlier_release_the_pod_says_what_to_apply(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    api = SecretsApi()
+    api.list = AsyncMock(side_effect=[Invalid("field label not supported: status.node"), []])
+    monkeypatch.setattr(Api, "connect", AsyncMock(return_value=api))
+    await restore.restore_in_pod(Config(node="node-1", bluetooth=tmp_path, health=tmp_path))
+    assert "apply deploy/crds.yaml" in (tmp_path / "problem").read_text()
 
 
 def test_while_bluetoothd_runs_nothing_is_restored(

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import json
 import logging
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 from bluezclient import Address
 
 from ..kinds.formats import FORMAT, format_problem
-from ..kinds.ledger import BondKey, Ledger, Ticket
+from ..kinds.ledger import BondKey, Ledger, Pairing, Ticket
 
 _log = logging.getLogger(__name__)
 
@@ -48,7 +49,7 @@ class LedgerFile:
 def _to_json(ledger: Ledger) -> dict[str, Any]:
     return {
         "format": FORMAT,
-        "stored": {"/".join(map(str, key)): keys for key, keys in ledger.stored.items()},
+        "stored": {"/".join(map(str, key)): asdict(each) for key, each in ledger.stored.items()},
         "tickets": {
             "/".join(map(str, key)): {
                 "request": ticket.request,
@@ -66,7 +67,10 @@ def _from_json(form: Any) -> Ledger:
     if problem := format_problem(form["format"]):
         raise ValueError(problem)
     return Ledger(
-        {_key(text): dict(keys) for text, keys in form["stored"].items()},
+        {
+            _key(text): Pairing(dict(each["keys"]), int(each["number"]))
+            for text, each in form["stored"].items()
+        },
         {
             _key(text): Ticket(
                 str(ticket["request"]),

@@ -14,7 +14,7 @@ from typing import cast
 
 from bluezclient import Address, PermissionDenied
 from bluezclient.storage import Bond, has_bluetooth_sockets, kernel_adapters, restore
-from draplugin.kube import SECRETS, Api, ApiError, Object
+from draplugin.kube import SECRETS, Api, ApiError, Invalid, NotFound, Object
 from uinputrelay.health import Health
 
 from .. import names
@@ -87,7 +87,10 @@ async def _all_secrets(api: Api, config: Config) -> list[Object]:
 
 async def _secrets_of_node(api: Api, config: Config) -> list[Object]:
     """A radio that was last seen here may appear late, because it loads its firmware first."""
-    adapters = await api.list(ADAPTERS, field_selector=f"status.node={config.node}")
+    try:
+        adapters = await api.list(ADAPTERS, field_selector=f"status.node={config.node}")
+    except (Invalid, NotFound) as error:
+        raise ApiError(f"{error}; apply deploy/crds.yaml of this version") from error
     last_seen = {parse_metadata(cast("RawObject", raw)).name for raw in adapters}
     radios = ",".join(sorted(last_seen | _plugged_in()))
     selector = f"{names.ADAPTER_LABEL} in ({radios})"

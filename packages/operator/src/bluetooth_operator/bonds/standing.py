@@ -56,8 +56,11 @@ def _standing(world: World, key: BondKey) -> Standing:
         if same_digests(local_keys(world)[key], digests(stored.files)):
             return Standing.STORED
         # A device can get new keys without a request, from an administrator with bluetoothctl.
-        is_unchanged = shared is not None and same_digests(shared, digests(stored.files))
-        return Standing.NEWER if is_unchanged and ticket is None else Standing.OUTDATED
+        # And a Secret can go back to older ones, with a backup.
+        has_nothing_new = shared is not None and (
+            same_digests(shared.keys, digests(stored.files)) or shared.number > stored.pairing
+        )
+        return Standing.NEWER if has_nothing_new and ticket is None else Standing.OUTDATED
     peripheral = world.objects.peripherals.get(device)
     if stored is None and peripheral is not None and peripheral.adapter in (None, adapter):
         return Standing.NEWER  # only a deleted Peripheral unpairs, and not a deleted Secret

@@ -29,6 +29,14 @@ def _digests(info: bytes) -> Digests:
 
 
 @dataclass(frozen=True, slots=True)
+class Pairing:
+    """The keys of a pairing, and the number of its ticket; 0 if that is not known."""
+
+    keys: Digests
+    number: int = 0
+
+
+@dataclass(frozen=True, slots=True)
 class Ticket:
     """Taken just before a device is paired for the `request` with this UID.
 
@@ -51,12 +59,12 @@ class Ledger:
     `tickets` has the last attempt to pair each device, until its bond is stored.
     """
 
-    stored: Mapping[BondKey, Digests] = field(default_factory=dict)
+    stored: Mapping[BondKey, Pairing] = field(default_factory=dict)
     tickets: Mapping[BondKey, Ticket] = field(default_factory=dict)
 
     def with_restored(self, bonds: Iterable[StoredBond]) -> Ledger:
         """The ledger after these bonds were written to the disk."""
-        restored = {(bond.adapter, bond.device): digests(bond.files) for bond in bonds}
+        restored = {(b.adapter, b.device): Pairing(digests(b.files), b.pairing) for b in bonds}
         tickets = {key: ticket for key, ticket in self.tickets.items() if key not in restored}
         return Ledger({**self.stored, **restored}, tickets)
 

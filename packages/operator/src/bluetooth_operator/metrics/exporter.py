@@ -9,6 +9,7 @@ from pathlib import Path
 
 from bluezclient import Address
 from draplugin import PrometheusRecorder
+from draplugin.kube import Conflict
 from prometheus_client import (
     CollectorRegistry,
     Counter,
@@ -21,7 +22,7 @@ from prometheus_client import (
 from .. import names
 from ..bonds.ownership import Controller, controllers
 from ..config import Config
-from ..plan.actions import Action, WriteStatus
+from ..plan.actions import Action, IfAbandoned, WriteStatus
 from ..plan.links import last_disconnection
 from ..plan.wake_press import is_awake
 from ..world import World
@@ -110,11 +111,12 @@ class Metrics(Measurements):
         """See Measurements."""
 
         async def counted(action: Action) -> None:
-            name = type(action).__name__
+            name = type(action.action if isinstance(action, IfAbandoned) else action).__name__
             try:
                 await execute(action)
-            except Exception:
-                self._actions.labels(name, "error").inc()
+            except Exception as error:
+                result = "conflict" if isinstance(error, Conflict) else "error"
+                self._actions.labels(name, result).inc()
                 raise
             self._actions.labels(name, "ok").inc()
             if isinstance(action, WriteStatus):

@@ -11,7 +11,7 @@ from bluezclient.storage import same_digests
 from ..bonds.ownership import owned_bonds
 from ..bonds.standing import Standing, local_keys, open_requests, standings, ticket_of
 from ..kinds.bond_secret import StoredBond
-from ..kinds.ledger import BondKey, Ledger, digests
+from ..kinds.ledger import BondKey, Ledger, Pairing, digests
 from ..world import World, derived
 from .actions import LoadBonds, SetPowered, Unpair
 
@@ -61,7 +61,7 @@ def _is_lacking(world: World, bond: StoredBond) -> bool:
         return False
     if standings(world).get(key) in (Standing.STORED, Standing.NEWER):
         return False
-    return shared is None or not same_digests(shared, digests(bond.files))
+    return shared is None or not same_digests(shared.keys, digests(bond.files))
 
 
 def awaits_bonds(world: World, adapter: Address) -> bool:
@@ -88,7 +88,7 @@ def storage(world: World) -> Storage:
     """Record the bonds that are stored, and forget those that this node no longer needs."""
     ledger = world.ledger
     shared = {
-        key: local_keys(world)[key]
+        key: Pairing(local_keys(world)[key], world.objects.bonds[key[1]].pairing)
         for key, standing in standings(world).items()
         if standing is Standing.STORED
     }

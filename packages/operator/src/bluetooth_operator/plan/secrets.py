@@ -11,7 +11,7 @@ from bluezclient.storage import Bond, richer_bond, same_digests
 from ..bonds.ownership import Controller, controllers
 from ..bonds.standing import Standing, standings, ticket_of
 from ..kinds.bond_secret import StoredBond, secret_name
-from ..kinds.ledger import Ticket, digests
+from ..kinds.ledger import Pairing, Ticket, digests
 from ..kinds.resources import PERIPHERALS
 from ..world import World
 from .actions import SaveBond, Witness, secret_target
@@ -58,6 +58,7 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
     if here is not None and same_digests(digests(files), digests(here.files)):
         return replace(here, files=files)
     owner, number = (stored.namespace, stored.pairing) if stored else ("", 0)
+    number = max(number, world.ledger.stored.get(key, Pairing({})).number)
     bond = StoredBond(adapter, address, dict(files), namespace=owner, pairing=number)
     return _made_with(ticket_of(world, key), bond)
 

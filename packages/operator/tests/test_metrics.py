@@ -17,10 +17,11 @@ from bluetooth_operator import config
 from bluetooth_operator.bonds.restore import write_bonds
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.metrics.exporter import Metrics, serving
-from bluetooth_operator.plan.actions import Disconnect, WriteStatus
+from bluetooth_operator.plan.actions import Disconnect, IfAbandoned, WriteStatus
 from bluetooth_operator.plan.events import Event
 from bluetooth_operator.plan.whole import plan
 from bluezclient import Address, Battery, Reason
+from draplugin.kube import Conflict
 
 
 def scraped(metrics: Metrics, name: str) -> dict[tuple[str, ...], float]:
@@ -141,14 +142,17 @@ async def test_actions_are_counted_by_result_and_events_when_they_are_written(bu
 
     async def execute(action: object) -> None:
         if action is not write:
-            raise ConnectionError
+            raise Conflict("409") if isinstance(action, IfAbandoned) else ConnectionError
 
     metrics = Metrics()
     counted = metrics.executing(execute)
     await counted(write)
     with pytest.raises(ConnectionError):
         await counted(Disconnect(build.radio_address, build.pad_address))
+    with pytest.raises(Conflict):
+        await counted(IfAbandoned(write, build.radio_address, "node-2", True))
     assert scraped(metrics, "bluetooth_actions_total") == {
+        ("WriteStatus", "conflict"): 1,
         ("WriteStatus", "ok"): 1,
         ("Disconnect", "error"): 1,
     }

@@ -12,6 +12,7 @@ from bluezclient import Address
 from bluezclient.testing import Peer
 from draplugin.kube import SECRETS
 
+from .simulation import bluetoothd
 from .simulation.bluetoothd import ADAPTER, DEVICE
 from .simulation.fleet import Fleet, Pad, secret_of, until
 from .simulation.story import Story
@@ -108,6 +109,14 @@ async def test_a_request_whose_keys_are_lost_with_the_pod_pairs_again(story) -> 
     s.fleet.hold_buttons(s.pad, s.home)
     await asyncio.sleep(15)
     assert s.phase(request) == "Paired"
+    s.check_pad_works()
+
+
+async def test_a_pairing_counts_although_it_gives_the_same_key_again(story, monkeypatch) -> None:
+    """BlueZ's emulated radios have one link key."""
+    s = await story()
+    monkeypatch.setattr(bluetoothd, "_KEYS", iter([s.pad.key]))
+    await s.fleet.pair(s.radio, s.pad)
     s.check_pad_works()
 
 
@@ -281,15 +290,15 @@ async def test_a_remote_is_still_asleep_after_a_long_reboot_of_its_node(story) -
 
 async def test_a_moved_radio_is_switched_on_only_with_its_bonds_and_within_seconds(story) -> None:
     s = await story()
-    bluetoothd, keys_at_power = s.other.bluetoothd, []
-    bluetoothd.before_call = lambda _: keys_at_power.extend(
-        [len(bluetoothd.keys)] * is_powered(s.other, s.radio)
+    daemon, keys_at_power = s.other.bluetoothd, []
+    daemon.before_call = lambda _: keys_at_power.extend(
+        [len(daemon.keys)] * is_powered(s.other, s.radio)
     )
     s.fleet.move(s.radio, s.other)
     assert await until(lambda: s.fleet.is_usable(s.pad), 3)
     await asyncio.sleep(60)
     assert set(keys_at_power) <= {1}
-    assert bluetoothd.restarts == 1
+    assert daemon.restarts == 1
     assert is_powered(s.other, s.other_radio)
     assert s.fleet.status("Peripheral", s.name)["node"] == s.other.name
     s.check_pad_works()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import cast
 
 from bluezclient import Address
@@ -52,9 +53,14 @@ class Tickets:
         ticket = Ticket(request.uid, request.namespace, int(version), bool(found), before)
         self._ledger.write(self._ledger.value.with_ticket((request.adapter, device), ticket))
 
-    def resolved(self, request: DesiredWindow, identity: Address) -> None:
-        """Record the address of a device that has advertised a private one. Raises OSError."""
+    def paired(self, request: DesiredWindow, identity: Address) -> None:
+        """Record that the bond is new, whatever its key is. Raises OSError.
+
+        `identity` differs from the approved address if the device has advertised a private one.
+        """
         ledger = self._ledger.value
         ticket = ledger.tickets.get((request.adapter, request.device or identity))
         if ticket is not None:
+            before = {device: keys for device, keys in ticket.before.items() if device != identity}
+            ticket = replace(ticket, before=before)
             self._ledger.write(ledger.with_ticket((request.adapter, identity), ticket))

@@ -216,7 +216,7 @@ class _Window:
             return
         _log.info("paired %s", paired.address, extra=keys)
         with suppress(OSError):  # the next pass writes the ledger again, and reports a failure
-            self._tickets.resolved(request, paired.address)
+            self._tickets.paired(request, paired.address)
         self._set(request, WindowState(paired=paired.address))
 
     def _failed(

@@ -55,12 +55,13 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
         return here
     if here is not None and files != here.files:
         files = richer_bond(Bond(adapter, address, files), Bond(adapter, address, here.files)).files
-    if here is not None and same_digests(digests(files), digests(here.files)):
+    ticket = ticket_of(world, key) if standing is Standing.NEWER else None
+    if here is not None and ticket is None and same_digests(digests(files), digests(here.files)):
         return replace(here, files=files)
     owner, number = (stored.namespace, stored.pairing) if stored else ("", 0)
     number = max(number, world.ledger.stored.get(key, Pairing({})).number)
     bond = StoredBond(adapter, address, dict(files), namespace=owner, pairing=number)
-    return _made_with(ticket_of(world, key), bond)
+    return _made_with(ticket, bond)
 
 
 def _made_with(ticket: Ticket | None, bond: StoredBond) -> StoredBond:

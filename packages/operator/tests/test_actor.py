@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.actor import Actor
+from bluetooth_operator.act.actor import HID_OVER_GATT, Actor
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.kinds.adapter import AdapterStatus
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
@@ -188,6 +188,18 @@ async def test_a_call_to_bluetoothd_reaches_the_right_radio(
     (made,) = (made for made in fake_bluez.calls if made.member != "Get")
     assert str(made) == call.format(PAD.path_segment)
     assert made.path.startswith("/org/bluez/hci1")
+
+
+async def test_an_le_input_device_is_untrusted_and_disconnected_before_it_is_blocked(
+    actor: Actor, bluez: Client, fake_bluez: FakeBluez
+) -> None:
+    path = f"/org/bluez/hci0/{PAD.path_segment}"
+    fake_bluez.change(path, "org.bluez.Device1", UUIDs=[HID_OVER_GATT])
+    await bluez.until(lambda state: bool(state.devices[path].uuids), 1)
+    fake_bluez.calls.clear()
+    await actor.execute(SetBlocked(RADIO, PAD, True))
+    made = [call.arguments[1:] or call.member for call in fake_bluez.calls if call.member != "Get"]
+    assert made == [("Trusted", False), "Disconnect", ("Blocked", True)]
 
 
 async def test_the_events_about_a_change_follow_its_status(actor: Actor, api: FakeApi) -> None:

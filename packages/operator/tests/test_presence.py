@@ -84,7 +84,7 @@ async def test_the_next_leader_knows_at_once_that_the_last_one_is_gone(start) ->
     two.network.go_offline()
     await asyncio.sleep(120)
     assert two.changes == [(0, ["two"]), (15, ["one", "two"]), (45, [])]
-    assert one.changes == [(80, ["one"])]
+    assert one.changes == [(95, ["one"])]
 
 
 async def test_nobody_is_gone_after_the_api_server_was_away_for_minutes(start) -> None:

@@ -27,6 +27,7 @@ class Leadership:
     def __init__(self, api: Api, namespace: str, node: str, changed: Callable[[], None]) -> None:
         self._api, self._namespace, self._node, self._changed = api, namespace, node, changed
         self._watched: tuple[OperatorLease, float] | None = None
+        self._may_skip = False
         self._held: tuple[float, float] | None = None  # since and until
         self._read_first: dict[tuple[str, str], float] = {}
         self._operators: Mapping[str, frozenset[Address]] | None = None
@@ -39,6 +40,9 @@ class Leadership:
 
     async def step(self, owner: Mapping[str, str], time_of_day: float) -> None:
         """Renew the leader's Lease, or take it if it is free. Raises ApiError."""
+        if self._may_skip:
+            self._may_skip = False
+            return
         began, lease = _now(), await self._read()
         if lease is not None and lease.holder != self._node and not self._has_expired(lease):
             self._resign()
@@ -85,6 +89,8 @@ class Leadership:
     def _has_expired(self, lease: OperatorLease) -> bool:
         if self._watched is None or self._watched[0] != lease:
             self._watched = lease, _now()
+            # This read is a third of an idle node's traffic, and the leader was alive just now.
+            self._may_skip = True
         return _now() - self._watched[1] >= GONE_AFTER
 
     def _resign(self) -> None:

@@ -223,6 +223,7 @@ RARE = {
     ("", "secrets", "delete"): "a Peripheral is deleted",
     ("", "namespaces", "get"): "an Adapter or a Peripheral is deleted",
     ("apiextensions.k8s.io", "customresourcedefinitions", "get"): "the same",
+    ("bluetooth.liken.sh", "adapters", "get"): "the leader acts for a node that is gone",
     ("bluetooth.liken.sh", "pairingrequests", "delete"): "ttlSecondsAfterFinished has passed",
     ("resource.k8s.io", "deviceclasses", "get"): "a claim has the parameters of several classes",
     ("resource.k8s.io", "resourceslices", "get"): "another program has created its slice",

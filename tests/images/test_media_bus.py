@@ -81,7 +81,7 @@ class Bus(Daemon):
     def __init__(self, pod: Pod, logs: Path) -> None:
         self.socket = pod.bus / BUS_SOCKET
         self.address = f"unix:path={self.socket}"
-        # In the container bluetoothd is process 1; here it is sleep.
+        # In the container a script is process 1; here it is sleep.
         start = "dbus-daemon --config-file=/etc/dbus-1/bluetooth.conf --fork && exec sleep inf"
         command = pod.command("sh", "-c", start, capabilities=BLUETOOTHD_CAPABILITIES)
         super().__init__("bus", command, logs)

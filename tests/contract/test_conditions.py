@@ -157,6 +157,7 @@ async def test_an_untrusted_controller_is_disconnected_and_cannot_return_until_i
 
     with pytest.raises(ControllerError):
         await return_and_work()
+    await controller.sleep()  # it gives up, and its user presses a button again later
     await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"trusted": True}})
     await scenario.wait_for(
         "it is ready again",
@@ -164,9 +165,7 @@ async def test_an_untrusted_controller_is_disconnected_and_cannot_return_until_i
         scenario.name,
         lambda peripheral: condition(peripheral, "Ready")["status"] == "True",
     )
-    if model == "gamepad":  # the remote still advertises
-        await controller.wake()
-    await scenario.wait_until_published()
+    await scenario.wake()
     await scenario.start_pod()
     await scenario.press()
     await scenario.end_pod()

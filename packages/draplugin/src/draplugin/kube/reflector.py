@@ -148,7 +148,7 @@ class Reflector(BackgroundTask):
         return int(self._version or -1) >= int(version or 0)
 
     def subscribe_to_lists(self, callback: Callable[[], None]) -> None:
-        """Call `callback` after each list, also if it has changed nothing."""
+        """Call `callback` after each list, even if it has changed nothing."""
         self._list_subscribers.append(callback)
 
     def subscribe(self, callback: Callable[[Change], None]) -> Callable[[], None]:

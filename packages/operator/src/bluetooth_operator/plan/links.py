@@ -65,7 +65,7 @@ def last_disconnection(world: World, controller: Controller) -> tuple[Reason, fl
 
 def connected_condition(world: World, controller: Controller) -> Condition:
     """The condition Connected of a device, with the reasons of `bluezclient.Reason`."""
-    # The wake press depends on Asleep, also if bluetoothd starts late after a reboot.
+    # The wake press depends on Asleep, even if bluetoothd starts late after a reboot.
     if not world.bluez.available and last_disconnection(world, controller)[0] is not Reason.ASLEEP:
         reason, message = Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
         return condition("Connected", None, reason, message)

@@ -75,7 +75,11 @@ spec:
               Node {{ $labels.node }} keeps refusing a claim, so its pod does not start.
             runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothclaimrefused
         - alert: BluetoothActionsFailing
-          expr: increase(bluetooth_actions_total{result="error"}[15m]) > 5
+          # A conflict is normal, unless the action never succeeds.
+          expr: >-
+            increase(bluetooth_actions_total{result="error"}[15m]) > 5
+            or increase(bluetooth_actions_total{result="conflict"}[15m]) > 5
+            unless ignoring (result) increase(bluetooth_actions_total{result="ok"}[15m]) > 0
           for: 5m
           labels:
             severity: warning

@@ -141,13 +141,23 @@ def test_the_port_of_the_metrics_is_the_one_that_prometheus_reads() -> None:
 
 def test_every_alert_fires_when_it_should_and_not_before(tmp_path: Path) -> None:
     assert [name for name, *_ in CASES] == list(ALERTS)
+    problems = {series: values for _, series, values, _ in CASES}
+    healthy = {series: values for _, series, _, values in CASES}
+    check(tmp_path, after_half_an_hour(problems, ALERTS), after_half_an_hour(healthy, ()))
+
+
+def test_conflicts_raise_an_alert_only_if_the_action_never_succeeds(tmp_path: Path) -> None:
+    conflicts = {'bluetooth_actions_total{action="SaveBond", result="conflict"}': "0+1x30"}
+    successes = {'bluetooth_actions_total{action="SaveBond", result="ok"}': "0+1x30"}
+    endless = after_half_an_hour(conflicts, ["BluetoothActionsFailing"])
+    check(tmp_path, endless, after_half_an_hour(conflicts | successes, ()))
+
+
+def check(tmp_path: Path, *tests: Mapping[str, Any]) -> None:
     promtool = shutil.which("promtool")
     if promtool is None:
         pytest.skip("promtool is not installed; ./dev test installs it")
     (tmp_path / "rules.yaml").write_text(json.dumps(RULES))
-    problems = {series: values for _, series, values, _ in CASES}
-    healthy = {series: values for _, series, _, values in CASES}
-    tests = [after_half_an_hour(problems, ALERTS), after_half_an_hour(healthy, ())]
     file = tmp_path / "tests.yaml"
     file.write_text(json.dumps({"rule_files": ["rules.yaml"], "tests": tests}))
     done = subprocess.run(

@@ -191,6 +191,25 @@ async def test_a_deleted_secret_is_written_again(story) -> None:
     s.check_pad_works()
 
 
+def hold_secret(s: Story) -> None:
+    """Give the Secret the finalizer of another program."""
+    metadata = s.server.stored["Secret", secret_of(s.pad)]["metadata"]
+    held = {**metadata, "finalizers": ["example.com/backup"]}
+    s.server.update(SECRETS, secret_of(s.pad), metadata=held)
+
+
+async def test_a_pad_stays_unpaired_while_another_program_holds_its_secret(story) -> None:
+    s = await story()
+    hold_secret(s)
+    s.server.delete(PERIPHERALS, s.name)
+    await asyncio.sleep(30)
+    s.fleet.move(s.radio, s.other)
+    await asyncio.sleep(30)
+    assert s.adapter_reasons()[-1] == "Powered"
+    assert not s.fleet.has_peripheral(s.pad)
+    assert not any(node.bluetoothd.key_files() for node in s.fleet.nodes)
+
+
 @pytest.mark.parametrize("seconds", range(120, 135, 3))
 async def test_a_node_that_returns_is_not_declared_gone_again(story, seconds: int) -> None:
     s = await story()

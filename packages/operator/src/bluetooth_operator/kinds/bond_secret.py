@@ -58,8 +58,8 @@ def secret_name(device: Address) -> str:
 def parse_secret(raw: RawObject) -> StoredBond:
     """The bond in a Secret.
 
-    Raises MalformedObject if the Secret has another type, the name has no device address, or the
-    label has no adapter address.
+    Raises MalformedObject if the Secret has another type or is deleted, the name has no device
+    address, or the label has no adapter address.
     """
     if not isinstance(raw, Mapping):
         raise MalformedObject("it is not an object")
@@ -69,6 +69,8 @@ def parse_secret(raw: RawObject) -> StoredBond:
             f"Secret {metadata.key}: its type is {raw.get('type')!r}, not {names.SECRET_TYPE!r}."
             " Delete it, so that the operator can save the bond"
         )
+    if metadata.deleting:  # its key may be that of an unpaired device
+        raise MalformedObject(f"Secret {metadata.key}: it is deleted, and waits for its finalizers")
     device = parse_address(metadata.name.removeprefix(names.SECRET_PREFIX))
     adapter = parse_address(metadata.label(names.ADAPTER_LABEL))
     if device is None or adapter is None:

@@ -33,7 +33,7 @@ from harness.scenario.steps import (
     with_delayed_eviction,
     without_kubelet,
 )
-from harness.scenario.waiting import StateTimeoutError, until
+from harness.scenario.waiting import until
 
 pytestmark = [
     pytest.mark.cluster,
@@ -241,16 +241,9 @@ async def test_unpairing_ends_a_claim_and_keeps_new_ones_away(gamepad: Scenario)
 
 
 # This test is the last one, because the remote stays silent.
-SILENT = pytest.mark.xfail(
-    reason="a known fault: trusted again, an LE remote connects, but its pod gets no event",
-    raises=StateTimeoutError,
-    strict=True,
-)
-
-
-@pytest.mark.parametrize("model", ["gamepad", pytest.param("remote", marks=SILENT)])
+@pytest.mark.parametrize("model", ["gamepad", "remote"])
 async def test_an_untrusted_controller_is_disconnected_and_cannot_return_until_it_is_trusted(
-    stage: Stage, the_gamepad: Scenario, the_remote: Scenario, model: str
+    stage: Stage, the_gamepad: Scenario, the_remote: Scenario, product: Installation, model: str
 ) -> None:
     await stage.without_pods()
     scenario = await stage.connected(the_gamepad if model == "gamepad" else the_remote)
@@ -271,7 +264,9 @@ async def test_an_untrusted_controller_is_disconnected_and_cannot_return_until_i
 
     with pytest.raises(ControllerError):
         await return_and_work()
-    await controller.sleep()  # it gives up, and its user presses a button again later
+    await product.replace_pod(OPERATOR)  # the remote still advertises when the radio is switched on
+    with pytest.raises(ControllerError):
+        await return_and_work()
     await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"trusted": True}})
     await scenario.wait_for(
         "it is ready again",
@@ -281,5 +276,8 @@ async def test_an_untrusted_controller_is_disconnected_and_cannot_return_until_i
     )
     await scenario.wake()
     await scenario.start_pod()
+    await scenario.press()
+    await scenario.sleep()
+    await scenario.wake()
     await scenario.press()
     await scenario.end_pod()

@@ -12,11 +12,14 @@ from bluetooth_operator.plan.actions import (
     Adopt,
     RemoveFinalizer,
     SetAdapterAlias,
+    SetBlocked,
     SetPairable,
     SetPowered,
+    SetTrusted,
     WriteStatus,
 )
 from bluetooth_operator.plan.adapters import READ_BLOCKS_EVERY, adapters
+from bluetooth_operator.plan.blocking import HID, HID_OVER_GATT
 from bluetooth_operator.plan.leader import leader
 from bluetooth_operator.plan.whole import plan
 
@@ -83,6 +86,35 @@ def test_a_radio_is_switched_on_only_when_it_accepts_the_right_devices(
     cluster = cluster if facts.pop("owned", True) else build.cluster(peripherals=[])
     world = build.world(adapter=build.radio(powered=False), cluster=cluster, **facts)
     assert (SetPowered(build.radio_address, True) in calls(world)) == expected
+
+
+UNTRUSTED: dict[str, tuple[set[str], dict[str, bool], type | None]] = {
+    "BR/EDR": ({HID}, {}, SetBlocked),
+    "both": ({HID, HID_OVER_GATT}, {}, SetBlocked),
+    "LE": ({HID_OVER_GATT}, {"connected": False}, SetTrusted),
+    "LE, still connected": ({HID_OVER_GATT}, {"trusted": False}, SetTrusted),
+    "LE, done": ({HID_OVER_GATT}, {"trusted": False, "connected": False}, None),
+}
+
+
+def untrusted(build: Any, **facts: Any) -> Any:
+    peripheral = build.peripheral_object(trusted=False)
+    cluster = build.cluster(peripherals=[peripheral], bonds=[build.stored()])
+    return build.world(cluster=cluster, **facts)
+
+
+@pytest.mark.parametrize(("uuids", "facts", "expected"), UNTRUSTED.values(), ids=UNTRUSTED)
+def test_an_untrusted_device_is_blocked_only_if_it_can_open_a_connection(
+    build: Any, uuids: set[str], facts: dict[str, bool], expected: type | None
+) -> None:
+    world = untrusted(build, device=build.pad(uuids=frozenset(uuids), **facts))
+    assert [type(call) for call in calls(world)] == ([expected] if expected else [])
+
+
+def test_a_radio_is_switched_on_without_calling_an_untrusted_le_device(build: Any) -> None:
+    remote = build.pad(uuids=frozenset({HID_OVER_GATT}), trusted=False, connected=False)
+    world = untrusted(build, device=remote, adapter=build.radio(powered=False))
+    assert calls(world) == [SetPowered(build.radio_address, True, (build.pad_address,))]
 
 
 def test_a_radio_that_rfkill_blocks_is_not_switched_on(build: Any) -> None:

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
 from dataclasses import replace
 from typing import assert_never, cast
 
-from bluezclient import Address, BluezError, Client
+from bluezclient import Client
 from draplugin import Prepared
 from draplugin.kube import CRDS, NAMESPACES, RESOURCECLAIMS, Api, NotFound
 
@@ -38,15 +37,13 @@ from ..plan.actions import (
 )
 from ..plan.events import Event
 from ..world import Uninstall
+from . import trust
 from .api_calls import ApiCalls
 from .event_recorder import EventRecorder, regarding
 from .leadership import Leadership
 from .storage import BondStorage
 
 _log = logging.getLogger(__name__)
-
-HID_OVER_GATT = "00001812-0000-1000-8000-00805f9b34fb"
-
 
 UpdateClaim = Callable[[str, Callable[[Prepared], Prepared]], Awaitable[bool]]
 
@@ -108,18 +105,17 @@ class Actor:
     async def _call_bluez(self, call: BluezCall) -> None:
         bluez = self._bluez
         match call:
-            case SetPowered(adapter, powered):
+            case SetPowered(adapter, powered, untrusted):
+                await trust.stop_calling(bluez, adapter, untrusted)
                 await bluez.set_powered(adapter, powered)
             case SetPairable(adapter, pairable):
                 await bluez.set_pairable(adapter, pairable)
             case SetAdapterAlias(adapter, alias):
                 await bluez.set_adapter_alias(adapter, alias)
             case SetTrusted(adapter, device, trusted):
-                await bluez.set_trusted(device, trusted, adapter=adapter)
+                await trust.set_trusted(bluez, adapter, device, trusted)
             case SetBlocked(adapter, device, blocked):
-                if blocked:
-                    await self._end_automatic_connection(adapter, device)
-                await bluez.set_blocked(device, blocked, adapter=adapter)
+                await trust.set_blocked(bluez, adapter, device, blocked)
             case SetDeviceAlias(adapter, device, alias):
                 await bluez.set_device_alias(device, alias, adapter=adapter)
             case Disconnect(adapter, device):
@@ -128,20 +124,6 @@ class Actor:
                 await bluez.unpair(adapter, device)
             case _:
                 assert_never(call)
-
-    async def _end_automatic_connection(self, adapter: Address, address: Address) -> None:
-        """Disconnect an LE input device, and keep the kernel from connecting it again.
-
-        bluetoothd 5.87 can crash if one is blocked while it is connected. And the kernel would go
-        on connecting it, with a link that bluetoothd never sees and that does not end. Disconnect
-        stops that only for an untrusted device (BlueZ src/device.c, dev_disconnect).
-        """
-        device = self._bluez.state.device(address, adapter)
-        if device is not None and HID_OVER_GATT in device.uuids:
-            # A failure must not keep a stranger from being blocked.
-            with suppress(BluezError):
-                await self._bluez.set_trusted(address, False, adapter=adapter)
-                await self._bluez.disconnect(address, adapter=adapter)
 
     async def _update_claim_nodes(self, action: UpdateClaimNodes) -> None:
         claimed, mirrors = action.claimed, action.mirrors

@@ -242,9 +242,10 @@ class _RadioCall:
 
 @dataclass(frozen=True, slots=True)
 class SetPowered(_RadioCall):
-    """Switch the radio on or off."""
+    """Switch the radio on or off. `untrusted`: the LE devices that it must not call."""
 
     powered: bool
+    untrusted: tuple[Address, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

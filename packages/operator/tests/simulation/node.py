@@ -187,8 +187,9 @@ class Node:
 
     async def stop_bluetoothd(self) -> None:
         """End bluetoothd's container."""
-        self._container.cancel()
-        await asyncio.wait([self._container])
+        while not self._container.done():  # `start` can be called meanwhile
+            self._container.cancel()
+            await asyncio.wait([self._container])
         self.bluetoothd.end()
 
     async def delete_pod(self) -> None:

@@ -42,13 +42,14 @@ class FakeEngine:
         self.submitted: list[DesiredState] = []
         self.closed = False
         self._publish: Callable[[Observed], None] = lambda _: None
-        self._stopped = threading.Event()
+        self._started, self._stopped = threading.Event(), threading.Event()
 
     def watch(self, on_change: Callable[[Observed], None]) -> None:
         self._publish = on_change
 
     def run(self) -> None:
         self._publish(_observed(DesiredState()))
+        self._started.set()
         self._stopped.wait()
 
     def submit(self, desired: DesiredState) -> None:
@@ -56,6 +57,7 @@ class FakeEngine:
         self._publish(_observed(desired))
 
     def ping(self, respond: Callable[[], None]) -> None:
+        self._started.wait()  # the real engine responds from its thread, after its first state
         self.pings += 1
         if self._hangs:
             self._unanswered.append(respond)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import product
 
 import pytest
 from uinputrelay import AbsInfo, Snapshot
@@ -10,13 +11,15 @@ from uinputrelay.kernel._restpositions import StillPeriods, rest_positions
 from uinputrelay.kernel._state import State
 
 X, Y, Z, RX, RY, RZ, RUDDER, GAS, BRAKE, HAT0X, PRESSURE = 0, 1, 2, 3, 4, 5, 7, 9, 10, 16, 24
+HAT0Y = 17
 U8, U10, U16, S16 = (0, 255), (0, 1023), (0, 65535), (-32768, 32767)
 
 
-def _pad(**axes: tuple[int, tuple[int, int]]) -> Snapshot:
+def _pad(button: int = 304, **axes: tuple[int, tuple[int, int]]) -> Snapshot:
     """A gamepad whose axes are given as NAME=(reported value, range)."""
     info = {globals()[name]: AbsInfo(value, *limits) for name, (value, limits) in axes.items()}
-    return Snapshot("Pad", 5, 1, 1, 1, types={0: (), 1: (304, 305), 3: tuple(info)}, absinfo=info)
+    types = {0: (), 1: (button, button + 1), 3: tuple(info)}
+    return Snapshot("Pad", 5, 1, 1, 1, types=types, absinfo=info)
 
 
 # Gamepads, and the rest position of each of their axes.
@@ -67,9 +70,21 @@ PADS = {
         _pad(X=(128, U8), Y=(128, U8), RX=(128, U8), RY=(128, U8), Z=(60, U8), RZ=(0, U8)),
         {X: 128, Y: 128, RX: 128, RY: 128, Z: 0, RZ: 0},
     ),
-    "pedals with reversed polarity": (
-        _pad(X=(128, U8), Y=(128, U8), GAS=(65535, U16), BRAKE=(65535, U16)),
+    "a wheel whose pedals have reversed polarity": (
+        _pad(288, X=(128, U8), Y=(128, U8), GAS=(65535, U16), BRAKE=(65535, U16)),
         {X: 128, Y: 128, GAS: 65535, BRAKE: 65535},
+    ),
+    "a gamepad that is connected with both triggers pulled": (
+        _pad(X=(128, U8), Y=(128, U8), GAS=(1023, U10), BRAKE=(1023, U10)),
+        {X: 128, Y: 128, GAS: 0, BRAKE: 0},
+    ),
+    "a joystick that can be twisted": (
+        _pad(288, X=(128, U8), Y=(128, U8), RZ=(127, U8)),
+        {X: 128, Y: 128, RZ: 127},
+    ),
+    "an empty Wii Balance Board weighs nothing": (
+        _pad(HAT0X=(0, U16), HAT0Y=(0, U16)),
+        {HAT0X: 0, HAT0Y: 0},
     ),
     "a rudder returns to its centre": (
         _pad(X=(0, U8), Y=(0, U8), RUDDER=(0, U8)),
@@ -97,10 +112,11 @@ A_KEY = frozenset({304})
 HELD = {
     "released for ten seconds": ([(RELEASED, 0), (NOISY, 5), (RELEASED, 10)], RELEASED),
     "released for a shorter time": ([(RELEASED, 0), (RELEASED, 9)], {}),
-    "released for longer than a trigger was pulled": (
-        [(PULLED, 0), (PULLED, 20), (RELEASED, 21), (RELEASED, 50), (PULLED, 51), (PULLED, 70)],
+    "released for less time than a trigger was pulled": (
+        [(PULLED, 0), (PULLED, 20), (RELEASED, 21), (RELEASED, 35), (PULLED, 36), (PULLED, 70)],
         RELEASED,
     ),
+    "a stick is held forward": ([({**RELEASED, Y: 0}, now) for now in (0, 15)], {}),
     "a trigger is pulled all the time, but a stick moves": (
         [(PULLED, 0), ({**PULLED, X: 60}, 9), (PULLED, 18), ({**PULLED, X: 200}, 27)],
         {},
@@ -109,7 +125,7 @@ HELD = {
 
 
 @pytest.mark.parametrize(("states", "rests"), HELD.values(), ids=HELD)
-def test_the_rest_positions_are_those_held_longest_while_the_device_is_still(
+def test_rest_positions_are_found_while_the_device_is_released(
     states: list[tuple[dict[int, int], float]], rests: dict[int, int]
 ) -> None:
     periods = StillPeriods(UNREAD)
@@ -117,6 +133,33 @@ def test_the_rest_positions_are_those_held_longest_while_the_device_is_still(
         periods.observe(State(axes=axes), now)
     assert periods.new_rests() == rests
     assert rest_positions(replace(UNREAD, rests=rests)) == (rests or rest_positions(UNREAD))
+
+
+STICKS, TRIGGERS = (X, Y, RX, RY), (Z, RZ)
+DUALSENSE = _pad(X=(128, U8), Y=(128, U8), RX=(128, U8), RY=(128, U8), Z=(0, U8), RZ=(0, U8))
+AT_REST = dict.fromkeys(STICKS, 128) | dict.fromkeys(TRIGGERS, 0)
+
+
+def test_nothing_that_a_player_holds_becomes_a_rest_position() -> None:
+    """Neither at the first reading, nor for a long time, nor if an earlier release has stored it."""
+    for values in product((0, 100, 128, 255), repeat=len(AT_REST)):
+        held = dict(zip(AT_REST, values, strict=True))
+        if held[RX] == held[RY] == 0:
+            continue  # a stick moves within a circle
+        first = {code: AbsInfo(value, *U8) for code, value in held.items()}
+        assert rest_positions(replace(DUALSENSE, absinfo=first)) == AT_REST, held
+        assert rest_positions(replace(DUALSENSE, rests=held)) == AT_REST, held
+        periods = StillPeriods(DUALSENSE)
+        for now in (0, 60):
+            periods.observe(State(axes=held), now)
+        assert periods.new_rests() == {}, held
+
+
+def test_wrong_rest_positions_that_are_stored_are_replaced() -> None:
+    periods = StillPeriods(replace(DUALSENSE, rests={**AT_REST, Y: 0}))
+    for now in (0, 10):
+        periods.observe(State(axes=AT_REST), now)
+    assert periods.new_rests() == AT_REST
 
 
 def test_a_device_with_a_pressed_key_is_not_still() -> None:
@@ -133,10 +176,10 @@ def test_rest_positions_that_are_known_already_are_not_found_again() -> None:
     assert periods.new_rests() == {}
 
 
-def test_a_motion_sensor_keeps_its_values() -> None:
+def test_a_motion_sensor_measures_nothing_however_it_was_held() -> None:
     axes = {X: AbsInfo(12, *S16), Y: AbsInfo(8192, *S16), Z: AbsInfo(-40, *S16)}
     sensor = Snapshot("Motion", 5, 1, 1, 1, props=(6,), types={0: (), 3: tuple(axes)}, absinfo=axes)
-    assert rest_positions(sensor) == {X: 12, Y: 8192, Z: -40}
+    assert rest_positions(sensor) == {X: 0, Y: 0, Z: 0}
 
 
 def test_a_lifted_finger_keeps_its_position_and_loses_its_pressure() -> None:

@@ -17,6 +17,7 @@ from . import _formats, checks, limits
 from .checks import InvalidValueError
 
 MAX_NAME = 256  # characters; HID drivers cut names to 128, and no other driver has longer names
+_SURFACES = frozenset({"touchpad", "touchscreen", "tablet", "tablet_pad"})
 
 
 class AbsInfo(NamedTuple):
@@ -109,6 +110,19 @@ class Snapshot:
         is_gamepad = "joystick" in inputid.classes(self.capabilities)
         end = codes.KEY_HOME if is_gamepad else codes.BTN_MISC
         return any(0 < code < end for code in self.codes(codes.EV_KEY))
+
+    @cached_property
+    def has_gamepad_controls(self) -> bool:
+        """Whether the node has the buttons and a stick of a gamepad, whatever else it has.
+
+        udev does not call such a node a joystick if it also has many keys, like the Xbox Elite 2.
+        The buttons of some tablets have the same codes, so those do not count.
+        """
+        has_buttons = {codes.BTN_SOUTH, codes.BTN_EAST} <= set(self.codes(codes.EV_KEY))
+        has_stick = {codes.ABS_X, codes.ABS_Y} <= set(self.codes(codes.EV_ABS))
+        return (
+            has_buttons and has_stick and _SURFACES.isdisjoint(inputid.classes(self.capabilities))
+        )
 
     def to_mapping(self) -> dict[str, object]:
         """Return the members of the JSON object."""

@@ -55,13 +55,13 @@ def test_an_open_reader_gets_events_after_each_of_ten_reconnects(
         assert reader.events() == []
 
 
-def test_axes_return_to_the_positions_that_they_held_longest_also_after_a_restart(
+def test_axes_return_to_the_positions_of_the_released_device_also_after_a_restart(
     bench: Bench, plug: Plug, read: Read
 ) -> None:
     """X Y Z RZ rest at 128, RX RY at 0; a thumb was on a stick when the device was first read."""
     sticks, triggers = (0, 1, 2, 5), (3, 4)
     first = {code: AbsInfo(255 if code in (2, 3) else 0, 0, 255) for code in (*sticks, *triggers)}
-    pad = replace(gamepad(), types={0: (), 1: (BTN_SOUTH,), 3: tuple(first)}, absinfo=first)
+    pad = replace(gamepad(), types={0: (), 1: (BTN_SOUTH, 305), 3: tuple(first)}, absinfo=first)
     bench.apply(desired(pad))
     source = plug(pad)
     bench.wait_connected()
@@ -71,6 +71,8 @@ def test_axes_return_to_the_positions_that_they_held_longest_also_after_a_restar
         bench.engine._look_for_rests(time.monotonic() + later)
     source.frame(axis(0, 200), axis(3, 255))
     bench.step_until_idle()
+    for later in (30.0, 90.0):  # the player holds them for longer
+        bench.engine._look_for_rests(time.monotonic() + later)
     source.unplug()
     bench.wait_disconnected()
     expected = dict.fromkeys(sticks, 128) | dict.fromkeys(triggers, 0)

@@ -1,14 +1,17 @@
 """Determine the rest position of each axis, to which a mirror returns when its device disconnects.
 
-The rest positions are those that the axes held longest while the whole device was still (see
-``StillPeriods``). Until that is known, they are derived from the first reading, when a thumb may be
-on a stick: a plausible value is used, any other one is replaced by the usual position of the axis.
-That differs between devices: ABS_Z is a trigger on some, and the right stick on others.
+An axis rests at its centre or at an end. Its code and range say which, because any reading may show
+what a player is doing. Readings only decide what these leave open, and only by a position that a
+player does not hold: ABS_Z and ABS_RZ are the triggers of some gamepads, and the right stick of
+others. The readings are the first one, and the last long period in which the device was at rest.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import math
+from collections.abc import Callable, Iterable, Mapping, Set
+from dataclasses import replace
+from operator import attrgetter
 
 import inputid
 from inputid import codes
@@ -17,59 +20,61 @@ from ..limits import MULTITOUCH
 from ..snapshot import AbsInfo, Snapshot
 from ._state import State
 
-# Axes that return to their centre with any range: sticks, rudder pedals, steering wheels.
+# Axes that return to their centre with any range: sticks, rudder pedals, steering wheels. Others do
+# if their range is signed, as that of a hat is. The Wii Balance Board has weights on its hat axes.
 _STICKS = frozenset({codes.ABS_X, codes.ABS_Y, codes.ABS_RUDDER, codes.ABS_WHEEL})
 _RX_RY = frozenset({codes.ABS_RX, codes.ABS_RY})
 _Z_RZ = frozenset({codes.ABS_Z, codes.ABS_RZ})
-_HATS = range(codes.ABS_HAT0X, codes.ABS_HAT3Y + 1)
-_PRESSED = frozenset({codes.ABS_GAS, codes.ABS_BRAKE, codes.ABS_PRESSURE})
+_PEDALS = frozenset({codes.ABS_GAS, codes.ABS_BRAKE})
+_PRESSED = _PEDALS | {codes.ABS_PRESSURE}
 # Axes that stay where they were turned or set.
 _KEPT = frozenset({codes.ABS_VOLUME, codes.ABS_PROFILE, codes.ABS_DISTANCE, codes.ABS_TOOL_WIDTH})
 _POINTERS = frozenset({"touchpad", "touchscreen", "tablet", "tablet_pad", "mouse"})
 
-SHORTEST_STILL_PERIOD = 10.0  # s; a player also runs straight ahead for some seconds
+SHORTEST_STILL_PERIOD = 10.0  # s
+
+Axes = Mapping[int, AbsInfo]
+Reading = Mapping[int, int]
+_minimum, _maximum = attrgetter("minimum"), attrgetter("maximum")
 
 
 class StillPeriods:
-    """Finds the positions of the axes in the longest period in which the device did not change.
+    """Finds a period in which the device did not change, with each axis where it can rest.
 
-    A single axis can be held longest at its end, like the throttle in a race. But then other axes
-    and keys change. Small changes are ignored, because released sticks are never quite still.
+    Small changes are ignored, because released sticks are never quite still.
     """
 
     def __init__(self, snapshot: Snapshot) -> None:
-        self._rests = rest_positions(snapshot)
+        self._snapshot = snapshot
         is_sensor = "accelerometer" in inputid.classes(snapshot.capabilities)
-        self._noise = {
-            code: (axis.maximum - axis.minimum) // 32
-            for code, axis in snapshot.absinfo.items()
-            if code in self._rests and not is_sensor
-        }
-        self._axes: Mapping[int, int] = {}
+        self._codes = frozenset(() if is_sensor else rest_positions(snapshot))
+        self._axes: Reading = {}
         self._began = 0.0
-        self._longest = SHORTEST_STILL_PERIOD
-        self._found: Mapping[int, int] = {}
+        self._found: Reading = {}
 
     @property
     def has_axes(self) -> bool:
         """Whether there is any axis whose rest position can be found."""
-        return bool(self._noise)
+        return bool(self._codes)
 
     def observe(self, state: State, now: float) -> None:
         """Compare the state of the device with the last ones. ``now`` is in seconds."""
-        axes = {code: state.axes[code] for code in self._noise.keys() & state.axes.keys()}
+        axes = {code: state.axes[code] for code in self._codes & state.axes.keys()}
         if state.keys or not self._are_equal(axes, self._axes):
             self._axes, self._began = axes, now
-        elif now - self._began >= self._longest:
-            self._longest, self._found = now - self._began, self._axes
+        elif now - self._began >= SHORTEST_STILL_PERIOD:
+            self._began = math.inf  # each period is judged once
+            rests = rest_positions(replace(self._snapshot, rests=self._axes))
+            self._found = rests if self._are_equal(self._axes, rests) else self._found
 
     def new_rests(self) -> Mapping[int, int]:
         """Return the rest positions that were found; none if they equal the known ones."""
-        return {} if self._are_equal(self._found, self._rests) else self._found
+        known = self._snapshot.rests or rest_positions(self._snapshot)
+        return {} if self._are_equal(self._found, known) else self._found
 
-    def _are_equal(self, axes: Mapping[int, int], others: Mapping[int, int]) -> bool:
+    def _are_equal(self, axes: Reading, others: Reading) -> bool:
         return all(
-            code in others and abs(value - others[code]) <= self._noise[code]
+            code in others and _is_at(self._snapshot.absinfo[code], value, others[code])
             for code, value in axes.items()
         )
 
@@ -78,20 +83,27 @@ def rest_positions(snapshot: Snapshot) -> dict[int, int]:
     """Return the rest position of each axis that has one, by ABS_* code.
 
     Positions on a surface have none, because a lifted finger has no position. Knobs that stay where
-    they were turned and the ABS_MT_* codes of contacts have none either.
+    they were turned and the ABS_MT_* codes of contacts have none either. ``Snapshot.rests`` is only
+    a reading, since earlier releases have stored deflected sticks in it.
     """
-    if snapshot.rests:
-        return dict(snapshot.rests)
     classes = set(inputid.classes(snapshot.capabilities))
-    has_reported = any(axis.value != 0 for axis in snapshot.absinfo.values())
-    if has_reported and "accelerometer" in classes:
-        # A motion sensor measures gravity even at rest.
-        return {code: axis.value for code, axis in snapshot.absinfo.items()}
-    return {
-        code: _rest_position(snapshot, code, axis, has_reported)
-        for code, axis in snapshot.absinfo.items()
-        if _springs_back(code, pointer=bool(classes & _POINTERS))
-    }
+    is_pointer = bool(classes & _POINTERS) and not snapshot.has_gamepad_controls
+    axes = {c: axis for c, axis in snapshot.absinfo.items() if _springs_back(c, pointer=is_pointer)}
+    if "accelerometer" in classes:  # each reading shows how the device is held or turned
+        return {code: centre(axis) for code, axis in axes.items()}
+    first = {code: axis.value for code, axis in axes.items()}
+    reading = {**first, **snapshot.rests}
+    centred = _right_stick(axes, (first, reading))
+    if not snapshot.has_gamepad_controls:
+        centred |= {code for code, axis in axes.items() if is_near_centre(axis, reading[code])}
+    are_reversed = not snapshot.has_gamepad_controls and _are_at(axes, reading, _PEDALS, _maximum)
+    rests = {}
+    for code, axis in axes.items():
+        if code not in _PRESSED and (code in _STICKS | centred or axis.minimum < 0):
+            rests[code] = reading[code] if is_near_centre(axis, reading[code]) else centre(axis)
+        else:
+            rests[code] = axis.maximum if are_reversed and code in _PEDALS else axis.minimum
+    return rests
 
 
 def centre(axis: AbsInfo) -> int:
@@ -101,7 +113,17 @@ def centre(axis: AbsInfo) -> int:
 
 def is_near_centre(axis: AbsInfo, position: int) -> bool:
     """Return whether a released stick can be at this position. It rarely is at the exact centre."""
-    return abs(position - centre(axis)) * 8 <= axis.maximum - axis.minimum
+    return _is_at(axis, position, centre(axis))
+
+
+def _is_at(axis: AbsInfo, position: int, place: int) -> bool:
+    return abs(position - place) <= (axis.maximum - axis.minimum) // 32
+
+
+def _are_at(axes: Axes, reading: Reading, some: Set[int], place: Callable[[AbsInfo], int]) -> bool:
+    return all(
+        code in axes and _is_at(axes[code], reading[code], place(axes[code])) for code in some
+    )
 
 
 def _springs_back(code: int, *, pointer: bool) -> bool:
@@ -110,32 +132,16 @@ def _springs_back(code: int, *, pointer: bool) -> bool:
     return not pointer or code == codes.ABS_PRESSURE
 
 
-def _rest_position(snapshot: Snapshot, code: int, axis: AbsInfo, has_reported: bool) -> int:
-    """Return the rest position. ``has_reported`` is False before the first report of a device."""
-    if has_reported and is_near_centre(axis, axis.value):
-        return axis.value
-    if code in _HATS or _is_stick(snapshot, code, axis):
-        return centre(axis)
-    if has_reported and axis.value == axis.maximum:
-        return axis.maximum  # pedals with reversed polarity
-    return axis.minimum
-
-
-def _is_stick(snapshot: Snapshot, code: int, axis: AbsInfo) -> bool:
-    if code in _PRESSED:
-        return False
-    if code in _STICKS or axis.minimum < 0:
-        return True
-    return code in _right_stick(snapshot)
-
-
-def _right_stick(snapshot: Snapshot) -> frozenset[int]:
+def _right_stick(axes: Axes, readings: Iterable[Reading]) -> frozenset[int]:
     """Return the codes of the right stick; the other two are triggers, if the device has them."""
-    axes = snapshot.absinfo
     if not axes.keys() >= _Z_RZ:
         return _RX_RY
     if not axes.keys() >= _RX_RY:
         return _Z_RZ
-    # The DualShock 4 without its driver, for example, has its triggers on ABS_RX and ABS_RY.
-    is_centred = all(is_near_centre(axes[code], axes[code].value) for code in _Z_RZ)
-    return _Z_RZ if is_centred else _RX_RY
+    # The DualShock 4 without its driver has its triggers on ABS_RX and ABS_RY. On other gamepads
+    # both triggers would have to be half pulled, with the stick in a corner that it cannot reach.
+    is_swapped = any(
+        _are_at(axes, reading, _Z_RZ, centre) and _are_at(axes, reading, _RX_RY, _minimum)
+        for reading in readings
+    )
+    return _Z_RZ if is_swapped else _RX_RY

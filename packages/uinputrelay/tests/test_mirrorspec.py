@@ -29,7 +29,7 @@ def test_the_mirror_has_no_fuzz_and_starts_at_rest() -> None:
 
 
 def test_key_unknown_is_declared_with_keyboard_keys_only() -> None:
-    keyed = replace(PAD, types={1: (30, 304)})
+    keyed = replace(PAD, props=(), types={1: (30, 304)})
     assert mirror_spec(keyed).types[1] == (30, 240, 304)
     assert 240 not in mirror_spec(PAD).types[1]
     assert 240 not in keyed.codes(1)

@@ -284,14 +284,14 @@ def _mirror(options: argparse.Namespace) -> int:
     )
     engine = Engine(phys_prefix=options.phys_prefix, select=select, mirror_unlisted=False)
     if options.json:
-        engine.watch(lambda observed: print(_only_node(observed).to_json(), flush=True))
+        engine.watch(_print_json)
     _run_until_stopped(engine, DesiredState((peripheral,)), print_path=not options.json)
     return 0
 
 
-def _only_node(observed: Observed) -> NodeState:
-    (node,) = observed.peripherals[0].nodes
-    return node
+def _print_json(observed: Observed) -> None:
+    for node in observed.peripherals[0].nodes:
+        print(node.to_json(), flush=True)
 
 
 def _find(path: str) -> InputNode:
@@ -317,10 +317,10 @@ def _run_until_stopped(engine: Engine, desired: DesiredState, *, print_path: boo
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: engine.stop())
     try:
-        node = _only_node(engine.apply(desired))
-        if node.path is None:
-            raise OSError(node.error)
-        if print_path:
+        nodes = engine.apply(desired).peripherals[0].nodes
+        if errors := [node.error for node in nodes if node.path is None]:
+            raise OSError(errors[0])
+        for node in nodes if print_path else ():
             for difference in node.differences:
                 print(f"The mirror differs from the input node. {difference}", file=sys.stderr)
             print(node.path, flush=True)

@@ -71,8 +71,8 @@ def test_the_kernel_does_not_connect_the_mirror_with_its_console() -> None:
 
 
 AIR_REMOTE = Snapshot(
-    "Air remote", 5, 1, 2, 3, props=(0,),
-    types={0: (), 1: (28, 172, 352, 0x2FF), 2: (0, 1, 6, 8, 11, 12), 3: (0, 1, 8, 32, 40), 4: (4,), 17: (0,)},
+    "Air remote", 5, 1, 2, 3,
+    types={0: (), 1: (28, 172, 352, 0x2FF), 2: (0, 1, 6, 8, 9, 11, 12), 3: (0, 1, 8, 32, 40), 4: (4,), 17: (0,)},
     absinfo={code: AbsInfo(3, -5, 300, 0, 2, 7) for code in (0, 1, 8, 32, 40)},
 )  # fmt: skip
 
@@ -82,14 +82,11 @@ def test_the_mirror_has_all_keys_and_the_common_axes(read: Read) -> None:
     with closing(create_mirror(spec, PHYS)) as mirror:
         found = read(mirror.path).snapshot()
     assert found.types == {
-        0: (), 1: (28, 172, 240, 352, 0x2FF), 2: (0, 1, 6, 8, 11, 12), 3: (0, 1, 8, 32), 4: (4,),
+        0: (), 1: (28, 172, 240, 352, 0x2FF), 2: (0, 1, 6, 8, 9, 11, 12), 3: (0, 1, 8, 32, 40), 4: (4,),
     }  # fmt: skip
     assert found.absinfo == spec.absinfo
     assert (found.name, found.vendor, found.product, found.version) == ("Air remote", 1, 2, 3)
-    assert spec.differences == (
-        "ABS_MISC: omitted from a keyboard",
-        "property 0: omitted from a keyboard",
-    )
+    assert (spec.is_hid, spec.differences) == (True, ())
 
 
 @pytest.fixture(params=[Mirror, HidMirror], ids=["of an earlier release", "of this release"])

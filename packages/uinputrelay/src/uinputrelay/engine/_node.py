@@ -30,6 +30,7 @@ from ..handover._store import DescriptorStore
 from ..inputs._discovery import InputNode
 from ..inputs._source import Source, WrongDeviceError
 from ..kernel._restpositions import StillPeriods, rest_positions
+from ..mirrors._split import moved_keys
 from ..mirrors._uinput import Mirror
 from ..model import MirrorId, NodeState
 from ..snapshot import Snapshot
@@ -50,7 +51,8 @@ class MirroredNode:
     has listed the node. ``before_start`` is called once, before the first event is read.
     ``replaced`` and ``reserved`` are explained in ``NodeState``. ``awaits_release`` means that the
     input node cannot be grabbed yet, because a key is pressed. ``inputs`` keeps the open input node
-    for a later relay.
+    for a later relay. ``part_of`` is set for a second mirror (see ``_split``), which has no input
+    node: the node with that id forwards to it.
     """
 
     def __init__(
@@ -65,6 +67,7 @@ class MirroredNode:
         self.index = index
         self.was_desired = False
         self.replaced = self.reserved = False
+        self.part_of: MirrorId | None = None
         self.awaits_release = False
         self.target = NodeTarget()
         self.mirror: Mirror | None = None
@@ -133,7 +136,8 @@ class MirroredNode:
 
     def facts(self) -> Node:
         """Return what a plan needs to know about this node."""
-        flags = (self.was_desired, self.replaced, self.reserved)
+        outdated = self.mirror is not None and self.mirror.is_outdated
+        flags = (self.was_desired, self.replaced, self.reserved, outdated)
         return Node(self.snapshot, self.index, self.input_node, self.target, *flags)
 
     def follow(self, planned: Node, *, renew: bool) -> list[Mirror]:
@@ -142,7 +146,17 @@ class MirroredNode:
         taken = self.take_mirror() if renew else []
         self.target, self.was_desired = planned.target, planned.was_desired
         self.replaced, self.reserved = planned.replaced, planned.reserved
+        self.part_of = planned.part_of
         return taken
+
+    def set_keyboard(self, keyboard: Mirror | None) -> None:
+        """Forward the keys that type to this second mirror. After a failure, set ``error``."""
+        if self.forwarder is not None and self.forwarder.keyboard is not keyboard:
+            self.pause()
+            try:
+                self.forwarder.set_keyboard(keyboard, moved_keys(self.snapshot))
+            except OSError as error:
+                self.fail(error)
 
     def look_for_rests(self, now: float) -> None:
         """Observe whether the device is still. ``now`` is in seconds.
@@ -239,7 +253,7 @@ class MirroredNode:
         flats = self._desired_flats()
         self.forwarder.set_dead_zones(dead_zones(self.snapshot, flats))
         if self.target.is_read or self.target.exclusive:
-            self._read(self.forwarder, self.mirror, self.source or self._open(self.input_node))
+            self._read(self.forwarder, self.source or self._open(self.input_node))
         else:
             self._stop_reading()
         self._copy_flats(self.mirror, flats)
@@ -252,7 +266,7 @@ class MirroredNode:
         source.set_axes(self.target.axes, source.discard)
         return source
 
-    def _read(self, forwarder: Forwarder, mirror: Mirror, source: Source) -> None:
+    def _read(self, forwarder: Forwarder, source: Source) -> None:
         """Forward the desired event types."""
         if self.target.is_read and not forwarder.is_forwarding:
             self._still_periods = StillPeriods(self.snapshot)
@@ -263,9 +277,9 @@ class MirroredNode:
             self._set_rests(forwarder)
         forwarder.start(source, self.target.types)
         source.set_axes(self.target.axes, forwarder.forward_queue)
-        self._set_exclusive(mirror, source)
+        self._set_exclusive(forwarder, source)
 
-    def _set_exclusive(self, mirror: Mirror, source: Source) -> None:
+    def _set_exclusive(self, forwarder: Forwarder, source: Source) -> None:
         """Grab the input node or release it, as desired.
 
         While a key is pressed, that is postponed for some seconds: other programs would never learn
@@ -275,7 +289,7 @@ class MirroredNode:
         self.awaits_release = False
         if self.target.exclusive and not source.is_exclusive:
             has_keys = self.target.is_read and self.target.includes_keys
-            is_pressed = bool(mirror.state().keys if has_keys else source.keys())
+            is_pressed = bool(forwarder.state().keys if has_keys else source.keys())
             self._grabs_postponed += 1
             self.awaits_release = is_pressed and self._grabs_postponed < MAX_POSTPONED
         if not self.awaits_release:

@@ -15,6 +15,7 @@ from inputid import codes
 from ..inputs._discovery import InputNode
 from ..inputs._matching import assign, nodes_by_id
 from ..mirrors._numbers import reserved_minors
+from ..mirrors._split import keyboard_part
 from ..model import MAX_NODES, Axis, DesiredPeripheral, DesiredState, MirrorId
 from ..snapshot import Snapshot
 
@@ -54,6 +55,8 @@ class Node:
     was_desired: bool = False
     replaced: bool = False
     reserved: bool = False
+    outdated: bool = False
+    part_of: MirrorId | None = None
 
 
 class Found(NamedTuple):
@@ -77,6 +80,10 @@ class Plan:
     renewed: set[MirrorId] = field(default_factory=set)
     errors: dict[str, str] = field(default_factory=dict)
     delays: list[float] = field(default_factory=list)
+
+    def keyboards(self) -> dict[MirrorId, MirrorId]:
+        """Map each node that forwards keys to a second mirror to the id of that one."""
+        return {n.part_of: i for i, n in self.nodes.items() if n.part_of and n.target.includes_keys}
 
 
 def attached_inputs(
@@ -105,11 +112,13 @@ def plan(
     for peripheral in desired.peripherals:
         inputs = found.get(peripheral.address, ())
         _assign_inputs(result, peripheral, inputs, attached, mirror_unlisted=mirror_unlisted)
-    result.nodes = dict(_desired_nodes(result.nodes, desired))
+    result.nodes = _with_keyboards(dict(_desired_nodes(result.nodes, desired)), known, desired)
     # A container had such a mirror, and may still have a descriptor that would receive the events
     # of the next one. It may also have changed the axes (EVIOCSABS), which applies to all readers.
     released = (i for i, node in result.nodes.items() if not node.reserved)
-    result.renewed = {i for i in released if i in known and known[i].reserved}
+    result.renewed = {
+        i for i in released if i in known and (known[i].reserved or known[i].outdated)
+    }
     return result
 
 
@@ -152,7 +161,8 @@ def _assign_inputs(
     """
     nodes, ages = result.nodes, {each.input_node: each.age for each in found}
     assigned = assign(peripheral.address, [each[:2] for each in found], attached)
-    missing = nodes_by_id(peripheral).keys() - {mirror_id for mirror_id, _, _ in assigned}
+    listed = {mirror_id: nodes[mirror_id] for mirror_id in nodes_by_id(peripheral)}
+    missing = listed.keys() - _keyboards(listed).keys() - {mirror_id for mirror_id, *_ in assigned}
     for mirror_id, input_node, snapshot in assigned:
         if mirror_id in nodes:
             nodes[mirror_id] = replace(nodes[mirror_id], input_node=input_node)
@@ -187,17 +197,48 @@ def _desired_nodes(
     """Yield the nodes that stay, with their targets. Those that are not listed are not read.
 
     A node that is not listed stays while its input node exists, or until the client has seen it.
+    A second mirror is left to ``_with_keyboards`` then.
     """
     peripherals = {each.address: (each, nodes_by_id(each)) for each in desired.peripherals}
+    keyboards = _keyboards(nodes)
     for mirror_id, node in nodes.items():
         if mirror_id.address not in peripherals:
             continue
         peripheral, listed = peripherals[mirror_id.address]
         if mirror_id in listed:
             target = NodeTarget(listed[mirror_id].types, peripheral.axes, peripheral.exclusive)
+        elif mirror_id in keyboards:
+            continue
         elif node.input_node is not None or not node.was_desired:
             target = NodeTarget(exclusive=peripheral.exclusive)
         else:
             continue
         is_reserved = bool(reserved_minors(mirror_id, desired.reserved))
-        yield mirror_id, replace(node, target=target, reserved=is_reserved)
+        yield mirror_id, replace(node, target=target, reserved=is_reserved, part_of=None)
+
+
+def _keyboards(nodes: Mapping[MirrorId, Node]) -> dict[MirrorId, tuple[MirrorId, Snapshot]]:
+    """Map the id of each second mirror to that of its node, and to its own snapshot.
+
+    A node and the one that has replaced it can have the same keys. The newer one counts.
+    """
+    return {
+        mirror_id._replace(fingerprint=part.fingerprint): (mirror_id, part)
+        for mirror_id, node in sorted(nodes.items(), key=lambda item: not item[1].replaced)
+        if (part := keyboard_part(node.snapshot)) is not None
+    }
+
+
+def _with_keyboards(
+    nodes: dict[MirrorId, Node], known: Mapping[MirrorId, Node], desired: DesiredState
+) -> dict[MirrorId, Node]:
+    """Add the second mirrors. One that is not listed gets the event types of its node."""
+    for mirror_id, (whole_id, part) in _keyboards(nodes).items():
+        whole = nodes[whole_id]
+        node = nodes.get(mirror_id) or replace(
+            known.get(mirror_id) or Node(part, _free_index(nodes, mirror_id, whole.index)),
+            target=whole.target,
+            reserved=bool(reserved_minors(mirror_id, desired.reserved)),
+        )
+        nodes[mirror_id] = replace(node, part_of=whole_id, replaced=whole.replaced)
+    return nodes

@@ -28,7 +28,7 @@ from ..inputs._snapshots import InputSnapshots
 from ..inputs._source import Source, WrongDeviceError
 from ..mirrors._udevrule import UdevRule
 from ..mirrors._uinput import UINPUT, Mirror
-from ..model import DesiredPeripheral, DesiredState, MirrorId, Observed, PeripheralState
+from ..model import DesiredPeripheral, DesiredState, MirrorId, NodeState, Observed, PeripheralState
 from ..snapshot import Snapshot
 from ._eventloop import IMMEDIATELY, RETRY, EventLoop
 from ._factory import MirrorFactory
@@ -117,7 +117,7 @@ class Engine:
         """Release the keys of devices that have disconnected since the earlier relay ended."""
         self._kept_inputs.close_others()
         for node in self._continued:
-            if node.forwarder is not None and node.source is None:
+            if node.forwarder is not None and node.source is None and node.part_of is None:
                 node.forwarder.stop()
         self._continued.clear()
 
@@ -182,8 +182,8 @@ class Engine:
 
     def close(self) -> None:
         """Close every input node and every mirror. Mirrors stay if another process keeps them."""
-        for node in self._nodes.values():
-            node.close()
+        for node in sorted(self._nodes.values(), key=lambda node: node.part_of is not None):
+            node.close()  # second mirrors last, because their nodes release keys on them
         self._mirrors.close()
         self._nodes.clear()
         self._discovery.close()
@@ -327,6 +327,10 @@ class Engine:
 
     def _set_nodes(self, planned: Plan) -> bool:
         """Remove and add nodes and their mirrors. Return whether numbers could be allocated."""
+        keyboards = planned.keyboards()
+        for mirror_id, existing in self._nodes.items():
+            if mirror_id not in keyboards or keyboards[mirror_id] in planned.renewed:
+                existing.set_keyboard(None)
         for mirror_id in [i for i in self._nodes if i not in planned.nodes]:
             self._nodes[mirror_id].close(destroy=True)
             del self._nodes[mirror_id]
@@ -336,6 +340,8 @@ class Engine:
                 self._nodes[i] = MirroredNode(i, node.snapshot, node.index, self._kept_inputs)
             released += self._nodes[i].follow(node, renew=i in planned.renewed)
         complete = self._mirrors.create_missing(self._nodes, self._desired.reserved)
+        for mirror_id in keyboards.keys() & self._nodes.keys():
+            self._nodes[mirror_id].set_keyboard(self._nodes[keyboards[mirror_id]].mirror)
         for mirror in released:  # only now, so that the new mirrors have other numbers
             mirror.destroy(wait=False)
         return complete
@@ -372,8 +378,14 @@ class Engine:
         """Return the state of a peripheral: first its desired nodes in order, then its others."""
         order = list(nodes_by_id(peripheral))
         order += [i for i in self._nodes if i.address == peripheral.address and i not in order]
-        states = tuple(self._nodes[i].state() for i in order if i in self._nodes)
+        states = tuple(self._node_state(self._nodes[i]) for i in order if i in self._nodes)
         return PeripheralState(peripheral.address, states, self._errors.get(peripheral.address, ""))
+
+    def _node_state(self, node: MirroredNode) -> NodeState:
+        if node.part_of is None:
+            return node.state()
+        whole = self._nodes[node.part_of].state()
+        return replace(node.state(), connected=whole.connected, input_path=whole.input_path)
 
     def _report(self) -> None:
         """Call ``on_change`` if more than counters changed since the last call."""

@@ -18,9 +18,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from functools import partial
 
-import inputid
-
 from ..inputs._matching import nodes_by_id
+from ..mirrors._split import is_gamepad
 from ..model import DesiredPeripheral, MirrorId
 from ._node import MirroredNode
 
@@ -95,5 +94,5 @@ class WakePresses:
 
 def _receives_press(node: MirroredNode) -> bool:
     """Whether a node can get a press. Some gamepads have a keyboard key, such as KEY_RECORD."""
-    is_gamepad = "joystick" in inputid.classes(node.snapshot.capabilities)
-    return node.snapshot.has_keyboard_key and not is_gamepad and node.target.includes_keys
+    is_remote = node.snapshot.has_keyboard_key and not is_gamepad(node.snapshot)
+    return is_remote and node.part_of is None and node.target.includes_keys

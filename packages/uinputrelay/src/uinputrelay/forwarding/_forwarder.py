@@ -64,6 +64,7 @@ class Forwarder:
 
     ``counters`` and ``losses``, which counts SYN_DROPPED, never decrease. ``before_next`` is called
     once, before the next events are forwarded. ``rests`` are the rest positions of the axes.
+    ``keyboard`` is the second mirror of a node that has two.
     """
 
     def __init__(self, mirror: Mirror, rests: Mapping[int, int]) -> None:
@@ -71,6 +72,8 @@ class Forwarder:
         self.losses = 0
         self.before_next: Callable[[], None] | None = None
         self._mirror = mirror
+        self.keyboard: Mirror | None = None
+        self._moved_keys: frozenset[int] = frozenset()
         self.rests = rests
         self._source: Readable | None = None
         self._types: frozenset[int] | None = frozenset()
@@ -102,10 +105,19 @@ class Forwarder:
             self.dead_zones = dead_zones
             self._synchronize(forward=True)
 
+    def set_keyboard(self, keyboard: Mirror | None, keys: frozenset[int]) -> None:
+        """Forward these keys to a second mirror, and release them on the one before."""
+        try:
+            if self.keyboard is not None:
+                self._emit(State(keys=self.keyboard.state().keys), State())
+        finally:  # the one before may be destroyed next
+            self.keyboard, self._moved_keys = keyboard, keys
+        self._synchronize(forward=True)
+
     def stop(self) -> None:
         """Stop forwarding, and release all keys, contacts and axes of the mirror in one frame."""
         self._source, self._unfinished = None, b""
-        current = self._mirror.state()
+        current = self.state()
         self._emit(current, self._centred(at_rest(current, self.rests)))
 
     def press(self, code: int) -> None:
@@ -129,7 +141,7 @@ class Forwarder:
     @property
     def copy_target(self) -> int:
         """The descriptor to which whole frames can be copied, or -1 if ``forward`` is needed."""
-        return -1 if self._unfinished else self._mirror.fd
+        return -1 if self._unfinished or self.keyboard is not None else self._mirror.fd
 
     def forward(self, data: bytes = b"") -> None:
         """Forward events that were read from the input node. Without any, read one batch.
@@ -157,7 +169,11 @@ class Forwarder:
     def _write(self, data: bytes) -> None:
         """Write events, at most one batch at a time: more would not fit into a reader's queue."""
         for start in range(0, len(data), BATCH_BYTES):
-            os.write(self._mirror.fd, data[start : start + BATCH_BYTES])
+            batch = data[start : start + BATCH_BYTES]
+            # The kernel drops the codes that a mirror lacks, and frames that are empty then.
+            os.write(self._mirror.fd, batch)
+            if self.keyboard is not None:
+                os.write(self.keyboard.fd, only_keys(batch, self._moved_keys))
         self.counters.events += len(data) // SIZE
         # The type and the code of SYN_REPORT are both 0.
         self.counters.frames += bytes(map(or_, data[_TYPES], data[_CODES])).count(0)
@@ -204,9 +220,16 @@ class Forwarder:
             target = source.state()
             if not _has_events(source.fd):
                 break
-        current = self._mirror.state()
+        current = self.state()
         idle = at_rest(current, self.rests)
         self._emit(current, self._centred(select_types(target, idle, self._types)))
+
+    def state(self) -> State:
+        """Return the state that the readers of both mirrors know."""
+        state = self._mirror.state()
+        if self.keyboard is None:
+            return state
+        return replace(state, keys=state.keys | self.keyboard.state().keys)
 
     def _centred(self, state: State) -> State:
         """Return the state with the positions to report for axes that have a dead zone."""
@@ -275,6 +298,15 @@ def without_repeats(data: bytes) -> bytes:
             kept += [] if removed and len(frame) == 1 else frame
             frame, removed = [], False
     return b"".join(kept + frame)
+
+
+def only_keys(data: bytes, keys: frozenset[int]) -> bytes:
+    """Return the events of these keys, and the ends of the frames."""
+    return b"".join(
+        _ioctls.EVENT.pack(*time, event_type, code, value)
+        for *time, event_type, code, value in _ioctls.EVENT.iter_unpack(data)
+        if event_type == codes.EV_SYN or (event_type == codes.EV_KEY and code in keys)
+    )
 
 
 def _read(fd: int) -> bytes | None:

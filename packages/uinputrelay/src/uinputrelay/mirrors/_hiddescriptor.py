@@ -18,16 +18,19 @@ _APPLICATION, _CONSUMER_CONTROL = 0x01, 0x0C0001
 _BUTTON_1 = 0x090001
 _VENDOR_DEFINED = 0xFF00  # the kernel assigns no code to the usages of this page
 _X, _AC_PAN, _VOLUME = 0x010030, 0x0C0238, 0x0C00E0
+_VECTOR_X = 0x010040  # the kernel does not know it, and makes REL_MISC or ABS_MISC of it
 
 # Event code -> usage. From X to Wheel, codes and usages have the same order. The kernel derives two
 # codes from each wheel, of which one has finer steps.
 RELATIVE = {code: _X + code for code in range(codes.REL_X, codes.REL_WHEEL + 1)} | {
+    codes.REL_MISC: _VECTOR_X,
     codes.REL_HWHEEL: _AC_PAN,
     codes.REL_HWHEEL_HI_RES: _AC_PAN,
     codes.REL_WHEEL_HI_RES: _X + codes.REL_WHEEL,
 }
 ABSOLUTE = {code: _X + code for code in range(codes.ABS_X, codes.ABS_WHEEL + 1)} | {
-    codes.ABS_VOLUME: _VOLUME
+    codes.ABS_VOLUME: _VOLUME,
+    codes.ABS_MISC: _VECTOR_X,
 }
 
 

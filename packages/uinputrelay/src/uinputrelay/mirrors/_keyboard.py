@@ -54,6 +54,7 @@ class HidMirror(Mirror):
     ) -> None:
         """See ``Mirror``. ``owner`` needs the ``sysname`` of the input device, ``inputN``."""
         self._sysname = sysname
+        self.is_outdated = not spec.is_hid
         super().__init__(spec, phys, path, owner=owner)
 
     @property

@@ -11,23 +11,24 @@ A mirror never declares:
   would receive each press twice, and the second one reverts the first (seen with 7.2). A mirrored
   switch is off when the mirror is created, which turns off every radio of the host.
 
-The mirror of a keyboard is a HID device (see ``_keyboard``). That has no properties, switches, LEDs
-and sounds, and only common axes.
+The mirror of a keyboard is a HID device (see ``_keyboard``). That has no LEDs and sounds. A node
+that is more than a keyboard has two mirrors (see ``_split``).
 """
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Mapping
+from dataclasses import dataclass
 
 from inputid import codes, name_of
 
 from .. import checks
 from ..kernel._restpositions import rest_positions
 from ..snapshot import AbsInfo, Snapshot
-from ._hiddescriptor import ABSOLUTE, RELATIVE
+from ._split import is_keyboard, moved_keys
 
 _OMITTED_TYPES = frozenset({codes.EV_SYN, codes.EV_REP, codes.EV_FF})
+_OUTPUT_TYPES = frozenset({codes.EV_LED, codes.EV_SND})
 _RADIO_SWITCHES = frozenset(
     {
         (codes.EV_KEY, codes.KEY_BLUETOOTH),
@@ -38,11 +39,6 @@ _RADIO_SWITCHES = frozenset(
         (codes.EV_SW, codes.SW_RFKILL_ALL),
     }
 )
-_HID_CODES: Mapping[int, Container[int]] = {
-    codes.EV_REL: RELATIVE,
-    codes.EV_ABS: ABSOLUTE,
-    codes.EV_MSC: {codes.MSC_SCAN},  # the kernel declares it for each HID device with keys
-}
 _MAX_NAME_BYTES = 80  # UINPUT_MAX_NAME_SIZE
 _MAX_SLOTS = 100  # drivers/input/misc/uinput.c, uinput_validate_absinfo
 
@@ -69,51 +65,28 @@ PLACEHOLDER = MirrorSpec(b"uinputrelay placeholder", (0x06, 0, 0, 0), (), {}, {}
 def mirror_spec(snapshot: Snapshot) -> MirrorSpec:
     """Return the declaration of the mirror of ``snapshot``."""
     differences: list[str] = []
+    is_hid = is_keyboard(snapshot)
+    keys = tuple(code for code in snapshot.codes(codes.EV_KEY) if code not in moved_keys(snapshot))
     types = {
-        event_type: _without_radio_switches(event_type, event_codes, differences)
-        for event_type, event_codes in snapshot.types.items()
-        if event_type not in _OMITTED_TYPES
+        kind: _without_radio_switches(kind, keys if kind == codes.EV_KEY else declared, differences)
+        for kind, declared in snapshot.types.items()
+        if kind not in _OMITTED_TYPES and not (is_hid and kind in _OUTPUT_TYPES)
     }
-    if snapshot.has_keyboard_key:
+    if any(0 < code < codes.BTN_MISC for code in keys):
         types[codes.EV_KEY] = tuple(sorted({*types[codes.EV_KEY], codes.KEY_UNKNOWN}))
     rests = rest_positions(snapshot)
     axes = {
         code: _axis(code, axis._replace(value=rests.get(code, axis.value)), differences)
         for code, axis in snapshot.absinfo.items()
     }
-    spec = MirrorSpec(
+    return MirrorSpec(
         name=_name(snapshot.name, differences),
         ids=(snapshot.bus, snapshot.vendor, snapshot.product, snapshot.version),
         props=snapshot.props,
         types=types,
         absinfo=axes,
         differences=tuple(differences),
-    )
-    return _as_hid(spec) if snapshot.can_type else spec
-
-
-def _as_hid(spec: MirrorSpec) -> MirrorSpec:
-    """Omit what a HID device cannot have. Lights and sounds are omitted without mention."""
-    types = {
-        event_type: tuple(code for code in spec.types[event_type] if code in possible)
-        for event_type, possible in _HID_CODES.items()
-        if event_type in spec.types
-    }
-    types[codes.EV_KEY] = spec.types[codes.EV_KEY]
-    omitted = [
-        name_of(event_type, code)
-        for event_type in (codes.EV_REL, codes.EV_ABS, codes.EV_SW)
-        for code in spec.types.get(event_type, ())
-        if code not in types.get(event_type, ())
-    ]
-    omitted += [f"property {prop}" for prop in spec.props]
-    return replace(
-        spec,
-        props=(),
-        types=types,
-        absinfo={code: axis for code, axis in spec.absinfo.items() if code in ABSOLUTE},
-        differences=(*spec.differences, *(f"{what}: omitted from a keyboard" for what in omitted)),
-        is_hid=True,
+        is_hid=is_hid,
     )
 
 

@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from inputid import name_of
+from inputid import codes, name_of
 
 from ..kernel import _ioctls
 from ..kernel._state import UNKNOWN_SLOT, State
@@ -24,8 +24,11 @@ _BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
 class Mirror:
     """A uinput device. It exists as long as any process has ``owner`` open.
 
-    ``on_destroy`` is called before the device is destroyed.
+    ``on_destroy`` is called before the device is destroyed. ``is_outdated`` means that an earlier
+    release has made a poorer kind of device than this one would.
     """
+
+    is_outdated = False
 
     def __init__(
         self, spec: MirrorSpec, phys: str, path: str = UINPUT, *, owner: int | None = None
@@ -46,7 +49,7 @@ class Mirror:
             sysfs = self._sysfs()
             self.path, self.major, self.minor = node_of(sysfs)
             if owner is not None:
-                self._check(spec, phys)
+                self._continue(spec, phys)
         except BaseException:
             self.destroy()
             raise
@@ -68,12 +71,15 @@ class Mirror:
         """Return the folder ``inputN`` of the device in sysfs."""
         return _VIRTUAL / _ioctls.sysname(self.owner)
 
-    def _check(self, spec: MirrorSpec, phys: str) -> None:
-        """Raise OSError unless this is the device ``phys`` with the axes that forwarding needs."""
+    def _continue(self, spec: MirrorSpec, phys: str) -> None:
+        """Raise OSError unless this is the device ``phys``. Earlier releases gave it fewer axes."""
         node = self._query_node()
-        axes = _ioctls.snapshot(node).absinfo.keys()
-        if _ioctls.phys(node) != phys or not spec.absinfo.keys() <= axes:
+        if _ioctls.phys(node) != phys:
             raise OSError(errno.ENODEV, f"{self.path} is not the expected mirror {phys}")
+        axes = _ioctls.snapshot(node).absinfo
+        self._reader = StateReader(axes)
+        lacking = (name_of(codes.EV_ABS, code) for code in spec.absinfo if code not in axes)
+        self.differences += tuple(f"{name}: omitted by an earlier release" for name in lacking)
 
     def state(self) -> State:
         """Return the current state of the mirror. Raises OSError.

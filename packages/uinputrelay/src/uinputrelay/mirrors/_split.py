@@ -1,0 +1,67 @@
+"""Decide which nodes need two mirrors: one for the keys that type, and one for everything else.
+
+Only a HID mirror keeps such keys from the console of the host (see ``_keyboard``). But it has few
+axes, no properties, and a virtual bus, with which SDL does not recognise a gamepad. So a node that
+is more than a keyboard gets a uinput mirror without these keys, and a keyboard of its own for them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+from functools import lru_cache
+
+import inputid
+from inputid import codes
+
+from ..snapshot import MAX_NAME, Snapshot
+from ._hiddescriptor import ABSOLUTE, RELATIVE
+
+_HID_CODES: Mapping[int, Container[int]] = {
+    codes.EV_REL: RELATIVE,
+    codes.EV_ABS: ABSOLUTE,
+    codes.EV_MSC: {codes.MSC_SCAN},
+    codes.EV_SW: {codes.SW_RFKILL_ALL},  # no mirror has that one
+}
+# The console's keymap ends here. Gamepads use some later keys as buttons, such as KEY_BACK.
+_END_OF_CONSOLE_KEYS = 128
+_BUTTONS = frozenset(
+    (
+        *range(codes.BTN_MISC, codes.KEY_OK),
+        *range(codes.BTN_DPAD_UP, codes.KEY_ALS_TOGGLE),
+        *range(codes.BTN_TRIGGER_HAPPY, codes.BTN_TRIGGER_HAPPY40 + 1),
+    )
+)
+_SUFFIX = " Keyboard"
+
+
+def is_gamepad(snapshot: Snapshot) -> bool:
+    """Return whether programs use a node as a gamepad or a joystick."""
+    return snapshot.has_gamepad_controls or "joystick" in inputid.classes(snapshot.capabilities)
+
+
+def is_keyboard(snapshot: Snapshot) -> bool:
+    """Return whether a node can type, and a HID mirror has all of it."""
+    fits = all(code in hid for kind, hid in _HID_CODES.items() for code in snapshot.codes(kind))
+    return fits and not snapshot.props and snapshot.can_type and not is_gamepad(snapshot)
+
+
+@lru_cache(maxsize=1024)
+def moved_keys(snapshot: Snapshot) -> frozenset[int]:
+    """Return the keys that the second mirror of a node gets, with that of the wake press."""
+    if not snapshot.can_type or is_keyboard(snapshot):
+        return frozenset()
+    keys = frozenset(snapshot.codes(codes.EV_KEY)) - {0}
+    if is_gamepad(snapshot):
+        return frozenset(code for code in keys if code < _END_OF_CONSOLE_KEYS)
+    return (keys - _BUTTONS) | {codes.KEY_UNKNOWN}
+
+
+@lru_cache(maxsize=1024)
+def keyboard_part(snapshot: Snapshot) -> Snapshot | None:
+    """Return the snapshot of the second mirror of a node, or None if it needs none."""
+    keys = tuple(moved_keys(snapshot).intersection(snapshot.codes(codes.EV_KEY)))
+    if not keys:
+        return None
+    name = snapshot.name[: MAX_NAME - len(_SUFFIX)] + _SUFFIX
+    ids = (snapshot.bus, snapshot.vendor, snapshot.product, snapshot.version)
+    return Snapshot(name, *ids, types={codes.EV_SYN: (), codes.EV_KEY: keys})

@@ -15,7 +15,6 @@ from .conftest import PAD
     [
         f"ps-controller-battery-{PAD.colons.lower()}",
         f"sony_controller_battery_{PAD.colons.lower()}",
-        f"nintendo_switch_controller_battery_{PAD.colons.lower()}",
         f"hid-{PAD.colons.lower()}-battery",
     ],
 )
@@ -30,6 +29,19 @@ def test_a_battery_is_found_by_its_address(
     (tmp_path / "BAT0").mkdir()
     (tmp_path / name).mkdir()
     (tmp_path / name / "capacity").write_text(capacity)
+    battery = kernel_battery(PAD, tmp_path)
+    assert (battery and battery.percentage) == percentage
+    assert kernel_battery(Address("11:22:33:44:55:66"), tmp_path) is None
+
+
+@pytest.mark.parametrize(("level", "percentage"), [("Full", 100), ("Low", 10), ("Unknown", None)])
+def test_the_battery_of_a_switch_controller_is_found_by_its_hid_device(
+    tmp_path: Path, level: str, percentage: int | None
+) -> None:
+    supply = tmp_path / "nintendo_switch_controller_battery_0005:057E:2009.000D"
+    (supply / "device").mkdir(parents=True)
+    (supply / "device/uevent").write_text(f"DRIVER=nintendo\nHID_UNIQ={PAD.colons.lower()}\n")
+    (supply / "capacity_level").write_text(f"{level}\n")
     battery = kernel_battery(PAD, tmp_path)
     assert (battery and battery.percentage) == percentage
     assert kernel_battery(Address("11:22:33:44:55:66"), tmp_path) is None

@@ -3,8 +3,8 @@
 A DualSense sends its charge in HID reports. The kernel exposes it as a power supply, and bluetoothd
 has no `Battery1` (bluetui #134). The name of the power supply contains the controller's address:
 `ps-controller-battery-a0:ab:51:33:b7:12` (drivers/hid/hid-playstation.c),
-`sony_controller_battery_...` (hid-sony.c), `nintendo_switch_controller_battery_...`
-(hid-nintendo.c), `hid-...-battery` (hid-input.c).
+`sony_controller_battery_...` (hid-sony.c), `hid-...-battery` (hid-input.c). hid-nintendo.c names it
+after the HID device instead, and reports only a level.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from bluezclient.address import Address
 from bluezclient.model import Battery
 
 POWER_SUPPLIES = Path("/sys/class/power_supply")
+_LEVELS = {"Critical": 5, "Low": 10, "Normal": 55, "High": 70, "Full": 100}  # in percent
 
 
 def kernel_battery(address: Address, supplies: Path = POWER_SUPPLIES) -> Battery | None:
@@ -24,16 +25,23 @@ def kernel_battery(address: Address, supplies: Path = POWER_SUPPLIES) -> Battery
     The kernel sends no event when the charge changes, so the caller has to poll.
     """
     for supply in sorted(supplies.glob("*")):
-        if address.colons.lower() in supply.name.lower():
-            percentage = _percentage(supply / "capacity")
+        is_parent = f"HID_UNIQ={address.colons}" in _text(supply / "device/uevent").upper().split()
+        if is_parent or address.colons.lower() in supply.name.lower():
+            percentage = _percentage(supply)
             if percentage is not None:
                 return Battery(percentage=percentage, source=supply.name)
     return None
 
 
-def _percentage(path: Path) -> int | None:
+def _percentage(supply: Path) -> int | None:
+    text = _text(supply / "capacity")
+    if re.fullmatch(r"\d{1,3}", text, re.ASCII) and int(text) <= 100:
+        return int(text)
+    return _LEVELS.get(_text(supply / "capacity_level"))
+
+
+def _text(path: Path) -> str:
     try:
-        text = path.read_text().strip()
+        return path.read_text(errors="replace").strip()
     except OSError:
-        return None
-    return int(text) if re.fullmatch(r"\d{1,3}", text, re.ASCII) and int(text) <= 100 else None
+        return ""

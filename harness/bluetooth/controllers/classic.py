@@ -96,7 +96,7 @@ class ClassicHidPeer(Peer):
         self.reconnects = 0
         self.authenticated = False
         device.sdp_service_records = self._records()
-        self.hid = Hid(device, lambda: self.emit(event="usable", usable=True))
+        self.hid = Hid(device, self._opened)
         self.hid.register_get_report_cb(self._get_report)
         self.hid.register_set_report_cb(self._set_report)
         return device
@@ -118,7 +118,7 @@ class ClassicHidPeer(Peer):
         if self.authenticated and self.link is None:
             await self._reset()
         self.awake = True
-        self.reconnects = _RECONNECTS
+        self.reconnects = 0 if self.settings.get("waits") else _RECONNECTS
         await self.device.set_discoverable(True)
         await self.device.set_connectable(True)
 
@@ -142,9 +142,14 @@ class ClassicHidPeer(Peer):
             self.host = bonds[-1][0]
         self.awake = True
         await self.device.set_connectable(True)
-        await self._open()
+        if self.settings.get("waits") != "always":
+            await self._open()
 
     # -- the connection
+
+    def _opened(self) -> None:
+        self.reconnects = 0
+        self.emit(event="usable", usable=True)
 
     def on_connected(self) -> None:
         self.host = self.link.peer_address
@@ -171,7 +176,6 @@ class ClassicHidPeer(Peer):
         await link.authenticate()
         await link.encrypt(True)
         await self.hid.open(link)
-        self.reconnects = 0
         self.report()
 
     async def _reset(self) -> None:
@@ -218,6 +222,9 @@ class ClassicHidPeer(Peer):
     def _records(self) -> dict[int, list[Any]]:
         """Return the SDP records by handle."""
         hid = _hid(self.service, self.class_of_device, self.descriptor())
+        if self.settings.get("waits") == "always":
+            # HIDReconnectInitiate and HIDNormallyConnectable
+            hid |= {0x0205: DataElement.boolean(False), 0x020D: DataElement.boolean(True)}
         return {
             0x10001: _attributes(0x10001, hid),
             0x10002: _attributes(0x10002, _pnp(*self.vendor_product_version)),

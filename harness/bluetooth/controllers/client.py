@@ -191,7 +191,8 @@ class DualSense(Controller):
     touchpad. Buttons: BTN_SOUTH, BTN_EAST, BTN_NORTH, BTN_WEST, BTN_TL, BTN_TR, BTN_TL2, BTN_TR2,
     BTN_SELECT, BTN_START, BTN_MODE, BTN_THUMBL, BTN_THUMBR. Like the real device, it opens the HID
     channels itself after pairing. keys: file for its link keys, with which a later process is the
-    same gamepad, for example after a reboot of the guest.
+    same gamepad, for example after a reboot of the guest. waits: "once" leaves it to the host to
+    open the channels after the pairing, as a Wii Remote does; "always" also after each `wake`.
     """
 
     kind = "dualsense"
@@ -315,6 +316,10 @@ class Remote(Controller):
         """
         await self._call("lose_keys")
 
+    async def ask_for_interval(self, shortest: float, longest: float) -> None:
+        """Ask the host for another connection interval, in milliseconds."""
+        await self._call("ask_for_interval", shortest=shortest, longest=longest)
+
     async def move(self, x: int, y: int) -> None:
         """Move the cursor by this distance, from -127 to 127 on each axis."""
         await self._call("move", x=x, y=y)
@@ -355,6 +360,10 @@ class Keyboard(Remote):
         super().__init__(logs, address=identity, name="Keyboard")
         self.identity = identity
         self._settings |= {"private": private, "passkey": passkey, "display": display}
+
+    async def reset(self) -> None:
+        """Forget the host, and advertise with a new identity key and a new private `address`."""
+        self.address = (await self._call("reset"))["address"]
 
     async def type(self, passkey: str) -> None:
         """Type the passkey that the host shows, and Enter; with a display, compare it."""

@@ -11,6 +11,7 @@ import asyncio
 import os
 from typing import Any
 
+from bumble.hci import Address
 from bumble.pairing import PairingConfig, PairingDelegate
 
 from harness.bluetooth.controllers.classic import ClassicHidPeer
@@ -58,6 +59,13 @@ class KeyboardPeer(RemotePeer):
 
     async def type(self, passkey: str) -> None:
         self.entry.typed.put_nowait(passkey)
+
+    async def reset(self) -> dict[str, str]:
+        await self.hide()
+        self.device.irk = os.urandom(16)
+        self.device.random_address = Address.generate_private_address(self.device.irk)
+        await self.lose_keys()
+        return {"address": self.address()}
 
 
 class OldKeyboardPeer(ClassicHidPeer):

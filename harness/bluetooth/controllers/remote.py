@@ -160,6 +160,12 @@ class RemotePeer(Peer):
     async def move(self, x: int, y: int) -> None:
         await self._notify(self.cursor, struct.pack("<Bbb", 0, x, y))
 
+    async def ask_for_interval(self, shortest: float, longest: float) -> None:
+        units = (int(shortest / 1.25), int(longest / 1.25))
+        await self.device.l2cap_channel_manager.update_connection_parameters(
+            self.link, *units, 0, 400
+        )
+
     # -- the connection
 
     def on_connected(self) -> None:

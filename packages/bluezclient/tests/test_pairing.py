@@ -65,6 +65,7 @@ async def test_the_adapter_is_pairable_only_while_the_chosen_device_is_paired(
         f"{path}.Pair()",
         f"{path}.Set(org.bluez.Device1, Trusted, True)",
         "hci0.Set(org.bluez.Adapter1, Pairable, False)",
+        f"{path}.Connect()",
         "bluez.UnregisterAgent(/liken/bluezclient/agent)",
     ]
 
@@ -788,7 +789,32 @@ async def test_a_window_never_connects_a_device_that_is_not_bonded(
     fake_bluez.peers.append(replace(PEER, outcomes=["AuthenticationFailed"]))
     async with client.pairing_window(ADAPTER) as window:
         await window.pair(PAD)
-    assert calls(fake_bluez, "Connect") == 0
+    made = [call.member for call in fake_bluez.calls if call.member in ("Pair", "Connect")]
+    assert made == ["Pair", "Pair", "Connect"]
+
+
+async def test_a_pairing_succeeds_if_the_device_opens_its_channels_at_the_same_time(
+    client: Client, fake_bluez: FakeBluez
+) -> None:
+    fake_bluez.peers.append(replace(PEER))
+    fake_bluez.fail_next("Connect", "InProgress", "Operation already in progress")
+    async with client.pairing_window(ADAPTER) as window:
+        assert (await window.pair(PAD)).trusted
+
+
+async def test_of_two_objects_of_a_device_that_was_reset_the_connected_or_newer_one_counts(
+    client: Client, fake_bluez: FakeBluez, hci0: str
+) -> None:
+    """bluez #1095."""
+    old = fake_bluez.add_device(hci0, PAD)
+    new = fake_bluez.add_device(hci0, Address("5A:11:22:33:44:55"))
+    fake_bluez.change(new, "org.bluez.Device1", Address=PAD.colons, Connected=True)
+    fake_bluez.change(old, "org.bluez.Device1", Alias="Old")
+    state = await client.until(lambda s: old in s.devices and s.devices[old].alias == "Old", 1)
+    assert (state.require_device(PAD).path, state.links[ADAPTER, PAD].connected) == (new, True)
+    fake_bluez.disconnect_device(new)
+    state = await client.until(lambda state: not state.links[ADAPTER, PAD].connected, 1)
+    assert state.require_device(PAD).path == new
 
 
 async def test_a_gamepad_with_another_address_is_another_device(

@@ -161,15 +161,17 @@ class Client(ReconnectingClient):
         self.links.disconnect_requested(current.key, self._now())
         await self.connection.call(current.path, DEVICE, "Disconnect")
 
-    async def connect(self, device: Device | Address, *, adapter: Address | None = None) -> None:
+    async def connect(
+        self, device: Device | Address, *, adapter: Address | None = None, force: bool = False
+    ) -> None:
         """Connect to a device that does not reconnect by itself.
 
         Raises `DeviceInitiatesConnection` for a BR/EDR HID device that reconnects by itself: if
         both sides connect at once, the connection fails with "Operation already in progress" (bluez
-        #1765).
+        #1765). With `force` such a device is called too.
         """
         current = self._device(device, adapter)
-        if current.reconnect_mode in ("device", "none"):
+        if current.reconnect_mode in ("device", "none") and not force:
             raise DeviceInitiatesConnection(
                 f"{current.address} connects by itself when its button is pressed"
             )

@@ -182,6 +182,9 @@ class LinkTracker:
             record = _Record(evidence=Evidence(ever_connected=False), device=device)
             self._records[device.key] = record
             self._changed = True
+        other = record.device
+        if other.path != device.path and other.path in self._paths and other.connected:
+            return  # the object from before a reset of the device; see `State.device`
         before = (record.evidence, record.vanished)
         record.device = device
         record.vanished = None

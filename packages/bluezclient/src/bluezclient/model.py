@@ -202,15 +202,17 @@ class State:
         """Return the device with that address, or None.
 
         Raises `DeviceAmbiguous` if several adapters know the device and `adapter` is None.
+        An LE device that was reset and paired again has two objects until bluetoothd restarts
+        (bluez #1095). The connected one is returned then, or else the newer one.
         """
         devices = [
             device
             for device in self.devices.values()
             if device.address == address and adapter in (None, device.adapter_address)
         ]
-        if len(devices) > 1 and adapter is None:
-            raise DeviceAmbiguous(f"{len(devices)} adapters know {address}; specify the adapter")
-        return devices[0] if devices else None
+        if (count := len({device.adapter_address for device in devices})) > 1:
+            raise DeviceAmbiguous(f"{count} adapters know {address}; specify the adapter")
+        return max(reversed(devices), key=lambda each: (each.connected, each.bonded), default=None)
 
     def require_device(self, address: Address, adapter: Address | None = None) -> Device:
         """Return the same device as `device`, but raise `DeviceUnknown` if there is none."""

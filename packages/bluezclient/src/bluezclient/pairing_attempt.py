@@ -35,6 +35,8 @@ PAIR_REPLY = 150.0
 SERVICES = 30.0
 # How long `Pair` may take to reply after it was cancelled, in seconds.
 CANCELLATION = 5.0
+OPENING = 10.0  # s; the HID channels take a fraction of one
+_HIDP = "00001124-0000-1000-8000-00805f9b34fb"
 _FIRST = asyncio.FIRST_COMPLETED
 
 
@@ -182,8 +184,24 @@ class PairingAttempt:
 async def trust(bluez: ReconnectingClient, connection: Connection, path: str) -> Device:
     """Trust the bonded device at `path`, and return it when bluetoothd has confirmed that."""
     await connection.set(path, DEVICE, "Trusted", "b", True)
+    # A device that was reset has a new object, into which bluetoothd has copied both from the old
+    # one without a signal (src/device.c, device_merge_duplicate).
+    for name in ("Trusted", "UUIDs"):
+        await bluez._reread(path, name)
     state = await bluez.until(_trusted(path), bluez.call_deadline)
     return state.devices[path]
+
+
+async def open_input(connection: Connection, device: Device) -> None:
+    """Open the HID channels of a BR/EDR device that was just paired; never raises `BluezError`.
+
+    `Pair` connects no profile. A Wii Remote then switches itself off, and reconnects only to a host
+    that has once opened them (BlueZ `plugins/autopair.c`). Other devices open them by themselves,
+    and the call fails with "in progress" or "already connected".
+    """
+    if _HIDP in device.uuids:
+        with suppress(BluezError):
+            await connection.call(device.path, DEVICE, "Connect", deadline=OPENING)
 
 
 def _has_ended(device: Device) -> Callable[[State], bool]:

@@ -2,9 +2,9 @@
 
 An open window only runs discovery. The adapter is pairable, and the agent accepts the device, only
 while `pair` runs. The D-Bus calls are, in this order: RegisterAgent, StartDiscovery; then for each
-pairing StopDiscovery, Pairable=true, Pair, Trusted=true, Pairable=false. The agent, the discovery
-session and a running `Pair` end with the bus connection that started them, so all of them use the
-agent's connection.
+pairing StopDiscovery, Pairable=true, Pair, Trusted=true, Pairable=false, and Connect for a BR/EDR
+input device. The agent, the discovery session and a running `Pair` end with the bus connection that
+started them, so all of them use the agent's connection.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from bluezclient.errors import (
     StaleKernelKey,
 )
 from bluezclient.model import Adapter, Device, State
-from bluezclient.pairing_attempt import Deadline, PairingAttempt, trust
+from bluezclient.pairing_attempt import Deadline, PairingAttempt, open_input, trust
 from bluezclient.properties import ADAPTER, DEVICE
 from bluezclient.reconnect import ReconnectingClient
 from bluezclient.resumable import Resumable
@@ -215,7 +215,9 @@ class PairingWindow(Resumable[tuple[str, str]]):
         ends, bond_removed = Deadline(deadline), False
         try:
             bond_removed = await self._remove_old_bond(chosen, ends)
-            return await self._attempts(chosen, ends, approval)
+            device = await self._attempts(chosen, ends, approval)
+            await open_input(self._registration.connection, device)
+            return device
         except BluezError as error:
             error.bond_removed = bond_removed
             raise

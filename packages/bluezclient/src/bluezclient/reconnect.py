@@ -211,7 +211,7 @@ class ReconnectingClient(LiveState):
                 cache.interfaces_removed(body[0], body[1])
             case (_, "PropertiesChanged", "sa{sv}as") if message.interface == PROPERTIES:
                 if cache.properties_changed(path, body[0], body[1], body[2]):
-                    self._spawn(self._reread_bonded(path, cache))
+                    self._spawn(self._reread_bonded(path))
             case (_, "Disconnected", "ss") if message.interface == DEVICE:
                 cause = DisconnectCause.from_name(body[0])
                 self.links.cause_reported_at(path, cause, self._now())
@@ -220,12 +220,17 @@ class ReconnectingClient(LiveState):
                 return
         self._publish()
 
-    async def _reread_bonded(self, path: str, cache: ObjectCache) -> None:
+    async def _reread_bonded(self, path: str) -> None:
         with suppress(BluezError):
-            bonded = await self.connection.get(path, DEVICE, "Bonded")
-            if cache is self._cache and isinstance(bonded, bool):
-                cache.properties_changed(path, DEVICE, {"Bonded": bonded}, ())
-                self._publish()
+            await self._reread(path, "Bonded")
+
+    async def _reread(self, path: str, name: str) -> None:
+        """Read a property of a device that bluetoothd may have changed without a signal."""
+        cache = self._cache
+        value = await self.connection.get(path, DEVICE, name)
+        if cache is not None and cache is self._cache:
+            cache.properties_changed(path, DEVICE, {name: value}, ())
+            self._publish()
 
     @contextmanager
     def _causes_from_kernel(self) -> Iterator[None]:

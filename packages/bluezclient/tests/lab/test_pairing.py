@@ -139,7 +139,7 @@ async def test_pair_use_and_unpair_a_gamepad(
     await until_reason(client, adapter, pad, Reason.BOND_REMOVED)
     assert read_bond(STORAGE, adapter.address, pad) is None
     recorded = monitor.calls_and_changes(device.path)
-    assert ("CancelPairing" in recorded, "Connect" in recorded) == (False, False)
+    assert (recorded.count("CancelPairing"), recorded.count("Connect")) == (0, 1)
 
 
 async def test_a_connected_gamepad_is_paired_again_only_after_it_has_disconnected(

@@ -119,7 +119,9 @@ def controllers(world: World) -> tuple[Controller, ...]:
 
 def _controllers(world: World) -> Iterator[Controller]:
     served = world.owned_adapters()
-    bonded = [device for device in world.bluez.devices.values() if device.bonded]
+    # A device that was reset has two objects; see `bluezclient.State.device`.
+    bonded = [device for device in reversed(list(world.bluez.devices.values())) if device.bonded]
+    bonded.sort(key=lambda device: not device.connected)
     here = (item for item in owned_bonds(world).items() if item[1] is None or item[1] in served)
     for address, radio in sorted(here):
         devices = (device for device in bonded if device.address == address)

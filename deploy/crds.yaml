@@ -85,8 +85,9 @@ spec:
             properties:
               alias:
                 description: The name that the radio shows to other devices, at most
-                  248 bytes of UTF-8. If it is not set or empty, the radio has the
-                  host name of the node.
+                  248 bytes of UTF-8. If it is not set or empty, the radio is named
+                  after bluetoothd, such as "BlueZ 5.87". Controllers of the Nintendo
+                  Switch need a name that starts with "Nintendo".
                 maxLength: 248
                 type: string
                 x-kubernetes-validations:

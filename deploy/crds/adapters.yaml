@@ -91,7 +91,8 @@ spec:
                   maxLength: 248
                   description: >-
                     The name that the radio shows to other devices, at most 248 bytes of UTF-8. If it
-                    is not set or empty, the radio has the host name of the node.
+                    is not set or empty, the radio is named after bluetoothd, such as "BlueZ 5.87".
+                    Controllers of the Nintendo Switch need a name that starts with "Nintendo".
                   x-kubernetes-validations:
                     - rule: size(bytes(self)) <= 248
                       message: alias must have at most 248 bytes of UTF-8

@@ -8,6 +8,14 @@ set -eu
 printf '%s\n' uhid uinput >/etc/modules-load.d/bluetooth.liken.sh.conf
 modprobe -a uhid uinput
 
+# A controller whose driver is loaded late first gets other input nodes, which would evict its pod. Not every
+# kernel has these drivers.
+for driver in hid-microsoft hid-nintendo hid-playstation hid-sony hid-wiimote; do
+    if modprobe -q "$driver"; then
+        echo "$driver" >>/etc/modules-load.d/bluetooth.liken.sh.conf
+    fi
+done
+
 # The node's own bluetoothd must not run, because two cannot share a radio. Disabling it is not enough: on a
 # Raspberry Pi the service bthelper@hci0 starts it at every boot.
 if command -v systemctl >/dev/null; then

@@ -47,6 +47,8 @@ FILES: dict[str, tuple[dict[str, str], Check, list[str], str]] = {
     "both modules are loaded": (MODULES, checks.modules, [OK, OK], ""),
     "no module is loaded": ({"sys/class/misc/fuse/dev": ""}, checks.modules, [PROBLEM, PROBLEM], "modprobe uinput"),
     "sysfs is not mounted": ({}, checks.modules, [HIDDEN], ""),
+    "USB radios sleep": ({"sys/module/btusb/parameters/enable_autosuspend": "Y\n"}, checks.autosuspend, [OK], ""),
+    "USB radios do not sleep": ({"sys/module/btusb/parameters/enable_autosuspend": "N\n"}, checks.autosuspend, [], ""),
     "the radio is free": (switch(), checks.rfkill, [OK], ""),
     "software blocks the radio": (switch(soft="1"), checks.rfkill, [PROBLEM], "rfkill unblock"),
     "a switch blocks the radio": (switch(hard="1"), checks.rfkill, [PROBLEM], "rfkill list"),
@@ -104,6 +106,8 @@ ANSWERS: dict[str, tuple[dict[str, Any], Check, list[str], str]] = {
     "no radio": ({"radios": ()}, checks.radios, [PROBLEM], "dmesg"),
     "a radio without an address": ({"radios": (KernelAdapter(1, None),)}, checks.radios, [PROBLEM], "--index 1"),
     "two radios with one address": ({"radios": (RADIO, replace(RADIO, index=1))}, checks.radios, [PROBLEM, PROBLEM], "ls"),
+    "a radio with the address from its factory": ({"radios": (KernelAdapter(0, Address("AA:AA:AA:AA:AA:AA")),)}, checks.radios, [PROBLEM], "public-addr"),
+    "a radio that bluetoothd does not show": ({"radios": (RADIO,), "bluez": State(availability=Availability.AVAILABLE)}, checks.radios, [PROBLEM], "public-addr"),
     "the radios are not visible": ({}, checks.radios, [HIDDEN], ""),
     "the relay does not answer": ({}, checks.relay, [PROBLEM], "describe pods"),
     "the relay answers": ({"relay": Observed()}, checks.relay, [OK], ""),
@@ -145,6 +149,18 @@ def test_an_old_bluetoothd_is_a_problem(build: Any, version: str, status: str) -
     state = State(availability=Availability.AVAILABLE, adapters={radio.path: radio})
     first, *_ = checks.bluetoothd(Facts(node="desk", bluez=state))
     assert first.status == status
+
+
+@pytest.mark.parametrize(
+    ("product", "name", "problems"),
+    [("v057Ep2009", "BlueZ 5.87", 1), ("v057Ep2009", "Nintendo", 0), ("v057Ep0306", "BlueZ", 0)],
+)
+def test_a_switch_controller_needs_a_radio_named_nintendo(build, product, name, problems) -> None:
+    pad, radio = build.pad(modalias=f"usb:{product}d0001"), build.radio(alias=name)
+    facts = Facts(node="desk", bluez=build.world(device=pad, adapter=radio).bluez)
+    commands = [finding.command for finding in checks.switch_controllers(facts)]
+    patch = """kubectl patch adapter 04-4a-69-66-92-27 --type=merge --patch='{"spec":{"alias":"Nintendo"}}'"""
+    assert commands == [patch] * problems
 
 
 KUBECONFIG = {

@@ -12,6 +12,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
+from bluezclient import Address, State
+
 from ..world import World
 from .facts import Facts
 
@@ -22,6 +24,9 @@ FROM_OUTSIDE = "kubectl bluetooth doctor"
 OLDEST_KUBERNETES = (1, 34)  # the first with resource.k8s.io/v1
 # The first with the signal Disconnected, which says why a controller is gone (commit 53db78000).
 OLDEST_BLUEZ = (5, 83)
+# Of Broadcom's radios, as in a Raspberry Pi (drivers/bluetooth/btbcm.c, btbcm_check_bdaddr).
+FACTORY_ADDRESSES = ("AA:AA:AA:AA:AA:AA", "43:43:A1:12:1F:AC", "43:45:C0:00:1F:AC")
+SWITCH_CONTROLLERS = re.compile("v057Ep200[679]")  # drivers/hid/hid-ids.h
 
 
 @dataclass(frozen=True)
@@ -99,8 +104,48 @@ def _addresses(facts: Facts) -> Iterator[Finding]:
                 " connect to any of them. Unplug one. This shows where they are:"
             )
             yield _problem(text, "ls -l /sys/class/bluetooth")
+        elif _is_hidden(facts, radio.address):
+            text = (
+                f"bluetoothd cannot use radio {name}. If {radio.address} is an address from the"
+                " factory, which the kernel refuses, give it one that no other device has, and the"
+                " same after each boot:"
+            )
+            yield _problem(text, f"sudo btmgmt --index {radio.index} public-addr ADDRESS")
         else:
             yield _ok(f"Radio {name} has the address {radio.address}.")
+
+
+def _is_hidden(facts: Facts, address: Address) -> bool:
+    """The kernel reports the address of a radio that it hides (HCI_QUIRK_INVALID_BDADDR)."""
+    if facts.bluez is not None and facts.bluez.available:
+        return facts.bluez.adapter(address) is None
+    return address.colons in FACTORY_ADDRESSES
+
+
+def autosuspend(facts: Facts) -> Iterator[Finding]:
+    """Whether the kernel lets USB radios sleep. That is the default, and most radios bear it."""
+    if facts.files.autosuspend:
+        text = (
+            "USB radios sleep while they are idle. If controllers lose their first press or do not"
+            " return, run this on the node, and restart it:"
+        )
+        option = "options btusb enable_autosuspend=0"
+        yield Finding("ok", text, f"echo '{option}' | sudo tee /etc/modprobe.d/btusb.conf")
+
+
+def switch_controllers(facts: Facts) -> Iterator[Finding]:
+    """The name of each radio that has a Pro Controller or a Joy-Con."""
+    bluez = facts.bluez or State()
+    pads = (device for device in bluez.devices.values() if device.bonded)
+    paths = {pad.adapter for pad in pads if SWITCH_CONTROLLERS.search(pad.modalias or "")}
+    for radio in (bluez.adapters[path] for path in sorted(paths & bluez.adapters.keys())):
+        if not radio.alias.startswith("Nintendo"):
+            text = (
+                f"Radio {radio.address} has a controller of the Nintendo Switch, which drops its"
+                ' connection unless the name of the radio starts with "Nintendo". Rename the radio:'
+            )
+            patch = """--type=merge --patch='{"spec":{"alias":"Nintendo"}}'"""
+            yield _problem(text, f"kubectl patch adapter {radio.address.dashes} {patch}")
 
 
 def rfkill(facts: Facts) -> Iterator[Finding]:
@@ -286,7 +331,16 @@ def udev(facts: Facts) -> Iterator[Finding]:
 
 
 CHECKS = (
-    *(modules, radios, rfkill, bluetoothd, other_daemons, apparmor),
+    *(
+        modules,
+        radios,
+        autosuspend,
+        rfkill,
+        bluetoothd,
+        switch_controllers,
+        other_daemons,
+        apparmor,
+    ),
     *(cluster, cdi, relay, operator, udev),
 )
 

@@ -35,6 +35,7 @@ class NodeFiles:
 
     `on_node`: the processes of the node are visible, unlike in a pod.
     `misc`: the devices of kernel modules such as uhid.
+    `autosuspend`: the kernel lets USB radios sleep.
     `daemons`: the processes of each bluetoothd that is not in a pod.
     `profile`: the AppArmor profile of this process, empty without AppArmor.
     `denials`: what AppArmor has denied to Bluetooth programs.
@@ -47,6 +48,7 @@ class NodeFiles:
     on_node: bool = False
     bluetooth: bool = False
     misc: frozenset[str] | None = None
+    autosuspend: bool = False
     blocks: tuple[Block, ...] | None = None
     daemons: tuple[int, ...] | None = None
     profile: str = ""
@@ -144,6 +146,7 @@ def read_files(config: Config, root: Path) -> NodeFiles:
         on_node=on_node,
         bluetooth=(root / "sys/module/bluetooth").exists(),
         misc=_names(root / "sys/class/misc"),
+        autosuspend=_text(root / "sys/module/btusb/parameters/enable_autosuspend") == "Y",
         blocks=_blocks(root / "sys/class/rfkill"),
         daemons=tuple(_daemons(root / "proc")) if on_node else None,
         profile=(_text(root / "proc/self/attr/apparmor/current") or "").partition(" ")[0],

@@ -494,7 +494,7 @@ PROBLEMS: dict[str, tuple[str, dict[str, Any], bool, tuple[str, str]]] = {
     ),
     "its address has changed by one": (
         "A0:AB:51:33:B7:11", {"seen": (SEEN,)}, False,
-        ("DeviceNotSeen", "If it is the same device, set spec.device to A0:AB:51:33:B7:12."),
+        ("DeviceNotSeen", "If it is the same device, create another PairingRequest for A0:AB:51:33:B7:12."),
     ),
     "nothing is seen while another device is connected": (
         "", {}, True,

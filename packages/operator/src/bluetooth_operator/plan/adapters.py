@@ -145,8 +145,9 @@ def _foreign(devices: Sequence[Device]) -> Condition:
         True,
         Reason.DEVICES_BLOCKED,
         f"The radio has bonds that were not made by a PairingRequest. These devices are blocked:"
-        f" {listed}{more}. To use one, pair it with a PairingRequest. To remove one, run"
-        ' "bluetoothctl remove ADDRESS" in the container bluetoothd.',
+        f" {listed}{more}. To use one, pair it with a PairingRequest. To remove the first, run"
+        f' "bluezclient unpair --adapter {devices[0].adapter_address} {devices[0].address}" in the'
+        " container operator of this node's pod.",
     )
 
 

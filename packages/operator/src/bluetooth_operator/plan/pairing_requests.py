@@ -331,7 +331,8 @@ def _progress(world: World, request: PairingRequest, device: Address) -> tuple[R
     if known is None and similar is not None:
         message = (
             f"{device} is not there, but {similar} is. Some devices have another address each time"
-            f" they are in pairing mode. If it is the same device, set spec.device to {similar}."
+            " they are in pairing mode. If it is the same device, create another PairingRequest for"
+            f" {similar}."
         )
     return Reason.DEVICE_NOT_SEEN, message
 

@@ -20,9 +20,12 @@ from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPH
 from bluetooth_operator.plan.actions import (
     Action,
     Adopt,
+    Call,
     CheckUninstall,
     Delete,
     Disconnect,
+    NoAnswer,
+    Reconnect,
     RemoveFinalizer,
     SaveBond,
     SetAdapterAlias,
@@ -189,6 +192,21 @@ async def test_a_call_to_bluetoothd_reaches_the_right_radio(
     (made,) = (made for made in fake_bluez.calls if made.member != "Get")
     assert str(made) == call.format(PAD.path_segment)
     assert made.path.startswith("/org/bluez/hci1")
+
+
+async def test_a_device_that_is_off_does_not_answer(actor: Actor, fake_bluez: FakeBluez) -> None:
+    fake_bluez.fail_next("Connect", "Failed", "br-connection-page-timeout")
+    with pytest.raises(NoAnswer):
+        await actor.execute(Call(RADIO, PAD))
+
+
+async def test_a_device_is_disconnected_and_called_to_reconnect_it(
+    actor: Actor, fake_bluez: FakeBluez
+) -> None:
+    fake_bluez.connect_device(f"/org/bluez/hci0/{PAD.path_segment}")
+    fake_bluez.calls.clear()
+    await actor.execute(Reconnect(RADIO, PAD))
+    assert [call.member for call in fake_bluez.calls] == ["Disconnect", "Connect"]
 
 
 LE_CALLS: dict[str, tuple[Action, list[Any]]] = {

@@ -14,7 +14,7 @@ from bluetooth_operator.plan.claim_nodes import claim_nodes, reason_to_evict
 from bluetooth_operator.plan.devices import devices
 from bluetooth_operator.plan.secrets import secrets
 from bluetooth_operator.plan.whole import plan
-from bluezclient import Reason
+from bluezclient import DeviceDescription, Reason
 from draplugin import Taint
 from uinputrelay import Axis, DesiredNode, ReservedNumber
 
@@ -57,7 +57,7 @@ def test_a_narrowed_node_delivers_the_scan_codes_of_its_keys(build: Any) -> None
     keys = frozenset({EV_KEY})
     for codes, expected in (((4,), keys | {EV_MSC}), ((4, 5), keys), ((), keys)):
         node = replace(build.remote_node, types={**build.remote_node.types, EV_MSC: codes})
-        assert event_types(node, [inputs("key")]) == expected
+        assert event_types(node, [inputs("key")], DeviceDescription()) == expected
 
 
 def test_an_axis_gets_the_largest_fuzz_and_the_largest_flat_of_all_claims(build: Any) -> None:

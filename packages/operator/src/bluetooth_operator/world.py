@@ -113,6 +113,7 @@ class World:
     `is_loading`: bluetoothd is being restarted to load bonds.
     `failures`: the error of each action that keeps failing, by its target.
     `batteries`: the charge of connected devices, in percent, that only the kernel knows.
+    `nodes_missing_since`: the connected input devices that have no input node.
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
     """
@@ -138,6 +139,7 @@ class World:
     operators: Mapping[str, frozenset[Address]] | None = None
     taints_kept: bool = True
     batteries: Mapping[Address, int] = field(default_factory=dict)
+    nodes_missing_since: Mapping[Address, float] = field(default_factory=dict)
     uninstall: Uninstall = Uninstall()
     refusal: str = ""
     bond_key: str = ""

@@ -106,7 +106,7 @@ class Relay:
             minor = min(set(range(67, 128)) - taken)
             self._created += 1
             node = NodeState(wanted[key], f"/dev/input/event{minor - 64}", 13, minor)
-            self._mirrors[key] = replace(node, device=f"input{self._created}")
+            self._mirrors[key] = replace(node, device=f"input{self._created}", connected=True)
         self._changed()
 
 

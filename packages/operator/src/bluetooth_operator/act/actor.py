@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from typing import assert_never, cast
+from typing import cast
 
 from bluezclient import Client
 from draplugin import Prepared
@@ -19,26 +19,17 @@ from ..kinds.resources import ADAPTERS, PERIPHERALS
 from ..plan.actions import (
     Action,
     ApiCall,
-    BluezCall,
     CheckUninstall,
-    Disconnect,
     IfAbandoned,
     LoadBonds,
-    SetAdapterAlias,
-    SetBlocked,
-    SetDeviceAlias,
-    SetPairable,
-    SetPowered,
-    SetTrusted,
-    Unpair,
     UpdateClaimNodes,
     Witness,
     log_keys,
 )
 from ..plan.events import Event
 from ..world import Uninstall
-from . import trust
 from .api_calls import ApiCalls
+from .bluez_calls import call_bluez
 from .event_recorder import EventRecorder, regarding
 from .leadership import Leadership
 from .storage import BondStorage
@@ -89,7 +80,7 @@ class Actor:
             case _ if isinstance(action, ApiCall):
                 await self._calls.execute(action)
             case _:
-                await self._call_bluez(action)
+                await call_bluez(self._bluez, action)
         _log.info("done: %s", action.target, extra=log_keys(action))
 
     async def _is_being_uninstalled(self) -> bool:
@@ -101,29 +92,6 @@ class Actor:
             return True  # a kind without objects is gone at once, while the other one still waits
         found.append(await self._api.get(NAMESPACES, self._namespace))
         return any(parse_metadata(cast("RawObject", raw)).deleting for raw in found)
-
-    async def _call_bluez(self, call: BluezCall) -> None:
-        bluez = self._bluez
-        match call:
-            case SetPowered(adapter, powered, untrusted):
-                await trust.stop_calling(bluez, adapter, untrusted)
-                await bluez.set_powered(adapter, powered)
-            case SetPairable(adapter, pairable):
-                await bluez.set_pairable(adapter, pairable)
-            case SetAdapterAlias(adapter, alias):
-                await bluez.set_adapter_alias(adapter, alias)
-            case SetTrusted(adapter, device, trusted):
-                await trust.set_trusted(bluez, adapter, device, trusted)
-            case SetBlocked(adapter, device, blocked):
-                await trust.set_blocked(bluez, adapter, device, blocked)
-            case SetDeviceAlias(adapter, device, alias):
-                await bluez.set_device_alias(device, alias, adapter=adapter)
-            case Disconnect(adapter, device):
-                await bluez.disconnect(device, adapter=adapter)
-            case Unpair(adapter, device):
-                await bluez.unpair(adapter, device)
-            case _:
-                assert_never(call)
 
     async def _update_claim_nodes(self, action: UpdateClaimNodes) -> None:
         claimed, mirrors = action.claimed, action.mirrors

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from draplugin.kube import ApiError, Conflict, NotFound, Unavailable
 
-from ..plan.actions import Action, log_keys
+from ..plan.actions import Action, NoAnswer, log_keys
 from .pace import Pace
 
 _log = logging.getLogger(__name__)
@@ -110,7 +110,9 @@ class Executor:
         asked = error.retry_after if isinstance(error, ApiError) else None
         wait = min(FIRST_WAIT * 2 ** min(failures - 1, 16), LONGEST_WAIT)
         wait = max(wait, min(asked or 0, LONGEST_RETRY_AFTER))
-        level = logging.DEBUG if is_first_conflict else logging.WARNING
+        level = (
+            logging.DEBUG if is_first_conflict or isinstance(error, NoAnswer) else logging.WARNING
+        )
         cause = f"{type(error).__name__}: {error}"
         message = "%s failed; retrying in %.0f s: %s"
         _log.log(level, message, action.target, wait, cause, extra=log_keys(action))

@@ -9,18 +9,19 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 
-from bluezclient import Address, AddressError
+from bluezclient import Address, AddressError, DeviceDescription
 from draplugin import Allocation, Claim, ClaimRef, Mount, Prepared, Refused
 from draplugin.parameters import parameters_for
-from inputid.codes import EV_SYN
-from uinputrelay import NodeState
 
 from .. import names
+from ..bonds.ownership import controllers
+from ..claims.classes import input_classes
 from ..claims.parameters import Parameters
 from ..claims.prepared import device_nodes, record
 from ..kinds.reasons import Reason
 from ..plan.blocking import is_untrusted
-from ..plan.devices import devices, input_classes
+from ..plan.devices import description_of, devices
+from ..plan.input_ready import sends_nothing
 from ..plan.unpairing import is_being_unpaired
 from ..world import World
 
@@ -106,7 +107,7 @@ def _controller(world: World, claim: Claim, allocation: Allocation) -> Prepared:
             " while the operator runs, or claim another controller.",
             Reason.NO_INPUT_NODE,
         )
-    _refuse_silent(address, parameters, mirrors)
+    _refuse_silent(world, address, parameters)
     if not world.taints_kept:
         _refuse_untolerated(world, allocation)
     return Prepared(
@@ -127,16 +128,19 @@ def _address(allocation: Allocation) -> Address:
         ) from None
 
 
-def _refuse_silent(address: Address, parameters: Parameters, mirrors: Sequence[NodeState]) -> None:
+def _refuse_silent(world: World, address: Address, parameters: Parameters) -> None:
     """Refuse a claim that would never receive an event."""
-    snapshots = tuple(mirror.snapshot for mirror in mirrors)
-    if not any(set(snapshot.types) - {EV_SYN} for snapshot in snapshots):
+    mirrors = world.mirrors(address)
+    if sends_nothing(mirrors):
         raise Refused(
             f"Controller {address} sends no events, because its HID descriptor is missing. Pair it"
             " again.",
-            "NoEvents",
+            Reason.NO_EVENTS,
         )
-    present = input_classes(snapshots)
+    known = (description_of(each) for each in controllers(world) if each.address == address)
+    present = input_classes(
+        (mirror.snapshot for mirror in mirrors), next(known, DeviceDescription())
+    )
     if parameters.inputs is not None and parameters.inputs.isdisjoint(present):
         wanted = ", ".join(sorted(parameters.inputs))
         raise Refused(

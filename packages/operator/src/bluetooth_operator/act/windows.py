@@ -27,6 +27,7 @@ from bluezclient import (
 from bluezclient.classify import kind
 from draplugin.kube import ApiError
 
+from ..claims.classes import GAMEPADS
 from ..kinds.reasons import Reason
 from ..plan.pairing_window import DesiredWindow
 from ..world import PairingFailure, WindowState
@@ -40,7 +41,6 @@ REOPEN_AFTER = 3.0
 # After a failed pairing the device is paired again if it is still in pairing mode, or again.
 RETRY_AFTER = 10.0
 MAX_SEEN = 64
-GAMEPADS = ("gamepad", "joystick")
 
 
 class Windows:

@@ -41,6 +41,8 @@ class Reason(StrEnum):
     SECRET_UNREADABLE = "SecretUnreadable"  # noqa: S105 - a reason
     MIRRORS_READY = "MirrorsReady"
     NO_INPUT_NODE = "NoInputNode"
+    INPUT_NODE_MISSING = "InputNodeMissing"
+    NO_EVENTS = "NoEvents"
     RELAY_UNAVAILABLE = "RelayUnavailable"
     RELAY_ERROR = "RelayError"
     TOO_MANY_DEVICES = "TooManyDevices"

@@ -22,7 +22,7 @@ from prometheus_client import (
 from .. import names
 from ..bonds.ownership import Controller, controllers
 from ..config import Config
-from ..plan.actions import Action, IfAbandoned, WriteStatus
+from ..plan.actions import Action, IfAbandoned, NoAnswer, WriteStatus
 from ..plan.links import last_disconnection
 from ..plan.wake_press import is_awake
 from ..world import World
@@ -114,6 +114,9 @@ class Metrics(Measurements):
             name = type(action.action if isinstance(action, IfAbandoned) else action).__name__
             try:
                 await execute(action)
+            except NoAnswer:
+                self._actions.labels(name, "unanswered").inc()
+                raise
             except Exception as error:
                 result = "conflict" if isinstance(error, Conflict) else "error"
                 self._actions.labels(name, result).inc()

@@ -14,6 +14,7 @@ from ..claims.prepared import prepared_buses, prepared_controllers
 from ..kinds.ledger import Ledger
 from ..world import Uninstall, WindowState, World
 from .clock import Clock
+from .missing_nodes import MissingNodes
 from .objects import Objects
 
 
@@ -41,6 +42,7 @@ class Sources:
     claims: Store
     bond_key: str = ""
     clock: Clock = field(default_factory=Clock)
+    missing_nodes: MissingNodes = field(default_factory=MissingNodes)
 
     async def stop(self) -> None:
         """End the watches that `observe` has started."""
@@ -57,12 +59,13 @@ class Sources:
         paired = {device for _, device in ledger.tickets}
         paired |= {device for w in windows.values() for device in (w.bonding, w.paired) if device}
         complete, changing = self.bonds.read(recheck=bool(ledger.tickets))
+        now, relay = self.clock.now(ignore_steps=bool(windows)), self.relay()
         return World(
-            now=self.clock.now(ignore_steps=bool(windows)),
+            now=now,
             node=self.node,
             namespace=self.namespace,
             bluez=bluez,
-            relay=self.relay(),
+            relay=relay,
             # During an uninstallation each operator may be the last one.
             cluster=self.objects.read(radios, paired, operators is not None or uninstall.active),
             bond_files=complete,
@@ -79,6 +82,7 @@ class Sources:
             windows=windows,
             operators=operators,
             batteries=self.batteries(),
+            nodes_missing_since=self.missing_nodes.since(bluez, relay, now),
             taints_kept="taints" not in self.dropped_fields(),
             uninstall=uninstall,
             refusal=self.refusal(),

@@ -302,6 +302,20 @@ class Disconnect(_DeviceCall):
 
 
 @dataclass(frozen=True, slots=True)
+class Call(_DeviceCall):
+    """Connect a device that waits for that. Raises `NoAnswer` while it is switched off."""
+
+
+@dataclass(frozen=True, slots=True)
+class Reconnect(_DeviceCall):
+    """End the device's link, and open a new one."""
+
+
+class NoAnswer(Exception):  # noqa: N818 - it is no error
+    """A device does not answer, which is normal. The action is repeated with back-off."""
+
+
+@dataclass(frozen=True, slots=True)
 class Unpair(_DeviceCall):
     """Remove the device's bond from bluetoothd."""
 
@@ -314,6 +328,8 @@ BluezCall = (
     | SetBlocked
     | SetDeviceAlias
     | Disconnect
+    | Call
+    | Reconnect
     | Unpair
 )
 ApiCall = (

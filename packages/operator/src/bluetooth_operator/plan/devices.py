@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-import inputid
 from bluezclient import Address, DeviceDescription, classify
 from draplugin import AttributeValue, Device, Taint, cut_string
 from uinputrelay import Snapshot
@@ -18,6 +17,7 @@ from uinputrelay.model import MAX_NODES
 
 from .. import names
 from ..bonds.ownership import Controller, controllers
+from ..claims.classes import input_classes
 from ..kinds.metadata import parse_address
 from ..world import World
 from .blocking import is_untrusted
@@ -106,10 +106,9 @@ def _numbered(snapshots: Iterable[Snapshot]) -> dict[tuple[str, int], Snapshot]:
     return numbered
 
 
-def input_classes(snapshots: tuple[Snapshot, ...]) -> tuple[str, ...]:
-    """The classes that any of the nodes has, in udev's order."""
-    present = {name for snapshot in snapshots for name in inputid.classes(snapshot.capabilities)}
-    return tuple(name for name in inputid.CLASSES if name in present)
+def classes_of(world: World, controller: Controller) -> tuple[str, ...]:
+    """The input classes of the controller."""
+    return input_classes(snapshots_of(world, controller), description_of(controller))
 
 
 def is_connected(world: World, controller: Controller) -> bool:
@@ -132,7 +131,7 @@ def _controller(world: World, controller: Controller) -> Device:
         "address": controller.address.colons,
         "connected": is_connected(world, controller),
         **_description_attributes(description_of(controller)),
-        **dict.fromkeys(input_classes(snapshots_of(world, controller)), True),
+        **dict.fromkeys(classes_of(world, controller), True),
     }
     return Device(
         name=controller.address.dashes,

@@ -10,7 +10,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bluezclient import Device, Link, readable
-from uinputrelay.model import MAX_PERIPHERALS
 
 from .. import names
 from ..bonds.ownership import Controller, controllers
@@ -32,12 +31,11 @@ from .actions import (
     WriteStatus,
 )
 from .adapters import radio_problem
-from .claim_nodes import reason_to_evict
-from .devices import input_classes, is_connected, snapshots_of
+from .devices import classes_of, is_connected
 from .events import peripheral_events
+from .input_ready import input_ready
 from .links import connected_condition
 from .local_bonds import is_starting
-from .relay import relayed_devices
 from .secrets import saving_problem
 from .unpairing import is_being_unpaired, unpair
 
@@ -154,7 +152,7 @@ def _facts(world: World, peripheral: Peripheral, controller: Controller) -> Peri
         connected=is_connected(world, controller),
         bonded=bool(controller.bonded),
         battery=battery(world, device),
-        inputs=input_classes(snapshots_of(world, controller)),
+        inputs=classes_of(world, controller),
         claims=tuple(sorted(claims)),
         secret=secret_name(controller.address) if controller.stored else "",
         paired_at=paired_at or known.paired_at,
@@ -189,7 +187,7 @@ def _conditions(
     needed = (
         _bonded(world, controller, link),
         _stored(world, controller),
-        _input_ready(world, controller),
+        input_ready(world, controller),
     )
     connected = connected_condition(world, controller)
     return (_ready(peripheral, needed), *needed, connected)
@@ -257,41 +255,6 @@ def _stored(world: World, controller: Controller) -> Condition:
         )
         return condition("BondStored", True, Reason.PARTLY_LOST, message)
     return condition("BondStored", True, Reason.STORED, f"The bond is in Secret {name}.")
-
-
-def _input_ready(world: World, controller: Controller) -> Condition:
-    if controller.address not in relayed_devices(world):
-        message = (
-            f"Node {world.node} has more than {MAX_PERIPHERALS} devices, which is the most that a"
-            " relay serves. Unpair another one, or pair this one on another node."
-        )
-        return condition("InputReady", False, Reason.TOO_MANY_DEVICES, message)
-    if world.relay is None:
-        message = (
-            f"The relay on node {world.node} does not answer. If this lasts, look at the pods of"
-            " the DaemonSet uinputrelay."
-        )
-        return condition("InputReady", False, Reason.RELAY_UNAVAILABLE, message)
-    paths = [node.path for node in world.mirrors(controller.address) if node.path]
-    relayed = world.relay_state(controller.address)
-    unread = [node.error for node in world.mirrors(controller.address) if node.error]
-    if paths and not unread:
-        error = f"{relayed.error}." if relayed.error else ""
-        sentences = (
-            f"Pods receive {', '.join(paths)}.",
-            reason_to_evict(world, controller.address),
-            error,
-        )
-        message = " ".join(filter(None, sentences))
-        return condition("InputReady", True, Reason.MIRRORS_READY, message)
-    errors = [e for e in (*unread, relayed.error, *(node.error for node in relayed.nodes)) if e]
-    if errors:
-        message = f"The relay on node {world.node} reports an error: {errors[0]}."
-        return condition("InputReady", False, Reason.RELAY_ERROR, message)
-    message = "The input nodes of the device are not known yet. Switch the device on once."
-    if is_connected(world, controller):
-        message = "The device has no input nodes yet. They appear a few seconds after the pairing."
-    return condition("InputReady", False, Reason.NO_INPUT_NODE, message)
 
 
 def _without_bond(world: World, peripheral: Peripheral) -> Iterator[Action]:

@@ -11,7 +11,7 @@ from uinputrelay.model import MAX_NODES, MAX_PERIPHERALS
 from ..bonds.ownership import Controller, controllers
 from ..claims import demand
 from ..world import World, derived
-from .devices import snapshots_of
+from .devices import description_of, snapshots_of
 from .wake_press import is_awake
 
 
@@ -34,7 +34,7 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
     peripheral = world.objects.peripherals.get(controller.address)
     parameters = [claimed.parameters for claimed in world.claims_on(controller.address)]
     nodes = (
-        DesiredNode(snapshot, demand.event_types(snapshot, parameters))
+        DesiredNode(snapshot, demand.event_types(snapshot, parameters, description_of(controller)))
         for snapshot in snapshots_of(world, controller)
     )
     return DesiredPeripheral(

@@ -12,6 +12,7 @@ from ..world import World
 from . import (
     adapters,
     claim_nodes,
+    connections,
     devices,
     leader,
     local_bonds,
@@ -73,6 +74,7 @@ def _plan(world: World) -> Plan:
         return Plan(tuple(uninstall.uninstall(world)))
     instants = (
         *adapters.instants(world),
+        *connections.instants(world),
         *pairing_requests.instants(world),
         *wake_press.instants(world),
     )
@@ -84,6 +86,7 @@ def _plan(world: World) -> Plan:
             *local_bonds.local_bonds(world),
             *secrets.secrets(world),
             *peripherals.peripherals(world),
+            *connections.connections(world),
             *pairing_requests.pairing_requests(world),
             *claim_nodes.claim_nodes(world),
             *leader.leader(world),

@@ -1,0 +1,63 @@
+"""Executes the actions that are calls to bluetoothd."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import assert_never
+
+from bluezclient import BluezError, Client
+
+from ..plan.actions import (
+    BluezCall,
+    Call,
+    Disconnect,
+    NoAnswer,
+    Reconnect,
+    SetAdapterAlias,
+    SetBlocked,
+    SetDeviceAlias,
+    SetPairable,
+    SetPowered,
+    SetTrusted,
+    Unpair,
+)
+from . import trust
+
+
+async def call_bluez(bluez: Client, call: BluezCall) -> None:
+    """Execute one action; raises what the call raises."""
+    match call:
+        case SetPowered(adapter, powered, untrusted):
+            await trust.stop_calling(bluez, adapter, untrusted)
+            await bluez.set_powered(adapter, powered)
+        case SetPairable(adapter, pairable):
+            await bluez.set_pairable(adapter, pairable)
+        case SetAdapterAlias(adapter, alias):
+            await bluez.set_adapter_alias(adapter, alias)
+        case SetTrusted(adapter, device, trusted):
+            await trust.set_trusted(bluez, adapter, device, trusted)
+        case SetBlocked(adapter, device, blocked):
+            await trust.set_blocked(bluez, adapter, device, blocked)
+        case SetDeviceAlias(adapter, device, alias):
+            await bluez.set_device_alias(device, alias, adapter=adapter)
+        case Unpair(adapter, device):
+            await bluez.unpair(adapter, device)
+        case _:
+            await _change_link(bluez, call)
+
+
+async def _change_link(bluez: Client, call: Disconnect | Call | Reconnect) -> None:
+    match call:
+        case Disconnect(adapter, device):
+            await bluez.disconnect(device, adapter=adapter)
+        case Call(adapter, device):
+            try:
+                await bluez.connect(device, adapter=adapter)
+            except BluezError as error:
+                raise NoAnswer(str(error)) from error
+        case Reconnect(adapter, device):
+            await bluez.disconnect(device, adapter=adapter)
+            with suppress(BluezError):  # it has switched itself off, or has connected by itself
+                await bluez.connect(device, adapter=adapter, force=True)
+        case _:
+            assert_never(call)

@@ -1,0 +1,80 @@
+"""The condition InputReady: whether pods can receive the events of a device."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from inputid.codes import EV_SYN
+from uinputrelay import NodeState
+from uinputrelay.model import MAX_PERIPHERALS
+
+from ..bonds.ownership import Controller
+from ..kinds.conditions import Condition, condition
+from ..kinds.reasons import Reason
+from ..world import World
+from .claim_nodes import reason_to_evict
+from .connections import lacks_input_node
+from .devices import is_connected
+from .relay import relayed_devices
+
+MAX_DIFFERENCES = 8  # in one message
+
+
+def input_ready(world: World, controller: Controller) -> Condition:
+    """The condition of one controller."""
+    if controller.address not in relayed_devices(world):
+        message = (
+            f"Node {world.node} has more than {MAX_PERIPHERALS} devices, which is the most that a"
+            " relay serves. Unpair another one, or pair this one on another node."
+        )
+        return condition("InputReady", False, Reason.TOO_MANY_DEVICES, message)
+    if world.relay is None:
+        message = (
+            f"The relay on node {world.node} does not answer. If this lasts, look at the pods of"
+            " the DaemonSet uinputrelay."
+        )
+        return condition("InputReady", False, Reason.RELAY_UNAVAILABLE, message)
+    if lacks_input_node(world, controller.address):
+        message = (
+            "The device is connected, but has no input node. The operator connects it again. If"
+            f' this lasts, run "dmesg" on node {world.node} to see why its driver has failed.'
+        )
+        return condition("InputReady", False, Reason.INPUT_NODE_MISSING, message)
+    if sends_nothing(world.mirrors(controller.address)):
+        message = (
+            "The device sends no events, because its HID descriptor is missing. Pair it again."
+        )
+        return condition("InputReady", False, Reason.NO_EVENTS, message)
+    paths = [node.path for node in world.mirrors(controller.address) if node.path]
+    relayed = world.relay_state(controller.address)
+    unread = [node.error for node in world.mirrors(controller.address) if node.error]
+    if paths and not unread:
+        error = f"{relayed.error}." if relayed.error else ""
+        sentences = (
+            f"Pods receive {', '.join(paths)}.",
+            _differences(world.mirrors(controller.address)),
+            reason_to_evict(world, controller.address),
+            error,
+        )
+        message = " ".join(filter(None, sentences))
+        return condition("InputReady", True, Reason.MIRRORS_READY, message)
+    errors = [e for e in (*unread, relayed.error, *(node.error for node in relayed.nodes)) if e]
+    if errors:
+        message = f"The relay on node {world.node} reports an error: {errors[0]}."
+        return condition("InputReady", False, Reason.RELAY_ERROR, message)
+    message = "The input nodes of the device are not known yet. Switch the device on once."
+    if is_connected(world, controller):
+        message = "The device has no input nodes yet. They appear a few seconds after the pairing."
+    return condition("InputReady", False, Reason.NO_INPUT_NODE, message)
+
+
+def sends_nothing(mirrors: Sequence[NodeState]) -> bool:
+    """Whether the nodes have no event type but EV_SYN, as those of an empty HID descriptor have."""
+    return bool(mirrors) and all(set(node.snapshot.types) <= {EV_SYN} for node in mirrors)
+
+
+def _differences(mirrors: Sequence[NodeState]) -> str:
+    texts = list(dict.fromkeys(text for node in mirrors for text in node.differences))
+    more = f"; and {len(texts) - MAX_DIFFERENCES} more" if len(texts) > MAX_DIFFERENCES else ""
+    listed = "; ".join(texts[:MAX_DIFFERENCES])
+    return f"They differ from the device in this: {listed}{more}." if texts else ""

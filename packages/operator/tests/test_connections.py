@@ -1,0 +1,79 @@
+"""Controllers that wait for the host, and those that are connected without an input node."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from bluetooth_operator.kinds.peripheral import PeripheralStatus
+from bluetooth_operator.observe.missing_nodes import MissingNodes
+from bluetooth_operator.plan.actions import Call, Reconnect
+from bluetooth_operator.plan.connections import connections
+from bluetooth_operator.plan.events import peripheral_events
+from bluetooth_operator.plan.whole import plan
+
+from .test_peripherals import conditions, status_of
+
+WAITS = {"reconnect_mode": "host", "connected": False}
+# The device, the spec of its Peripheral, whether it is claimed -> whether it is called.
+CALLS = {
+    "it waits for the host": (WAITS, {}, True, True),
+    "no pod needs it": (WAITS, {}, False, False),
+    "it is connected": ({**WAITS, "connected": True}, {}, True, False),
+    "it connects by itself": ({**WAITS, "reconnect_mode": "any"}, {}, True, False),
+    "it is not trusted": (WAITS, {"trusted": False}, True, False),
+    "it is being unpaired": (WAITS, {"deleting": True}, True, False),
+}
+
+
+@pytest.mark.parametrize(("device", "spec", "is_claimed", "is_called"), CALLS.values(), ids=CALLS)
+def test_a_device_that_waits_for_the_host_is_called_while_it_is_claimed(
+    build, device, spec, is_claimed, is_called
+) -> None:
+    cluster = build.cluster(peripherals=[build.peripheral_object(**spec)])
+    prepared = (build.claim(),) * is_claimed
+    world = build.world(device=build.pad(**device), cluster=cluster, prepared=prepared)
+    assert list(connections(world)) == [Call(build.radio_address, build.pad_address)] * is_called
+    assert list(connections(replace(world, windows=build.window()))) == []
+
+
+SPEAKER = {f"0000{short}-0000-1000-8000-00805f9b34fb" for short in ("1124", "110b")}
+MISSING = {
+    "connected without a node": ({}, False, True),
+    "connected with a node": ({}, True, False),
+    "asleep": ({"connected": False}, False, False),
+    "a speaker with buttons": ({"uuids": frozenset(SPEAKER)}, False, False),
+}
+
+
+@pytest.mark.parametrize(("device", "has_node", "is_missing"), MISSING.values(), ids=MISSING)
+def test_the_time_without_an_input_node_counts_from_its_beginning(
+    build, device, has_node, is_missing
+) -> None:
+    bluez, missing = build.world(device=build.pad(**device)).bluez, MissingNodes()
+    relay = build.observed(build.mirror(connected=has_node))
+    assert missing.since(bluez, None, 0) == {}, "without the relay nothing is known"
+    missing.since(bluez, relay, 100)
+    assert missing.since(bluez, relay, 130) == ({build.pad_address: 100} if is_missing else {})
+
+
+@pytest.mark.parametrize(
+    ("seconds", "reason", "is_reconnected", "wait"),
+    [(9, "Ready", False, 1), (10, "InputNodeMissing", False, 5), (15, "InputNodeMissing", True, 0)],
+)
+def test_a_missing_input_node_is_reported_and_then_the_device_is_connected_again(
+    build, seconds, reason, is_reconnected, wait
+) -> None:
+    world = build.world(
+        device=build.pad(),
+        cluster=build.cluster(bonds=[build.stored()]),
+        nodes_missing_since={build.pad_address: build.now - seconds},
+    )
+    assert conditions(world)["Ready"][1] == reason
+    reconnect = Reconnect(build.radio_address, build.pad_address)
+    assert list(connections(world)) == [reconnect] * is_reconnected
+    assert plan(world).next_instant == (build.now + wait if wait else None)
+    warnings = [
+        e.reason for e in peripheral_events(PeripheralStatus(), status_of(world)) if e.warning
+    ]
+    assert warnings == [reason] * (reason != "Ready")

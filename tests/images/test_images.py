@@ -36,8 +36,14 @@ COMMANDS = {
         "btmon --version": r"^5\.",
     },
 }
-# Image -> the package whose unit tests run in it.
-UNIT_TESTS = {"bluetooth-operator": "operator", "uinputrelay": "uinputrelay"}
+# Words in the names of the files that run whole operators, which takes most of the time.
+SIMULATED = "test_fleet or test_kills or test_load or test_walks"
+# An image, the package whose unit tests run in it, which of them, and the shard.
+UNIT_TESTS = [
+    ("bluetooth-operator", "operator", f"not ({SIMULATED})", "units-arm64"),
+    ("bluetooth-operator", "operator", SIMULATED, "simulation-arm64"),
+    ("uinputrelay", "uinputrelay", "", "units-arm64"),
+]
 BUILD_TOOLS = ("apt-key", "cc", "gcc", "pip", "pip3", "uv")
 
 
@@ -74,9 +80,17 @@ def test_every_program_starts_on_arm64(arm64_image: Container) -> None:
     start_programs(arm64_image)
 
 
-@pytest.mark.long("arm64")
-@pytest.mark.parametrize("arm64_image", UNIT_TESTS, indirect=True)
-def test_the_unit_tests_pass_on_arm64(arm64_image: Container, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("arm64_image", "package", "words"),
+    [
+        pytest.param(*row, marks=pytest.mark.long(shard), id=f"{row[1]}-{shard}")
+        for *row, shard in UNIT_TESTS
+    ],
+    indirect=["arm64_image"],
+)
+def test_the_unit_tests_pass_on_arm64(
+    arm64_image: Container, package: str, words: str, tmp_path: Path
+) -> None:
     """They use the Python packages of the image, and `kubernetes` for a kubeconfig."""
     target = ("--python-version=3.14", "--python-platform=aarch64-manylinux_2_28")
     install = ("uv", "pip", "install", "--quiet", f"--target={tmp_path}", "--only-binary=:all:")
@@ -89,11 +103,13 @@ def test_the_unit_tests_pass_on_arm64(arm64_image: Container, tmp_path: Path) ->
         "--env=PYTHONPATH=/packages",
         "--env=HYPOTHESIS_STORAGE_DIRECTORY=/tmp/hypothesis",
     ]
-    tests = f"packages/{UNIT_TESTS[arm64_image.image]}/tests"
+    tests = f"packages/{package}/tests"
     ignored = [f"--ignore={tests}/{name}" for name in ("api", "lab")]
     # An emulated processor is ten times slower.
     pytest_command = ("pytest", "-q", "-p", "no:cacheprovider", "--timeout=600", tests, *ignored)
-    arm64_image.run("python3", "-m", *pytest_command, "-m", "not long", options=options)
+    arm64_image.run(
+        "python3", "-m", *pytest_command, "-m", "not long", "-k", words, options=options
+    )
 
 
 def test_no_build_tool_is_left(image: Container) -> None:

@@ -25,7 +25,11 @@ def test_the_next_process_reads_the_same_ledger_and_no_key(tmp_path) -> None:
 
 
 @pytest.mark.parametrize(
-    "text", ["", "[]", '{"format": "3"}', '{"format": "2", "stored": {"a": 1}}']
+    "text",
+    [
+        *("", "[]", '{"format": "3"}', '{"format": "2", "stored": {"a": 1}}'),
+        '{"format": "2", "stored": {"000000000001/000000000002": {"keys": {}, "number": 1e999}}}',
+    ],
 )
 def test_a_ledger_that_cannot_be_read_is_reported_and_kept(tmp_path, caplog, text: str) -> None:
     (tmp_path / "ledger.json").write_text(text)

@@ -16,6 +16,7 @@ from ..kinds.ledger import BondKey, Ledger, Pairing, Ticket
 _log = logging.getLogger(__name__)
 
 FILE = "ledger.json"
+_DAMAGED = (ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError)
 
 
 class LedgerFile:
@@ -39,7 +40,7 @@ class LedgerFile:
             return _from_json(json.loads(self._path.read_bytes()))
         except FileNotFoundError:
             return Ledger()
-        except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
+        except _DAMAGED as error:
             # Without a ledger each Secret counts as newer than the disk, so none is overwritten.
             aside = self._path.replace(self._path.with_suffix(".unreadable"))
             _log.error("the ledger cannot be read, and is now in %s: %r", aside, error)

@@ -17,10 +17,12 @@ from uinputrelay import (
     Snapshot,
 )
 from uinputrelay.engine._plan import Node
+from uinputrelay.forwarding._forwarder import only_keys
 from uinputrelay.mirrors._spec import mirror_spec
 from uinputrelay.mirrors._split import is_gamepad, keyboard_part
 from uinputrelay.model import MirrorId
 
+from .pipes import raw
 from .test_plan import UNLISTED, planned
 
 
@@ -75,6 +77,15 @@ def some(count: int, *likely: int):
 )
 def test_the_mirrors_of_any_node_have_everything_that_it_has(keys, axes, others, props) -> None:
     check_nothing_is_lost(node(keys, axes, others, props))
+
+
+def test_a_key_takes_its_scan_code_to_the_second_mirror() -> None:
+    button, key, end = [(4, 4, 1), (1, 304, 1)], [(4, 4, 2), (1, 30, 1)], [(0, 0, 0)]
+    assert only_keys(raw(*button, *key, (3, 0, 5), *end), frozenset({30})) == raw(*key, *end)
+
+
+def test_the_first_mirror_of_a_remote_with_a_touchpad_takes_the_wake_press() -> None:
+    assert mirror_spec(node((28, 330), (0, 1, 47))).types[1] == (codes.KEY_UNKNOWN, 330)
 
 
 WHOLE, PART = (MirrorId("AA", snapshot.fingerprint) for snapshot in (ELITE, KEYS))

@@ -41,7 +41,7 @@ def test_each_event_arrives_on_one_mirror_and_none_on_the_console(
     bench.apply(replace(desired(ELITE), exclusive=True))
     source = plug(ELITE)
     pad, keyboard = (read(node.path or "") for node in bench.wait_connected())
-    assert pad.snapshot() == gamepad()
+    assert pad.snapshot() == replace(ELITE, types={**ELITE.types, 1: (240, BTN_SOUTH, BTN_EAST)})
     source.frame(key(BTN_SOUTH, 1), key(KEY_A, 1), axis(HAT0X, -1))
     source.frame(axis(2, 200))
     bench.step_until_idle()

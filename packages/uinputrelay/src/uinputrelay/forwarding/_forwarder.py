@@ -301,12 +301,17 @@ def without_repeats(data: bytes) -> bytes:
 
 
 def only_keys(data: bytes, keys: frozenset[int]) -> bytes:
-    """Return the events of these keys, and the ends of the frames."""
-    return b"".join(
-        _ioctls.EVENT.pack(*time, event_type, code, value)
-        for *time, event_type, code, value in _ioctls.EVENT.iter_unpack(data)
-        if event_type == codes.EV_SYN or (event_type == codes.EV_KEY and code in keys)
-    )
+    """Return the events of these keys with the scan code before each, and the ends of frames."""
+    kept, scan = [], b""
+    for start in range(0, len(data), SIZE):
+        event = data[start : start + SIZE]
+        _, _, event_type, code, _ = _ioctls.EVENT.unpack(event)
+        if event_type == codes.EV_KEY and code in keys:
+            kept += [scan, event]
+        elif event_type == codes.EV_SYN:
+            kept.append(event)
+        scan = event if (event_type, code) == (codes.EV_MSC, codes.MSC_SCAN) else b""
+    return b"".join(kept)
 
 
 def _read(fd: int) -> bytes | None:

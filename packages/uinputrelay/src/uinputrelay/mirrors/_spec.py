@@ -72,7 +72,7 @@ def mirror_spec(snapshot: Snapshot) -> MirrorSpec:
         for kind, declared in snapshot.types.items()
         if kind not in _OMITTED_TYPES and not (is_hid and kind in _OUTPUT_TYPES)
     }
-    if any(0 < code < codes.BTN_MISC for code in keys):
+    if snapshot.has_keyboard_key:
         types[codes.EV_KEY] = tuple(sorted({*types[codes.EV_KEY], codes.KEY_UNKNOWN}))
     rests = rest_positions(snapshot)
     axes = {

@@ -47,19 +47,19 @@ def is_keyboard(snapshot: Snapshot) -> bool:
 
 @lru_cache(maxsize=1024)
 def moved_keys(snapshot: Snapshot) -> frozenset[int]:
-    """Return the keys that the second mirror of a node gets, with that of the wake press."""
+    """Return the keys that the second mirror of a node gets. The wake press stays on the first."""
     if not snapshot.can_type or is_keyboard(snapshot):
         return frozenset()
-    keys = frozenset(snapshot.codes(codes.EV_KEY)) - {0}
+    keys = frozenset(snapshot.codes(codes.EV_KEY)) - {codes.KEY_RESERVED, codes.KEY_UNKNOWN}
     if is_gamepad(snapshot):
         return frozenset(code for code in keys if code < _END_OF_CONSOLE_KEYS)
-    return (keys - _BUTTONS) | {codes.KEY_UNKNOWN}
+    return keys - _BUTTONS
 
 
 @lru_cache(maxsize=1024)
 def keyboard_part(snapshot: Snapshot) -> Snapshot | None:
     """Return the snapshot of the second mirror of a node, or None if it needs none."""
-    keys = tuple(moved_keys(snapshot).intersection(snapshot.codes(codes.EV_KEY)))
+    keys = tuple(moved_keys(snapshot))
     if not keys:
         return None
     name = snapshot.name[: MAX_NAME - len(_SUFFIX)] + _SUFFIX

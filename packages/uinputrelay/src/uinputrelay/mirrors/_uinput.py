@@ -76,7 +76,10 @@ class Mirror:
         node = self._query_node()
         if _ioctls.phys(node) != phys:
             raise OSError(errno.ENODEV, f"{self.path} is not the expected mirror {phys}")
-        axes = _ioctls.snapshot(node).absinfo
+        found = _ioctls.snapshot(node)
+        moved = set(found.codes(codes.EV_KEY)).difference(spec.types.get(codes.EV_KEY, ()))
+        self.is_outdated |= bool(moved) and not spec.is_hid
+        axes = found.absinfo
         self._reader = StateReader(axes)
         lacking = (name_of(codes.EV_ABS, code) for code in spec.absinfo if code not in axes)
         self.differences += tuple(f"{name}: omitted by an earlier release" for name in lacking)

@@ -41,7 +41,7 @@ from bluetooth_operator.plan.actions import (
 from bluetooth_operator.plan.blocking import HID_OVER_GATT
 from bluetooth_operator.plan.events import Event
 from bluetooth_operator.world import Uninstall
-from bluezclient import Address, Client
+from bluezclient import Address, Client, State
 from bluezclient.testing import FakeBluez, LoopbackBroker
 from draplugin import Prepared
 from draplugin.driver.cdi import Store
@@ -216,7 +216,6 @@ LE_CALLS: dict[str, tuple[Action, list[Any]]] = {
     ),
     "untrusted": (SetTrusted(RADIO, PAD, False), [("Trusted", False), "Disconnect"]),
     "trusted": (SetTrusted(RADIO, PAD, True), ["Connect", ("Trusted", True)]),
-    "untrusted at the start": (SetPowered(RADIO, True, (PAD,)), ["Disconnect"]),
 }
 
 
@@ -231,6 +230,9 @@ async def test_the_kernel_calls_an_le_input_device_only_while_it_is_wanted(
     await actor.execute(action)
     made = [call.arguments[1:] or call.member for call in fake_bluez.calls if call.member != "Get"]
     assert made == expected
+    assert actor.trust.uncalled == ({path} if "Disconnect" in made else set())
+    actor.trust.follow(State())
+    assert not actor.trust.uncalled, "a new bluetoothd calls it again"
 
 
 async def test_the_events_about_a_change_follow_its_status(actor: Actor, api: FakeApi) -> None:

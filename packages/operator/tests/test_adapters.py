@@ -19,7 +19,7 @@ from bluetooth_operator.plan.actions import (
     WriteStatus,
 )
 from bluetooth_operator.plan.adapters import READ_BLOCKS_EVERY, adapters
-from bluetooth_operator.plan.blocking import HID, HID_OVER_GATT
+from bluetooth_operator.plan.blocking import HID_OVER_GATT
 from bluetooth_operator.plan.leader import leader
 from bluetooth_operator.plan.whole import plan
 
@@ -88,33 +88,31 @@ def test_a_radio_is_switched_on_only_when_it_accepts_the_right_devices(
     assert (SetPowered(build.radio_address, True) in calls(world)) == expected
 
 
-UNTRUSTED: dict[str, tuple[set[str], dict[str, bool], type | None]] = {
-    "BR/EDR": ({HID}, {}, SetBlocked),
-    "both": ({HID, HID_OVER_GATT}, {}, SetBlocked),
-    "LE": ({HID_OVER_GATT}, {"connected": False}, SetTrusted),
-    "LE, still connected": ({HID_OVER_GATT}, {"trusted": False}, SetTrusted),
-    "LE, done": ({HID_OVER_GATT}, {"trusted": False, "connected": False}, None),
+LE = {"uuids": frozenset({HID_OVER_GATT}), "class_of_device": None}
+GONE = {**LE, "trusted": False, "connected": False}
+# The device, and whether the radio has stopped calling it -> the next step.
+UNTRUSTED: dict[str, tuple[dict[str, Any], bool, type]] = {
+    "BR/EDR": ({}, False, SetBlocked),
+    "both": ({**LE, "class_of_device": 0x2508}, False, SetBlocked),
+    "LE": ({**LE, "connected": False}, True, SetTrusted),
+    "LE, still connected": ({**GONE, "connected": True}, True, SetTrusted),
+    "LE, after a start of bluetoothd": (GONE, False, SetTrusted),
+    "LE, done": (GONE, True, SetPowered),
 }
 
 
-def untrusted(build: Any, **facts: Any) -> Any:
-    peripheral = build.peripheral_object(trusted=False)
-    cluster = build.cluster(peripherals=[peripheral], bonds=[build.stored()])
-    return build.world(cluster=cluster, **facts)
-
-
-@pytest.mark.parametrize(("uuids", "facts", "expected"), UNTRUSTED.values(), ids=UNTRUSTED)
-def test_an_untrusted_device_is_blocked_only_if_it_can_open_a_connection(
-    build: Any, uuids: set[str], facts: dict[str, bool], expected: type | None
+@pytest.mark.parametrize(("facts", "is_uncalled", "expected"), UNTRUSTED.values(), ids=UNTRUSTED)
+def test_an_untrusted_device_is_blocked_or_no_longer_called_before_its_radio_is_switched_on(
+    build: Any, facts: dict[str, Any], is_uncalled: bool, expected: type
 ) -> None:
-    world = untrusted(build, device=build.pad(uuids=frozenset(uuids), **facts))
-    assert [type(call) for call in calls(world)] == ([expected] if expected else [])
-
-
-def test_a_radio_is_switched_on_without_calling_an_untrusted_le_device(build: Any) -> None:
-    remote = build.pad(uuids=frozenset({HID_OVER_GATT}), trusted=False, connected=False)
-    world = untrusted(build, device=remote, adapter=build.radio(powered=False))
-    assert calls(world) == [SetPowered(build.radio_address, True, (build.pad_address,))]
+    device, peripheral = build.pad(**facts), build.peripheral_object(trusted=False)
+    world = build.world(
+        device=device,
+        adapter=build.radio(powered=False),
+        cluster=build.cluster(peripherals=[peripheral], bonds=[build.stored()]),
+        uncalled=frozenset([device.path] * is_uncalled),
+    )
+    assert [type(call) for call in calls(world)] == [expected]
 
 
 def test_a_radio_that_rfkill_blocks_is_not_switched_on(build: Any) -> None:

@@ -8,9 +8,10 @@ import pytest
 from bluetooth_operator.kinds.peripheral import PeripheralStatus
 from bluetooth_operator.observe.missing_nodes import MissingNodes
 from bluetooth_operator.plan.actions import Call, Reconnect
-from bluetooth_operator.plan.connections import connections
+from bluetooth_operator.plan.connections import connections, instants
 from bluetooth_operator.plan.events import peripheral_events
 from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.world import Missing
 
 from .test_peripherals import conditions, status_of
 
@@ -41,6 +42,7 @@ SPEAKER = {f"0000{short}-0000-1000-8000-00805f9b34fb" for short in ("1124", "110
 MISSING = {
     "connected without a node": ({}, False, True),
     "connected with a node": ({}, True, False),
+    "its passkey is being typed": ({"bonded": False}, False, False),
     "asleep": ({"connected": False}, False, False),
     "a speaker with buttons": ({"uuids": frozenset(SPEAKER)}, False, False),
 }
@@ -52,9 +54,20 @@ def test_the_time_without_an_input_node_counts_from_its_beginning(
 ) -> None:
     bluez, missing = build.world(device=build.pad(**device)).bluez, MissingNodes()
     relay = build.observed(build.mirror(connected=has_node))
-    assert missing.since(bluez, None, 0) == {}, "without the relay nothing is known"
-    missing.since(bluez, relay, 100)
-    assert missing.since(bluez, relay, 130) == ({build.pad_address: 100} if is_missing else {})
+    assert missing.observe(bluez, None, 0) == {}, "without the relay nothing is known"
+    missing.observe(bluez, relay, 100)
+    assert list(missing.observe(bluez, relay, 130).values()) == [Missing(100)] * is_missing
+
+
+def test_a_device_that_never_gets_a_node_is_connected_again_less_and_less_often(build) -> None:
+    missing, waits = MissingNodes(), []
+    on, off = (build.world(device=build.pad(connected=each)) for each in (True, False))
+    for has_node in (False, False, False, False, True, False):
+        relay = build.observed(build.mirror(connected=has_node))
+        world = replace(on, missing_nodes=missing.observe(on.bluez, relay, build.now))
+        waits.append(max(instants(world), default=build.now) - build.now)
+        missing.observe(off.bluez, relay, build.now)
+    assert waits == [15, 15, 30, 60, 0, 15]
 
 
 @pytest.mark.parametrize(
@@ -67,7 +80,7 @@ def test_a_missing_input_node_is_reported_and_then_the_device_is_connected_again
     world = build.world(
         device=build.pad(),
         cluster=build.cluster(bonds=[build.stored()]),
-        nodes_missing_since={build.pad_address: build.now - seconds},
+        missing_nodes={build.pad_address: Missing(build.now - seconds)},
     )
     assert conditions(world)["Ready"][1] == reason
     reconnect = Reconnect(build.radio_address, build.pad_address)

@@ -83,6 +83,14 @@ class Uninstall:
     active: bool = False
 
 
+@dataclass(frozen=True, slots=True)
+class Missing:
+    """Since when a device has had no input node, and how many connections before had none."""
+
+    since: float
+    earlier: int = 0
+
+
 _Function = TypeVar("_Function", bound=Callable[..., object])
 
 
@@ -113,7 +121,8 @@ class World:
     `is_loading`: bluetoothd is being restarted to load bonds.
     `failures`: the error of each action that keeps failing, by its target.
     `batteries`: the charge of connected devices, in percent, that only the kernel knows.
-    `nodes_missing_since`: the connected input devices that have no input node.
+    `missing_nodes`: the connected input devices that have no input node.
+    `uncalled`: the object paths of the LE devices that the radios no longer call.
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
     """
@@ -139,7 +148,8 @@ class World:
     operators: Mapping[str, frozenset[Address]] | None = None
     taints_kept: bool = True
     batteries: Mapping[Address, int] = field(default_factory=dict)
-    nodes_missing_since: Mapping[Address, float] = field(default_factory=dict)
+    missing_nodes: Mapping[Address, Missing] = field(default_factory=dict)
+    uncalled: frozenset[str] = frozenset()
     uninstall: Uninstall = Uninstall()
     refusal: str = ""
     bond_key: str = ""

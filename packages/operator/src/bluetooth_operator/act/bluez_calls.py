@@ -21,23 +21,22 @@ from ..plan.actions import (
     SetTrusted,
     Unpair,
 )
-from . import trust
+from .trust import Trust
 
 
-async def call_bluez(bluez: Client, call: BluezCall) -> None:
+async def call_bluez(bluez: Client, trust: Trust, call: BluezCall) -> None:
     """Execute one action; raises what the call raises."""
     match call:
-        case SetPowered(adapter, powered, untrusted):
-            await trust.stop_calling(bluez, adapter, untrusted)
+        case SetPowered(adapter, powered):
             await bluez.set_powered(adapter, powered)
         case SetPairable(adapter, pairable):
             await bluez.set_pairable(adapter, pairable)
         case SetAdapterAlias(adapter, alias):
             await bluez.set_adapter_alias(adapter, alias)
         case SetTrusted(adapter, device, trusted):
-            await trust.set_trusted(bluez, adapter, device, trusted)
+            await trust.set_trusted(adapter, device, trusted)
         case SetBlocked(adapter, device, blocked):
-            await trust.set_blocked(bluez, adapter, device, blocked)
+            await trust.set_blocked(adapter, device, blocked)
         case SetDeviceAlias(adapter, device, alias):
             await bluez.set_device_alias(device, alias, adapter=adapter)
         case Unpair(adapter, device):

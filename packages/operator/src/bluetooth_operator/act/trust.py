@@ -8,10 +8,9 @@ src/device.c: dev_disconnect, dev_connect, probe_service). No property shows thi
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
 from contextlib import suppress
 
-from bluezclient import Address, BluezError, Client
+from bluezclient import Address, BluezError, Client, State
 
 from ..plan.blocking import has_le_input
 
@@ -19,31 +18,37 @@ from ..plan.blocking import has_le_input
 _CONNECT_WAIT = 1.0
 
 
-async def set_trusted(bluez: Client, adapter: Address, address: Address, trusted: bool) -> None:
-    """Trusted is set last when it becomes true, so that an interrupted call is planned again."""
-    device = bluez.state.device(address, adapter)
-    if trusted and has_le_input(device):
-        with suppress(BluezError, TimeoutError):
-            await asyncio.wait_for(bluez.connect(address, adapter=adapter), _CONNECT_WAIT)
-    await bluez.set_trusted(address, trusted, adapter=adapter)
-    if not trusted and has_le_input(device):
-        await stop_calling(bluez, adapter, [address])
+class Trust:
+    """`uncalled` are the object paths of the devices that the kernel no longer calls."""
 
+    def __init__(self, bluez: Client) -> None:
+        self._bluez = bluez
+        self.uncalled: frozenset[str] = frozenset()
 
-async def set_blocked(bluez: Client, adapter: Address, address: Address, blocked: bool) -> None:
-    """An LE input device is disconnected first.
+    def follow(self, state: State) -> None:
+        """Forget the objects that are gone; a subscriber of bluetoothd."""
+        self.uncalled = frozenset(path for path in self.uncalled if path in state.devices)
 
-    bluetoothd 5.87 can crash if one is blocked while it is connected. And the kernel would go on
-    connecting it, with a link that bluetoothd never sees and that does not end.
-    """
-    if blocked and has_le_input(bluez.state.device(address, adapter)):
-        with suppress(BluezError):  # a failure must not keep a stranger from being blocked
-            await set_trusted(bluez, adapter, address, False)
-    await bluez.set_blocked(address, blocked, adapter=adapter)
+    async def set_trusted(self, adapter: Address, address: Address, trusted: bool) -> None:
+        """Trusted becomes true last, so that an interrupted call is planned again."""
+        bluez, device = self._bluez, self._bluez.state.require_device(address, adapter)
+        if trusted and has_le_input(device):
+            self.uncalled -= {device.path}
+            with suppress(BluezError, TimeoutError):
+                await asyncio.wait_for(bluez.connect(address, adapter=adapter), _CONNECT_WAIT)
+        await bluez.set_trusted(address, trusted, adapter=adapter)
+        if not trusted and has_le_input(device):
+            self.uncalled |= {device.path}
+            with suppress(BluezError):  # if it is connected, the next plan disconnects it
+                await bluez.disconnect(address, adapter=adapter)
 
+    async def set_blocked(self, adapter: Address, address: Address, blocked: bool) -> None:
+        """An LE input device is disconnected first.
 
-async def stop_calling(bluez: Client, adapter: Address, untrusted: Iterable[Address]) -> None:
-    """A failure is ignored: if such a device is connected, the next plan disconnects it."""
-    for address in untrusted:
-        with suppress(BluezError):
-            await bluez.disconnect(address, adapter=adapter)
+        bluetoothd 5.87 can crash if one is blocked while it is connected. And the kernel would go
+        on connecting it, with a link that bluetoothd never sees and that does not end.
+        """
+        if blocked and has_le_input(self._bluez.state.require_device(address, adapter)):
+            with suppress(BluezError):  # a failure must not keep a stranger from being blocked
+                await self.set_trusted(adapter, address, False)
+        await self._bluez.set_blocked(address, blocked, adapter=adapter)

@@ -42,6 +42,7 @@ class Sources:
     claims: Store
     bond_key: str = ""
     clock: Clock = field(default_factory=Clock)
+    uncalled: Callable[[], frozenset[str]] = frozenset
     missing_nodes: MissingNodes = field(default_factory=MissingNodes)
 
     async def stop(self) -> None:
@@ -82,7 +83,8 @@ class Sources:
             windows=windows,
             operators=operators,
             batteries=self.batteries(),
-            nodes_missing_since=self.missing_nodes.since(bluez, relay, now),
+            missing_nodes=self.missing_nodes.observe(bluez, relay, now),
+            uncalled=self.uncalled(),
             taints_kept="taints" not in self.dropped_fields(),
             uninstall=uninstall,
             refusal=self.refusal(),

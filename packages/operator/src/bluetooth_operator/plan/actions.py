@@ -242,10 +242,9 @@ class _RadioCall:
 
 @dataclass(frozen=True, slots=True)
 class SetPowered(_RadioCall):
-    """Switch the radio on or off. `untrusted`: the LE devices that it must not call."""
+    """Switch the radio on or off."""
 
     powered: bool
-    untrusted: tuple[Address, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

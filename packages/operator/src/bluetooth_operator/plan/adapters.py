@@ -25,7 +25,7 @@ from .actions import (
     SetPowered,
     WriteStatus,
 )
-from .blocking import keep_out, not_to_call
+from .blocking import keep_out
 from .events import adapter_events
 from .local_bonds import awaits_bonds, is_starting, loading_problem
 
@@ -186,7 +186,7 @@ def _radio(world: World, adapter: Adapter, radio: bluezclient.Adapter) -> Iterat
     # bluetoothd leaves a radio off (AutoEnable=false). A device that connects before its bond is
     # loaded is told that its key is unknown, and some then forget it.
     if not (radio.powered or radio.blocked or to_keep_out or awaits_bonds(world, radio.address)):
-        yield SetPowered(radio.address, True, not_to_call(world, radio.address))
+        yield SetPowered(radio.address, True)
     # bluetoothd makes radios pairable when an agent is registered, a window while it pairs.
     if radio.pairable and not any(window.approved for window in world.windows.values()):
         yield SetPairable(radio.address, False)

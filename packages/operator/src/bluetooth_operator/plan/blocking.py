@@ -3,7 +3,7 @@
 bluetoothd's property Trusted is not enough, because a bonded input device connects without it
 (BlueZ profiles/input/server.c). Blocked also ends the present connection.
 
-An untrusted device that has its input only over LE is not blocked, because it would not work
+An untrusted input device that has only LE is not blocked, because it would not work
 afterwards: bluetoothd 5.87 then creates its input node from a cache before it has read which report
 is which, and passes the reports on without their numbers (profiles/input/hog-lib.c:
 foreach_hog_chrc, set_numbered). Such a device cannot open a connection, so it is enough that the
@@ -20,7 +20,6 @@ from ..bonds.ownership import controllers, foreign_bonds
 from ..world import World
 from .actions import SetBlocked, SetTrusted
 
-HID = "00001124-0000-1000-8000-00805f9b34fb"
 HID_OVER_GATT = "00001812-0000-1000-8000-00805f9b34fb"
 
 
@@ -30,9 +29,9 @@ def is_untrusted(world: World, address: Address) -> bool:
     return peripheral is not None and not peripheral.spec.trusted
 
 
-def has_le_input(device: Device | None) -> bool:
+def has_le_input(device: Device) -> bool:
     """Whether the kernel connects the device by itself when that advertises."""
-    return device is not None and HID_OVER_GATT in device.uuids
+    return HID_OVER_GATT in device.uuids
 
 
 def keep_out(world: World, adapter: Address) -> Iterator[SetBlocked | SetTrusted]:
@@ -44,17 +43,13 @@ def keep_out(world: World, adapter: Address) -> Iterator[SetBlocked | SetTrusted
         if not _has_only_le_input(device):
             if not device.blocked:
                 yield SetBlocked(adapter, device.address, True)
-        elif device.trusted or device.connected:
+        elif device.trusted or device.connected or device.path not in world.uncalled:
             yield SetTrusted(adapter, device.address, False)
 
 
-def not_to_call(world: World, adapter: Address) -> tuple[Address, ...]:
-    """The untrusted devices that a bluetoothd would call again after its start."""
-    return tuple(dev.address for dev in _untrusted(world, adapter) if _has_only_le_input(dev))
-
-
 def _has_only_le_input(device: Device) -> bool:
-    return has_le_input(device) and HID not in device.uuids
+    is_le = device.address_type == "random" or device.class_of_device is None  # BR/EDR has a class
+    return is_le and has_le_input(device)
 
 
 def _untrusted(world: World, adapter: Address) -> Iterator[Device]:

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from bluezclient import Address
 
 from ..bonds.ownership import controllers
-from ..world import World
+from ..world import Missing, World
 from .actions import Call, Reconnect
 from .blocking import is_untrusted
 from .unpairing import is_being_unpaired
@@ -28,21 +28,29 @@ def connections(world: World) -> Iterator[Call | Reconnect]:
         is_wanted = not (is_untrusted(world, address) or is_being_unpaired(world, address))
         if not (is_wanted and radio and radio.powered and device and device.bonded):
             continue
-        if lacks_input_node(world, address, RECONNECT_AFTER):
+        missing = world.missing_nodes.get(address)
+        if missing is not None and _reconnect_at(missing) <= world.now:
             yield Reconnect(adapter, address)
         is_waiting = device.reconnect_mode == "host" and not device.connected
         if is_waiting and world.claims_on(address) and not world.windows:
             yield Call(adapter, address)
 
 
-def lacks_input_node(world: World, address: Address, seconds: float = REPORT_AFTER) -> bool:
-    """Whether a device has been connected for this time without any input node."""
-    return address in world.nodes_missing_since and (
-        world.nodes_missing_since[address] + seconds <= world.now
-    )
+def lacks_input_node(world: World, address: Address) -> bool:
+    """Whether a device has been connected for too long without any input node."""
+    missing = world.missing_nodes.get(address)
+    return missing is not None and missing.since + REPORT_AFTER <= world.now
+
+
+def _reconnect_at(missing: Missing) -> float:
+    """The wait doubles, up to an hour, because some devices never get a node.
+
+    The first one does not count: it can be the last moment of a connection that had its nodes.
+    """
+    return missing.since + RECONNECT_AFTER * (1 << min(max(missing.earlier - 1, 0), 8))
 
 
 def instants(world: World) -> Iterator[float]:
     """When a missing input node is reported and when it is acted on, in seconds since the epoch."""
-    for since in world.nodes_missing_since.values():
-        yield from (since + REPORT_AFTER, since + RECONNECT_AFTER)
+    for missing in world.missing_nodes.values():
+        yield from (missing.since + REPORT_AFTER, _reconnect_at(missing))

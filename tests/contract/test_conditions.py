@@ -245,6 +245,7 @@ async def test_unpairing_ends_a_claim_and_keeps_new_ones_away(gamepad: Scenario)
 async def test_an_untrusted_controller_is_disconnected_and_cannot_return_until_it_is_trusted(
     stage: Stage, the_gamepad: Scenario, the_remote: Scenario, product: Installation, model: str
 ) -> None:
+    """The remote still advertises when it is trusted again."""
     await stage.without_pods()
     scenario = await stage.connected(the_gamepad if model == "gamepad" else the_remote)
     controller = scenario.controller
@@ -264,9 +265,10 @@ async def test_an_untrusted_controller_is_disconnected_and_cannot_return_until_i
 
     with pytest.raises(ControllerError):
         await return_and_work()
-    await product.replace_pod(OPERATOR)  # the remote still advertises when the radio is switched on
-    with pytest.raises(ControllerError):
-        await return_and_work()
+    if model == "gamepad":  # for the remote, a new bluetoothd would hide what unblocking does
+        await product.replace_pod(OPERATOR)
+        with pytest.raises(ControllerError):
+            await return_and_work()
     await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"trusted": True}})
     await scenario.wait_for(
         "it is ready again",

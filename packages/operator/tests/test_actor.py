@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from bluetooth_operator import names
 from bluetooth_operator.act.actor import Actor
+from bluetooth_operator.act.blocking import HID_OVER_GATT
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.kinds.adapter import AdapterStatus
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
@@ -38,10 +39,9 @@ from bluetooth_operator.plan.actions import (
     UpdateClaimNodes,
     WriteStatus,
 )
-from bluetooth_operator.plan.blocking import HID_OVER_GATT
 from bluetooth_operator.plan.events import Event
 from bluetooth_operator.world import Uninstall
-from bluezclient import Address, Client, State
+from bluezclient import Address, Client
 from bluezclient.testing import FakeBluez, LoopbackBroker
 from draplugin import Prepared
 from draplugin.driver.cdi import Store
@@ -209,30 +209,16 @@ async def test_a_device_is_disconnected_and_called_to_reconnect_it(
     assert [call.member for call in fake_bluez.calls] == ["Disconnect", "Connect"]
 
 
-LE_CALLS: dict[str, tuple[Action, list[Any]]] = {
-    "blocked": (
-        SetBlocked(RADIO, PAD, True),
-        [("Trusted", False), "Disconnect", ("Blocked", True)],
-    ),
-    "untrusted": (SetTrusted(RADIO, PAD, False), [("Trusted", False), "Disconnect"]),
-    "trusted": (SetTrusted(RADIO, PAD, True), ["Connect", ("Trusted", True)]),
-}
-
-
-@pytest.mark.parametrize(("action", "expected"), LE_CALLS.values(), ids=LE_CALLS)
-async def test_the_kernel_calls_an_le_input_device_only_while_it_is_wanted(
-    actor: Actor, bluez: Client, fake_bluez: FakeBluez, action: Action, expected: list[Any]
+async def test_an_le_input_device_is_untrusted_and_disconnected_before_it_is_blocked(
+    actor: Actor, bluez: Client, fake_bluez: FakeBluez
 ) -> None:
     path = f"/org/bluez/hci0/{PAD.path_segment}"
     fake_bluez.change(path, "org.bluez.Device1", UUIDs=[HID_OVER_GATT])
     await bluez.until(lambda state: bool(state.devices[path].uuids), 1)
     fake_bluez.calls.clear()
-    await actor.execute(action)
+    await actor.execute(SetBlocked(RADIO, PAD, True))
     made = [call.arguments[1:] or call.member for call in fake_bluez.calls if call.member != "Get"]
-    assert made == expected
-    assert actor.trust.uncalled == ({path} if "Disconnect" in made else set())
-    actor.trust.follow(State())
-    assert not actor.trust.uncalled, "a new bluetoothd calls it again"
+    assert made == [("Trusted", False), "Disconnect", ("Blocked", True)]
 
 
 async def test_the_events_about_a_change_follow_its_status(actor: Actor, api: FakeApi) -> None:

@@ -12,14 +12,11 @@ from bluetooth_operator.plan.actions import (
     Adopt,
     RemoveFinalizer,
     SetAdapterAlias,
-    SetBlocked,
     SetPairable,
     SetPowered,
-    SetTrusted,
     WriteStatus,
 )
 from bluetooth_operator.plan.adapters import READ_BLOCKS_EVERY, adapters
-from bluetooth_operator.plan.blocking import HID_OVER_GATT
 from bluetooth_operator.plan.leader import leader
 from bluetooth_operator.plan.whole import plan
 
@@ -86,33 +83,6 @@ def test_a_radio_is_switched_on_only_when_it_accepts_the_right_devices(
     cluster = cluster if facts.pop("owned", True) else build.cluster(peripherals=[])
     world = build.world(adapter=build.radio(powered=False), cluster=cluster, **facts)
     assert (SetPowered(build.radio_address, True) in calls(world)) == expected
-
-
-LE = {"uuids": frozenset({HID_OVER_GATT}), "class_of_device": None}
-GONE = {**LE, "trusted": False, "connected": False}
-# The device, and whether the radio has stopped calling it -> the next step.
-UNTRUSTED: dict[str, tuple[dict[str, Any], bool, type]] = {
-    "BR/EDR": ({}, False, SetBlocked),
-    "both": ({**LE, "class_of_device": 0x2508}, False, SetBlocked),
-    "LE": ({**LE, "connected": False}, True, SetTrusted),
-    "LE, still connected": ({**GONE, "connected": True}, True, SetTrusted),
-    "LE, after a start of bluetoothd": (GONE, False, SetTrusted),
-    "LE, done": (GONE, True, SetPowered),
-}
-
-
-@pytest.mark.parametrize(("facts", "is_uncalled", "expected"), UNTRUSTED.values(), ids=UNTRUSTED)
-def test_an_untrusted_device_is_blocked_or_no_longer_called_before_its_radio_is_switched_on(
-    build: Any, facts: dict[str, Any], is_uncalled: bool, expected: type
-) -> None:
-    device, peripheral = build.pad(**facts), build.peripheral_object(trusted=False)
-    world = build.world(
-        device=device,
-        adapter=build.radio(powered=False),
-        cluster=build.cluster(peripherals=[peripheral], bonds=[build.stored()]),
-        uncalled=frozenset([device.path] * is_uncalled),
-    )
-    assert [type(call) for call in calls(world)] == [expected]
 
 
 def test_a_radio_that_rfkill_blocks_is_not_switched_on(build: Any) -> None:

@@ -246,6 +246,21 @@ async def test_an_untrusted_pad_is_disconnected_blocked_and_tainted_until_it_is_
     assert (s.reason(), s.fleet.taints(s.home, s.name)) == ("Ready", set())
 
 
+@pytest.mark.parametrize(("model", "restarts"), [("gamepad", 0), ("remote", 1)])
+async def test_bluetoothd_is_restarted_only_for_an_le_device_that_is_trusted_again(
+    story, model: str, restarts: int
+) -> None:
+    s = await story()
+    if model == "remote":
+        s.sleep_as_a_remote()
+    before = s.home.bluetoothd.restarts
+    for trusted in (False, True):
+        s.server.update(PERIPHERALS, s.name, spec={"trusted": trusted})
+        await asyncio.sleep(30)
+    assert (s.home.bluetoothd.restarts - before, s.reason()) == (restarts, "Ready")
+    s.check_pad_works()
+
+
 @pytest.mark.parametrize("pod", ["stays", "is replaced", "is gone"])
 async def test_the_pads_of_a_deleted_adapter_stay_listed_and_can_be_unpaired(story, pod) -> None:
     s = await story()

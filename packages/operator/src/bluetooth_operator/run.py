@@ -153,7 +153,6 @@ async def run(config: Config) -> None:
             batteries=lambda: batteries.charge,
             dropped_fields=lambda: frozenset(slices.publication.dropped_fields),
             uninstall=lambda: actor.uninstall,
-            uncalled=lambda: actor.trust.uncalled,
             refusal=lambda: _text(config.refused),
             ledger=lambda: storage.ledger.value,
             is_loading=lambda: storage.is_loading,
@@ -167,7 +166,7 @@ async def run(config: Config) -> None:
         )
         stack.push_async_callback(sources.stop)
         stack.push_async_callback(reconciler.stop)
-        for subscriber in (wakeup, presence.follow, batteries.follow, actor.trust.follow):
+        for subscriber in (wakeup, presence.follow, batteries.follow):
             stack.callback(bluez.subscribe(subscriber))
         loop = Loop(
             measurements.observing(observe),

@@ -122,7 +122,6 @@ class World:
     `failures`: the error of each action that keeps failing, by its target.
     `batteries`: the charge of connected devices, in percent, that only the kernel knows.
     `missing_nodes`: the connected input devices that have no input node.
-    `uncalled`: the object paths of the LE devices that the radios no longer call.
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
     """
@@ -149,7 +148,6 @@ class World:
     taints_kept: bool = True
     batteries: Mapping[Address, int] = field(default_factory=dict)
     missing_nodes: Mapping[Address, Missing] = field(default_factory=dict)
-    uncalled: frozenset[str] = frozenset()
     uninstall: Uninstall = Uninstall()
     refusal: str = ""
     bond_key: str = ""

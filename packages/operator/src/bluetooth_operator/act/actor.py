@@ -33,7 +33,6 @@ from .bluez_calls import call_bluez
 from .event_recorder import EventRecorder, regarding
 from .leadership import Leadership
 from .storage import BondStorage
-from .trust import Trust
 
 _log = logging.getLogger(__name__)
 
@@ -60,7 +59,6 @@ class Actor:
         self._update_claim, self._storage, self._leadership = update_claim, storage, leadership
         self._events = EventRecorder(api)
         self._calls = ApiCalls(api, namespace, keyring, self._events)
-        self.trust = Trust(bluez)
         self.uninstall = Uninstall()
 
     async def execute(self, action: Action) -> None:
@@ -82,7 +80,7 @@ class Actor:
             case _ if isinstance(action, ApiCall):
                 await self._calls.execute(action)
             case _:
-                await call_bluez(self._bluez, self.trust, action)
+                await call_bluez(self._bluez, self._storage, action)
         _log.info("done: %s", action.target, extra=log_keys(action))
 
     async def _is_being_uninstalled(self) -> bool:

@@ -21,10 +21,11 @@ from ..plan.actions import (
     SetTrusted,
     Unpair,
 )
-from .trust import Trust
+from .blocking import set_blocked
+from .storage import BondStorage
 
 
-async def call_bluez(bluez: Client, trust: Trust, call: BluezCall) -> None:
+async def call_bluez(bluez: Client, storage: BondStorage, call: BluezCall) -> None:
     """Execute one action; raises what the call raises."""
     match call:
         case SetPowered(adapter, powered):
@@ -34,9 +35,9 @@ async def call_bluez(bluez: Client, trust: Trust, call: BluezCall) -> None:
         case SetAdapterAlias(adapter, alias):
             await bluez.set_adapter_alias(adapter, alias)
         case SetTrusted(adapter, device, trusted):
-            await trust.set_trusted(adapter, device, trusted)
-        case SetBlocked(adapter, device, blocked):
-            await trust.set_blocked(adapter, device, blocked)
+            await bluez.set_trusted(device, trusted, adapter=adapter)
+        case SetBlocked():
+            await set_blocked(bluez, storage, call)
         case SetDeviceAlias(adapter, device, alias):
             await bluez.set_device_alias(device, alias, adapter=adapter)
         case Unpair(adapter, device):

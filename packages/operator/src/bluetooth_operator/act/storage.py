@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -20,6 +21,8 @@ _log = logging.getLogger(__name__)
 
 BLUETOOTHD_START = 10.0  # seconds; on a Raspberry Pi it needs about one
 
+Call = Callable[[], Awaitable[None]]
+
 
 class BondStorage:
     """`root` is the directory. While `is_loading`, bluetoothd is away on purpose."""
@@ -29,6 +32,7 @@ class BondStorage:
         self._problem = ""
         self.ledger = LedgerFile(root)
         self.is_loading = False
+        self._loading = asyncio.Lock()
         bluetoothd.release(root)  # the last process may have been killed during `load`
 
     def apply(self, storage: Storage) -> None:
@@ -45,8 +49,15 @@ class BondStorage:
                 _log.error("the bonds on disk cannot be updated: %s", error)
             self._problem = str(error)
 
-    async def load(self, bonds: Sequence[StoredBond]) -> None:
-        """Write bonds while bluetoothd is stopped, and wait until it shows its radios again."""
+    async def load(self, bonds: Sequence[StoredBond], first: Call | None = None) -> None:
+        """Write bonds while bluetoothd is stopped, and wait until it shows its radios again.
+
+        `first` is a call to bluetoothd whose effect no plan may see before the restart.
+        """
+        async with self._loading:
+            await self._load(bonds, first)
+
+    async def _load(self, bonds: Sequence[StoredBond], first: Call | None) -> None:
         radios = len(self._bluez.state.adapters)
 
         def is_back(state: State) -> bool:
@@ -54,9 +65,11 @@ class BondStorage:
 
         self.is_loading, was_running = True, False
         try:
+            if first is not None:
+                await first()
             try:
                 if was_running := await bluetoothd.stop(self._root):
-                    _log.info("bluetoothd is restarted to load %d bonds", len(bonds))
+                    _log.info("bluetoothd is restarted, with %d new bonds", len(bonds))
                     await self._until(lambda state: not state.available)
                 write_bonds(self._root, bonds, self.ledger, keep=False)
             finally:

@@ -42,7 +42,6 @@ class Sources:
     claims: Store
     bond_key: str = ""
     clock: Clock = field(default_factory=Clock)
-    uncalled: Callable[[], frozenset[str]] = frozenset
     missing_nodes: MissingNodes = field(default_factory=MissingNodes)
 
     async def stop(self) -> None:
@@ -84,7 +83,6 @@ class Sources:
             operators=operators,
             batteries=self.batteries(),
             missing_nodes=self.missing_nodes.observe(bluez, relay, now),
-            uncalled=self.uncalled(),
             taints_kept="taints" not in self.dropped_fields(),
             uninstall=uninstall,
             refusal=self.refusal(),

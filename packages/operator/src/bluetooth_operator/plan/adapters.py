@@ -21,11 +21,12 @@ from .actions import (
     Adopt,
     RemoveFinalizer,
     SetAdapterAlias,
+    SetBlocked,
     SetPairable,
     SetPowered,
     WriteStatus,
 )
-from .blocking import keep_out
+from .blocking import unwanted
 from .events import adapter_events
 from .local_bonds import awaits_bonds, is_starting, loading_problem
 
@@ -181,11 +182,11 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
 
 
 def _radio(world: World, adapter: Adapter, radio: bluezclient.Adapter) -> Iterator[Action]:
-    to_keep_out = list(keep_out(world, radio.address))
-    yield from to_keep_out
+    unblocked = [device for device in unwanted(world, radio.address) if not device.blocked]
+    yield from (SetBlocked(radio.address, device.address, True) for device in unblocked)
     # bluetoothd leaves a radio off (AutoEnable=false). A device that connects before its bond is
     # loaded is told that its key is unknown, and some then forget it.
-    if not (radio.powered or radio.blocked or to_keep_out or awaits_bonds(world, radio.address)):
+    if not (radio.powered or radio.blocked or unblocked or awaits_bonds(world, radio.address)):
         yield SetPowered(radio.address, True)
     # bluetoothd makes radios pairable when an agent is registered, a window while it pairs.
     if radio.pairable and not any(window.approved for window in world.windows.values()):

@@ -26,7 +26,7 @@ class Storage:
 
 def local_bonds(world: World) -> Iterator[LoadBonds | Unpair]:
     """Give bluetoothd the bonds that it lacks, and take the outdated ones from it."""
-    if _is_pairing(world):
+    if is_pairing(world):
         return  # a restart would end it, and its bond is not yet what it will be
     if to_load(world) and not world.storage_problem:
         yield LoadBonds(to_load(world))
@@ -77,7 +77,7 @@ def loading_problem(world: World) -> str:
 def is_starting(world: World, adapter: Address) -> bool:
     """Whether a radio is about to be usable. Its objects then keep their status for that moment."""
     radio = world.radios().get(adapter)
-    if radio is None or radio.blocked or _is_pairing(world):
+    if radio is None or radio.blocked or is_pairing(world):
         return False
     if awaits_bonds(world, adapter):
         return not loading_problem(world)
@@ -130,5 +130,6 @@ def _is_used_up(world: World, key: BondKey) -> bool:
     return ticket_of(world, key) is None or standings(world).get(key) is Standing.STORED
 
 
-def _is_pairing(world: World) -> bool:
+def is_pairing(world: World) -> bool:
+    """Whether a pairing runs, which a restart of bluetoothd would end."""
     return any(window.approved for window in world.windows.values())

@@ -35,7 +35,7 @@ from .devices import classes_of, is_connected
 from .events import peripheral_events
 from .input_ready import input_ready
 from .links import connected_condition
-from .local_bonds import is_starting
+from .local_bonds import is_pairing, is_starting
 from .secrets import saving_problem
 from .unpairing import is_being_unpaired, unpair
 
@@ -90,7 +90,7 @@ def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Itera
         conditions = _conditions(world, peripheral, controller)
         yield from write(world, peripheral, _facts(world, peripheral, controller), conditions)
     if not peripheral.problem:
-        yield from _spec(peripheral, controller)
+        yield from _spec(world, peripheral, controller)
 
 
 def _unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
@@ -105,12 +105,12 @@ def _unpair(world: World, peripheral: Peripheral, controller: Controller) -> Ite
     yield from unpair(world, peripheral, controller)
 
 
-def _spec(peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
+def _spec(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
     """Bring the device to what the spec says. It is never trusted before it is bonded."""
     device, spec = controller.device, peripheral.spec
     if device is None or not device.bonded:
         return
-    if device.blocked and spec.trusted:
+    if device.blocked and spec.trusted and not is_pairing(world):  # it may restart bluetoothd
         yield SetBlocked(controller.adapter, controller.address, False)
     if device.trusted != spec.trusted:
         yield SetTrusted(controller.adapter, controller.address, spec.trusted)
@@ -190,14 +190,18 @@ def _conditions(
         input_ready(world, controller),
     )
     connected = connected_condition(world, controller)
-    return (_ready(peripheral, needed), *needed, connected)
+    return (_ready(peripheral, controller, needed), *needed, connected)
 
 
-def _ready(peripheral: Peripheral, needed: Sequence[Condition]) -> Condition:
+def _ready(
+    peripheral: Peripheral, controller: Controller, needed: Sequence[Condition]
+) -> Condition:
     """Whether a pod can claim the device, asleep or awake: the first condition it lacks, if any."""
     if not peripheral.spec.trusted:
         message = "The device is blocked, because spec.trusted is false. Set it to true to use it."
         return condition("Ready", False, Reason.NOT_TRUSTED, message)
+    if controller.device is not None and controller.device.blocked:
+        return condition("Ready", False, Reason.NOT_TRUSTED, "The device is being unblocked.")
     missing = next((needs for needs in needed if not needs.holds), None)
     if missing is not None:
         return condition("Ready", False, missing.reason, missing.message)

@@ -38,11 +38,14 @@ COMMANDS = {
 }
 # Words in the names of the files that run whole operators, which takes most of the time.
 SIMULATED = "test_fleet or test_kills or test_load or test_walks"
-# An image, the package whose unit tests run in it, which of them, and the shard.
+UNITS, SIMULATION = pytest.mark.long("units-arm64"), pytest.mark.long("simulation-arm64")
+# An image, the package whose unit tests run in it, and which of them.
 UNIT_TESTS = [
-    ("bluetooth-operator", "operator", f"not ({SIMULATED})", "units-arm64"),
-    ("bluetooth-operator", "operator", SIMULATED, "simulation-arm64"),
-    ("uinputrelay", "uinputrelay", "", "units-arm64"),
+    pytest.param(
+        "bluetooth-operator", "operator", f"not ({SIMULATED})", marks=UNITS, id="operator"
+    ),
+    pytest.param("bluetooth-operator", "operator", SIMULATED, marks=SIMULATION, id="simulation"),
+    pytest.param("uinputrelay", "uinputrelay", "", marks=UNITS, id="uinputrelay"),
 ]
 BUILD_TOOLS = ("apt-key", "cc", "gcc", "pip", "pip3", "uv")
 
@@ -80,14 +83,7 @@ def test_every_program_starts_on_arm64(arm64_image: Container) -> None:
     start_programs(arm64_image)
 
 
-@pytest.mark.parametrize(
-    ("arm64_image", "package", "words"),
-    [
-        pytest.param(*row, marks=pytest.mark.long(shard), id=f"{row[1]}-{shard}")
-        for *row, shard in UNIT_TESTS
-    ],
-    indirect=["arm64_image"],
-)
+@pytest.mark.parametrize(("arm64_image", "package", "words"), UNIT_TESTS, indirect=["arm64_image"])
 def test_the_unit_tests_pass_on_arm64(
     arm64_image: Container, package: str, words: str, tmp_path: Path
 ) -> None:

@@ -25,7 +25,7 @@ OLDEST_KUBERNETES = (1, 34)  # the first with resource.k8s.io/v1
 # The first with the signal Disconnected, which says why a controller is gone (commit 53db78000).
 OLDEST_BLUEZ = (5, 83)
 # Of Broadcom's radios, as in a Raspberry Pi (drivers/bluetooth/btbcm.c, btbcm_check_bdaddr).
-FACTORY_ADDRESSES = ("AA:AA:AA:AA:AA:AA", "43:43:A1:12:1F:AC", "43:45:C0:00:1F:AC")
+FACTORY_ADDRESSES = ("AA:AA:AA:AA:AA:AA", "43:43:A0:12:1F:AC", "43:45:C0:00:1F:AC")
 SWITCH_CONTROLLERS = re.compile("v057Ep200[679]")  # drivers/hid/hid-ids.h
 
 

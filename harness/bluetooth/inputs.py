@@ -74,10 +74,19 @@ def _node(block: str) -> Node | None:
         return None
     return Node(
         _field(block, "Name"),
-        _field(block, "Uniq"),
+        _field(block, "Uniq") or _uniq_of_parent(block),
         _field(block, "Phys"),
         Path("/dev/input", event[0]),
     )
+
+
+def _uniq_of_parent(block: str) -> str:
+    """Return the uniq of the HID device. hid-wiimote gives its input nodes none."""
+    try:
+        properties = Path(f"/sys{_field(block, 'Sysfs')}/device/uevent").read_text()
+    except OSError:
+        return ""
+    return _field(properties, "HID_UNIQ")
 
 
 def _field(block: str, name: str) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Callable
-from typing import Any, ClassVar
+from typing import Any
 
 from bumble.core import (
     BT_HIDP_PROTOCOL_ID,
@@ -72,12 +72,12 @@ class Hid(HidDevice):  # type: ignore[misc]
 class ClassicHidPeer(Peer):
     """An input device. Subclasses send the reports."""
 
-    name: ClassVar[str]
-    service: ClassVar[str]
-    class_of_device: ClassVar[int]
+    name: str
+    service: str
+    class_of_device: int
     vendor_product_version: tuple[int, int, int]
     # Secure Simple Pairing, which devices before Bluetooth 2.1 do not have.
-    simple_pairing: ClassVar[bool] = True
+    simple_pairing = True
 
     def make(self, source: Any, sink: Any) -> Any:
         keys = self.settings.get("keys")

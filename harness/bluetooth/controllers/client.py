@@ -6,10 +6,12 @@ import asyncio
 import contextlib
 import itertools
 import json
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Any, ClassVar, Self
+from typing import Any, Self
 
 from harness.bluetooth.controllers import forkserver
+from harness.bluetooth.controllers.models import MODELS
 from harness.vm.daemon import read_log
 
 _COMMAND_SECONDS = 120.0
@@ -26,7 +28,7 @@ class Controller:
     address: the Bluetooth address in upper case with colons; set by `start`.
     """
 
-    kind: ClassVar[str]
+    kind: str
     address: str
 
     def __init__(self, logs: Path, **settings: Any) -> None:
@@ -51,6 +53,11 @@ class Controller:
 
     async def __aexit__(self, *_: object) -> None:
         await self.stop()
+
+    @property
+    def advertised_address(self) -> str:
+        """The address under which a host without a bond sees the controller."""
+        return self.address
 
     # -- start and stop
 
@@ -381,3 +388,47 @@ class OldKeyboard(Controller):
     async def type(self, pin: str) -> None:
         """Type the PIN that the host shows, and Enter."""
         await self._call("type", passkey=pin)
+
+
+class Modelled(Controller):
+    """The model with this name in `MODELS`. `press` knows only the model's `button`.
+
+    `address` is the identity address. settings: `waits="always"`, as for `DualSense`.
+    """
+
+    def __init__(self, logs: Path, name: str, **settings: Any) -> None:
+        self.model = MODELS[name]
+        self.kind = "le-model" if self.model.is_le else "classic-model"
+        identity = f"F0:F1:F2:F3:F5:{list(MODELS).index(name):02X}"
+        super().__init__(logs, model=name, address=identity, **settings)
+
+    @property
+    def advertised_address(self) -> str:
+        return self._advertised
+
+    async def start(self) -> None:
+        await super().start()
+        self._advertised = self.address
+        if self.model.address == "private":
+            self.address = self._settings["address"]
+
+    async def send(self, *reports: bytes) -> None:
+        """Send input reports, each with its number and without a checksum."""
+        await self._call("send", reports=[report.hex() for report in reports])
+
+    async def press(self, name: str) -> None:
+        button, index, value = self.model.button
+        assert name == button
+        await self.send(self.model.reports[0].having(index, value))
+
+    async def release(self, name: str) -> None:
+        assert name == self.model.button[0]
+        await self.send(self.model.reports[0].at_rest())
+
+    async def wake_and_send(self, reports: Iterable[bytes]) -> None:
+        """Reconnect over LE, and send these reports as soon as the link is encrypted."""
+        await self._call("wake_and_send", reports=[report.hex() for report in reports])
+
+    async def forget_host(self) -> None:
+        """Delete the keys, as the pairing button does. The controller has to be asleep."""
+        await self._call("forget_host")

@@ -23,7 +23,7 @@ _CRC_SEED, _CRC_OFFSET = 0xA1, 74
 
 # The real gamepad sends hundreds of reports per second, which would keep an emulated machine busy.
 # Two per second are enough for the kernel to learn the axes at rest.
-_STREAM_SECONDS = 0.5
+STREAM_SECONDS = 0.5
 
 
 class DualSensePeer(ClassicHidPeer):
@@ -80,7 +80,7 @@ class DualSensePeer(ClassicHidPeer):
 
     async def _stream(self) -> None:
         while True:
-            await asyncio.sleep(_STREAM_SECONDS)
+            await asyncio.sleep(STREAM_SECONDS)
             if self.hid.l2cap_intr_channel:
                 with contextlib.suppress(Exception):
                     self.report()

@@ -45,9 +45,12 @@ def make(kind: str, settings: dict[str, object], channel: Channel) -> Peer:
     from harness.bluetooth.controllers.headphones import HeadphonesPeer
     from harness.bluetooth.controllers.keyboard import KeyboardPeer, OldKeyboardPeer
     from harness.bluetooth.controllers.misbehaving import IntruderPeer, SlowPadPeer
+    from harness.bluetooth.controllers.modelled import ClassicModelPeer, LeModelPeer
     from harness.bluetooth.controllers.remote import RemotePeer
 
     kinds: dict[str, type[Peer]] = {
+        "classic-model": ClassicModelPeer,
+        "le-model": LeModelPeer,
         "crowd": CrowdPeer,
         "dualsense": DualSensePeer,
         "headphones": HeadphonesPeer,
@@ -93,7 +96,8 @@ def main() -> None:
 
     import harness.bluetooth.controllers.headphones
     import harness.bluetooth.controllers.keyboard
-    import harness.bluetooth.controllers.misbehaving  # noqa: F401 -- imported here once for all forked processes
+    import harness.bluetooth.controllers.misbehaving
+    import harness.bluetooth.controllers.modelled  # noqa: F401 -- imported here once for all forked processes
 
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # the kernel reaps the children
     server = socket.socket(socket.AF_UNIX)

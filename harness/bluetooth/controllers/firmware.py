@@ -1,0 +1,134 @@
+"""What the models have to answer so that their kernel drivers accept them."""
+
+from __future__ import annotations
+
+import struct
+import zlib
+from typing import Any
+
+from harness.bluetooth.controllers import layout
+from harness.bluetooth.controllers.models import Model
+from harness.bluetooth.controllers.reports import SWITCH_CENTRE
+
+
+class Firmware:
+    """That of a device which its descriptor describes completely.
+
+    streams: it repeats its state all the time. is_silent: it sends no state now.
+    """
+
+    streams = is_silent = False
+
+    def __init__(self, model: Model) -> None:
+        self.model = model
+
+    def descriptor(self) -> bytes:
+        """Return the report descriptor."""
+        return layout.descriptor(self.model.reports)
+
+    def connected(self, address: str) -> None:
+        """Begin a connection, in which the device has this address."""
+
+    def signed(self, report: bytes) -> bytes:
+        """Return an input report with its checksum."""
+        return report
+
+    def feature(self, number: int, report_type: int) -> bytes | None:
+        """Return a feature report without its number, if the device has it."""
+        return None
+
+    def answer(self, output: bytes) -> bytes | None:
+        """Return the input report that answers an output report, if there is one."""
+        return None
+
+
+class PlayStation(Firmware):
+    """hid-tools has the descriptors and the feature reports."""
+
+    streams = True
+    _DUALSENSE, _INPUT_HEADER = 0x0CE6, b"\xa1"
+
+    def __init__(self, model: Model) -> None:
+        from hidtools.device import sony_gamepad as sony
+
+        super().__init__(model)
+        is_new = model.ids[1] == self._DUALSENSE
+        self._pad: Any = sony.PS5ControllerBluetooth() if is_new else sony.PS4ControllerBluetooth()
+
+    def descriptor(self) -> bytes:
+        return bytes(self._pad.report_descriptor)
+
+    def connected(self, address: str) -> None:
+        self._pad.uniq = address.lower()
+
+    def signed(self, report: bytes) -> bytes:
+        return report + struct.pack("<I", zlib.crc32(self._INPUT_HEADER + report))
+
+    def feature(self, number: int, report_type: int) -> bytes | None:
+        error, data = self._pad.get_report(None, number, report_type)
+        return None if error else bytes(data[1:])
+
+
+class Switch(Firmware):
+    """The subcommands of drivers/hid/hid-nintendo.c. Full reports begin when it asks for them."""
+
+    streams = True
+    _COMMAND, _RUMBLE, _REPLY, _SIZE = 0x01, 0x10, 0x21, 48
+    _DEVICE_INFO, _REPORT_MODE, _READ_FLASH, _ACKNOWLEDGED = 0x02, 0x03, 0x10, 0x80
+    _TYPES = {0x2007: 2, 0x2009: 3}  # noqa: RUF012
+    # A stick's centre and its travel in each direction. Offsets and scales of the motion sensor.
+    _STICK = (SWITCH_CENTRE | SWITCH_CENTRE << 12).to_bytes(3, "little") * 3
+    _MOTION = struct.pack("<12h", *[0] * 3, *[16384] * 3, *[0] * 3, *[13371] * 3)
+    _FLASH = {0x603D: _STICK, 0x6046: _STICK, 0x6020: _MOTION}  # noqa: RUF012
+
+    def descriptor(self) -> bytes:
+        inputs = dict.fromkeys((self._REPLY, self.model.reports[0].number), self._SIZE)
+        return layout.vendor_descriptor(
+            inputs, {self._COMMAND: self._SIZE, self._RUMBLE: self._SIZE}
+        )
+
+    def connected(self, address: str) -> None:
+        self._address, self.is_silent = bytes.fromhex(address.replace(":", "")), True
+
+    def answer(self, output: bytes) -> bytes | None:
+        if output[0] != self._COMMAND:
+            return None
+        command, arguments, data = output[10], output[11:], b""
+        if command == self._DEVICE_INFO:
+            data = bytes([4, 0, self._TYPES[self.model.ids[1]], 2]) + self._address
+        elif command == self._READ_FLASH:
+            start, size = struct.unpack_from("<IB", arguments)
+            data = arguments[:5] + self._FLASH.get(start, b"").ljust(size, b"\xff")[:size]
+        elif command == self._REPORT_MODE:
+            self.is_silent = False
+        state = self.model.reports[0].at_rest()[1:13]
+        reply = bytes([self._REPLY, *state, self._ACKNOWLEDGED, command, *data])
+        return reply.ljust(1 + self._SIZE, b"\0")
+
+
+class Wii(Firmware):
+    """The requests of drivers/hid/hid-wiimote-core.c, to a remote without an extension."""
+
+    _STATUS, _WRITE, _READ, _CAMERA = 0x15, 0x16, 0x17, 0xB0
+    _STATUS_REPLY, _READ_REPLY, _RESULT = 0x20, 0x21, 0x22
+    _NOTHING_THERE, _BATTERY = 7, 0xC0
+
+    def descriptor(self) -> bytes:
+        inputs = {self._STATUS_REPLY: 6, self._READ_REPLY: 21, self._RESULT: 4, 0x33: 17}
+        return layout.vendor_descriptor(inputs, dict.fromkeys(range(0x10, 0x1B), 21))
+
+    def answer(self, output: bytes) -> bytes | None:
+        if output[0] == self._STATUS:
+            return bytes([self._STATUS_REPLY, 0, 0, 0, 0, 0, self._BATTERY])
+        if output[0] == self._WRITE:
+            error = 0 if output[2] == self._CAMERA else self._NOTHING_THERE
+            return bytes([self._RESULT, 0, 0, self._WRITE, error])
+        if output[0] == self._READ:
+            return bytes([self._READ_REPLY, 0, 0, self._NOTHING_THERE, *output[3:5]]) + bytes(16)
+        return None
+
+
+def firmware_of(model: Model) -> Firmware:
+    """Return new firmware for a model."""
+    kinds = {"playstation": PlayStation, "nintendo": Switch, "wiimote": Wii}
+    return kinds.get(model.driver, Firmware)(model)

@@ -1,0 +1,141 @@
+"""The layout of HID reports as data. It gives the report descriptor, and the reports to send.
+
+The items of a descriptor are those of the HID specification 1.11, section 6.2.2, and the usages
+those of the HID Usage Tables 1.5.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+
+DESKTOP, SIMULATION, KEYBOARD, BUTTON, CONSUMER, VENDOR = 0x01, 0x02, 0x07, 0x09, 0x0C, 0xFF00
+
+_INPUT, _OUTPUT, _COLLECTION, _END = 0x80, 0x90, 0xA0, b"\xc0"
+_PAGE, _LOW, _HIGH, _SIZE, _ID, _COUNT, _USAGE = 0x04, 0x14, 0x24, 0x74, 0x84, 0x94, 0x08
+_FIRST_USAGE, _LAST_USAGE = 0x18, 0x28
+_ARRAY, _CONSTANT, _VARIABLE, _HAS_NULL = 0x00, 0x01, 0x02, 0x40
+_APPLICATION = 0x01
+_HAT_SWITCH = 0x39
+
+
+@dataclass(frozen=True)
+class Field:
+    """Some bits of a report: their value at rest, the others to try, and their descriptor items."""
+
+    bits: int
+    rest: int = 0
+    values: tuple[int, ...] = ()
+    items: bytes = b""
+
+
+@dataclass(frozen=True)
+class Report:
+    """An input report. `application` is the usage page and the usage of its collection."""
+
+    number: int
+    fields: tuple[Field, ...]
+    application: tuple[int, int] = (VENDOR, 0x01)
+
+    def at_rest(self) -> bytes:
+        """Return the report with its number, while nothing is touched."""
+        return self.having(0, self.fields[0].rest)
+
+    def having(self, index: int, value: int) -> bytes:
+        """Return the report with its number, in which only one field is not at rest."""
+        packed = offset = 0
+        for position, field in enumerate(self.fields):
+            packed |= (value if position == index else field.rest) << offset
+            offset += field.bits
+        return bytes([self.number]) + packed.to_bytes(offset // 8, "little")
+
+    def each_control(self) -> Iterator[bytes]:
+        """Yield one report for each button, each direction of a hat, and each end of an axis."""
+        for index, field in enumerate(self.fields):
+            yield from (self.having(index, value) for value in field.values)
+
+
+def buttons(page: int, usages: Iterable[int]) -> Field:
+    """One bit for each usage."""
+    usages = tuple(usages)
+    items = _variables(page, usages, 1, 0, 1) + _item(_INPUT, _VARIABLE)
+    return Field(len(usages), 0, tuple(1 << bit for bit in range(len(usages))), items)
+
+
+def axis(page: int, usage: int, bits: int, rest: int = 0, low: int = 0) -> Field:
+    """An axis that ends at the largest number of its bits."""
+    high = (1 << bits) - 1
+    items = _variables(page, (usage,), bits, low, high) + _item(_INPUT, _VARIABLE)
+    return Field(bits, rest, tuple(end for end in (low, high) if end != rest), items)
+
+
+def hat(north: int) -> Field:
+    """A d-pad of four bits, whose eight directions begin at 0 or 1. It rests outside of them."""
+    items = _variables(DESKTOP, (_HAT_SWITCH,), 4, north, north + 7)
+    directions = tuple(range(north, north + 8))
+    return Field(4, 0 if north else 8, directions, items + _item(_INPUT, _VARIABLE | _HAS_NULL))
+
+
+def keys(page: int, usages: Iterable[int], bits: int, slots: int = 1) -> Field:
+    """A list of the keys that are down. It can have every usage up to the largest of `usages`."""
+    usages = tuple(usages)
+    parts = (
+        *((_PAGE, page), (_FIRST_USAGE, 0), (_LAST_USAGE, max(usages))),
+        *((_LOW, 0), (_HIGH, max(usages)), (_SIZE, bits), (_COUNT, slots), (_INPUT, _ARRAY)),
+    )
+    return Field(bits * slots, 0, usages, _items(*parts))
+
+
+def padding(bits: int, value: int = 0) -> Field:
+    """Bits that never change."""
+    return Field(bits, value, (), _items((_SIZE, bits), (_COUNT, 1), (_INPUT, _CONSTANT)))
+
+
+def flags(bits: int, used: Iterable[int]) -> Field:
+    """Buttons that only a vendor's driver knows."""
+    return Field(bits, 0, tuple(1 << bit for bit in used))
+
+
+def descriptor(reports: Sequence[Report]) -> bytes:
+    """Return the report descriptor, with a collection for each report."""
+    return b"".join(
+        _collection(
+            report.application, _item(_ID, report.number), *(f.items for f in report.fields)
+        )
+        for report in reports
+    )
+
+
+def vendor_descriptor(inputs: dict[int, int], outputs: dict[int, int]) -> bytes:
+    """Return a gamepad's descriptor that only tells the number of bytes in each report."""
+    reports = [
+        _items((_ID, number), (_USAGE, 1), (_COUNT, size), (kind, _VARIABLE))
+        for kind, sizes in ((_INPUT, inputs), (_OUTPUT, outputs))
+        for number, size in sizes.items()
+    ]
+    common = _items((_PAGE, VENDOR), (_LOW, 0), (_HIGH, 0xFF), (_SIZE, 8))
+    return _collection((DESKTOP, 0x05), common, *reports)
+
+
+def _collection(application: tuple[int, int], *content: bytes) -> bytes:
+    page, usage = application
+    start = _items((_PAGE, page), (_USAGE, usage), (_COLLECTION, _APPLICATION))
+    return start + b"".join(content) + _END
+
+
+def _variables(page: int, usages: Sequence[int], bits: int, low: int, high: int) -> bytes:
+    named = ((_USAGE, usage) for usage in usages)
+    return _items(
+        (_PAGE, page), *named, (_LOW, low), (_HIGH, high), (_SIZE, bits), (_COUNT, len(usages))
+    )
+
+
+def _items(*parts: tuple[int, int]) -> bytes:
+    return b"".join(_item(tag, value) for tag, value in parts)
+
+
+def _item(tag: int, value: int) -> bytes:
+    """Return a short item. The ends of a logical range are signed."""
+    bits = value.bit_length() + (tag in (_LOW, _HIGH))
+    code, size = next(each for each in ((1, 1), (2, 2), (3, 4)) if bits <= 8 * each[1])
+    return bytes([tag | code]) + value.to_bytes(size, "little")

@@ -1,0 +1,201 @@
+"""The base class of the emulated LE input devices: advertising, and HID over GATT (HOGP 1.1)."""
+
+from __future__ import annotations
+
+import asyncio
+import struct
+from collections.abc import Iterable
+from typing import Any
+
+from bumble.core import AdvertisingData
+from bumble.device import Device
+from bumble.gatt import (
+    GATT_BATTERY_LEVEL_CHARACTERISTIC,
+    GATT_BATTERY_SERVICE,
+    GATT_DEVICE_INFORMATION_SERVICE,
+    GATT_HID_CONTROL_POINT_CHARACTERISTIC,
+    GATT_HID_INFORMATION_CHARACTERISTIC,
+    GATT_HUMAN_INTERFACE_DEVICE_SERVICE,
+    GATT_PNP_ID_CHARACTERISTIC,
+    GATT_PROTOCOL_MODE_CHARACTERISTIC,
+    GATT_REPORT_CHARACTERISTIC,
+    GATT_REPORT_MAP_CHARACTERISTIC,
+    GATT_REPORT_REFERENCE_DESCRIPTOR,
+    Characteristic,
+    Descriptor,
+    Service,
+)
+from bumble.hci import Address, HCI_Error, OwnAddressType
+
+from harness.bluetooth.controllers.peer import Peer, RefusedError
+
+USB_VENDOR_IDS = 0x02
+# bcdHID 1.11, no country, remote wake and normally connectable.
+HID_INFORMATION = bytes([0x11, 0x01, 0x00, 0x03])
+REPORT_PROTOCOL = bytes([0x01])
+LE_LIMITED_NO_BREDR = bytes([0x05])
+
+# Time for the host to receive an advertisement and connect, even on an emulated machine.
+_ADVERTISING_SECONDS = 5.0
+
+_READ, _WRITE = Characteristic.Properties.READ, Characteristic.Properties.WRITE
+_NOTIFY = Characteristic.Properties.NOTIFY
+_BLIND_WRITE = Characteristic.Properties.WRITE_WITHOUT_RESPONSE
+_READABLE, _WRITABLE = Characteristic.READABLE, Characteristic.WRITEABLE
+_INPUT_REPORT = 0x01
+
+
+class LeHidPeer(Peer):
+    """An input device with the settings name, address and battery. Subclasses send the reports."""
+
+    appearance: int
+    vendor_product_version: tuple[int, int, int]
+    address_type = OwnAddressType.RANDOM
+
+    def make(self, source: Any, sink: Any) -> Any:
+        device = Device.with_hci(
+            self.settings["name"], Address(self.settings["address"]), source, sink
+        )
+        self.bonded = False
+        self.lost_keys = False
+        self.advertising: asyncio.Task[None] | None = None
+        self.reports = {report[0]: _report(report[0], report[1:]) for report in self.at_rest()}
+        next(iter(self.reports.values())).on("subscription", self._subscribed)
+        device.add_services(self._services())
+        device.advertising_data = bytes(self._advertisement())
+        return device
+
+    def address(self) -> str:
+        is_public = self.address_type == OwnAddressType.PUBLIC
+        address = self.device.public_address if is_public else self.device.random_address
+        return str(address).split("/")[0].upper()
+
+    def descriptor(self) -> bytes:
+        """Return the HID report descriptor."""
+        raise NotImplementedError
+
+    def at_rest(self) -> Iterable[bytes]:
+        """Return each input report with its number, while nothing is touched."""
+        raise NotImplementedError
+
+    # -- commands
+
+    async def advertise(self) -> None:
+        await self.hide()
+        if self.lost_keys or not self.link:
+            self.advertising = asyncio.create_task(self._advertise())
+
+    # A bonded remote that wakes advertises, and the host connects.
+    wake = advertise
+
+    async def hide(self) -> None:
+        if self.advertising:
+            self.advertising.cancel()
+            await asyncio.gather(self.advertising, return_exceptions=True)
+            self.advertising = None
+        await self._stop_advertising()
+
+    async def _stop_advertising(self) -> None:
+        try:
+            await self.device.stop_advertising()
+        except HCI_Error:
+            # A connection has stopped it already: COMMAND_DISALLOWED. bumble 0.0.236 overlooks that if
+            # the host connects before AdvertisingSet.start has returned, and then never starts again.
+            self.device.legacy_advertising_set.enabled = False
+            await self.device.stop_advertising()
+
+    async def _advertise(self) -> None:
+        """Start advertising repeatedly, because btvirt delivers only one packet for each start."""
+        while self.lost_keys or not self.link:
+            if not self.link:
+                await self._stop_advertising()
+                await self.device.start_advertising(own_address_type=self.address_type)
+            await asyncio.sleep(_ADVERTISING_SECONDS)
+
+    async def lose_keys(self) -> None:
+        await self.device.keystore.delete_all()
+        self.bonded, self.lost_keys = False, True
+        await self.advertise()
+
+    async def ask_for_interval(self, shortest: float, longest: float) -> None:
+        units = (int(shortest / 1.25), int(longest / 1.25))
+        await self.device.l2cap_channel_manager.update_connection_parameters(
+            self.link, *units, 0, 400
+        )
+
+    # -- the connection
+
+    def on_connected(self) -> None:
+        self.link.on("connection_encryption_change", self._encrypted)
+
+    def _subscribed(self, _link: Any, notify: bool, _indicate: bool) -> None:
+        self.bonded = self.bonded or notify
+        self.lost_keys = self.lost_keys and not notify
+        self.emit(event="usable", usable=notify)
+
+    def _encrypted(self) -> None:
+        # The subscriptions of a bonded host persist (Core, Vol 3 Part G 3.3.3.3), so bluetoothd does
+        # not write them again.
+        if self.bonded:
+            self.emit(event="usable", usable=True)
+
+    async def notify(self, report: bytes) -> None:
+        """Send an input report, which begins with its number."""
+        if not self.link:
+            raise RefusedError("no host is connected")
+        # force=True, because bumble forgets the subscriptions at a disconnection; see _encrypted.
+        characteristic = self.reports[report[0]]
+        await self.device.notify_subscriber(self.link, characteristic, report[1:], force=True)
+
+    # -- services and advertisement
+
+    def _services(self) -> list[Service]:
+        ids = struct.pack("<BHHH", USB_VENDOR_IDS, *self.vendor_product_version)
+        battery = bytes([self.settings["battery"]])
+        level = Characteristic(
+            GATT_BATTERY_LEVEL_CHARACTERISTIC, _READ | _NOTIFY, _READABLE, battery
+        )
+        return [
+            Service(GATT_DEVICE_INFORMATION_SERVICE, [_constant(GATT_PNP_ID_CHARACTERISTIC, ids)]),
+            Service(
+                GATT_HUMAN_INTERFACE_DEVICE_SERVICE,
+                [
+                    _constant(GATT_PROTOCOL_MODE_CHARACTERISTIC, REPORT_PROTOCOL),
+                    _constant(GATT_HID_INFORMATION_CHARACTERISTIC, HID_INFORMATION),
+                    _constant(GATT_REPORT_MAP_CHARACTERISTIC, self.descriptor()),
+                    Characteristic(
+                        GATT_HID_CONTROL_POINT_CHARACTERISTIC, _BLIND_WRITE, _WRITABLE, bytes(1)
+                    ),
+                    *self.reports.values(),
+                ],
+            ),
+            Service(GATT_BATTERY_SERVICE, [level]),
+        ]
+
+    def _advertisement(self) -> AdvertisingData:
+        hid = bytes(GATT_HUMAN_INTERFACE_DEVICE_SERVICE)
+        return AdvertisingData(
+            [
+                (AdvertisingData.FLAGS, LE_LIMITED_NO_BREDR),
+                (AdvertisingData.COMPLETE_LOCAL_NAME, self.settings["name"].encode()),
+                (AdvertisingData.INCOMPLETE_LIST_OF_16_BIT_SERVICE_CLASS_UUIDS, hid),
+                (AdvertisingData.APPEARANCE, self.appearance.to_bytes(2, "little")),
+            ]
+        )
+
+
+def _constant(uuid: Any, value: bytes) -> Characteristic[bytes]:
+    return Characteristic(uuid, _READ, _READABLE, value)
+
+
+def _report(number: int, value: bytes) -> Characteristic[bytes]:
+    reference = Descriptor(
+        GATT_REPORT_REFERENCE_DESCRIPTOR, _READABLE, bytes([number, _INPUT_REPORT])
+    )
+    return Characteristic(
+        GATT_REPORT_CHARACTERISTIC,
+        _READ | _WRITE | _NOTIFY,
+        _READABLE | _WRITABLE,
+        value,
+        [reference],
+    )

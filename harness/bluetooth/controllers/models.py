@@ -1,0 +1,226 @@
+"""The emulated models of controllers that people own. docs/controllers.md is generated from them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import IntEnum
+from typing import Literal
+
+from harness.bluetooth.controllers import reports
+from harness.bluetooth.controllers.layout import Report
+
+# Class of device (BR/EDR) and appearance (LE), from the Assigned Numbers, 2.8 and 2.6.
+_GAMEPAD_CLASS, _JOYSTICK_CLASS = 0x002508, 0x002504
+_GAMEPAD, _KEYBOARD, _REMOTE_CONTROL = 0x03C4, 0x03C1, 0x0180
+_PID_CODES = 0x1209  # a vendor number that no driver of the kernel claims
+
+
+class Sleep(IntEnum):
+    """How a device ends its connection, as the HCI error code that the host's radio reports."""
+
+    FALLS_SILENT = 0x08
+    DISCONNECTS = 0x13
+    POWERS_OFF = 0x15
+
+
+@dataclass(frozen=True, kw_only=True)
+class Model:
+    """One model.
+
+    name: the name on the air. ids: vendor, product and version. kind: the class of device, or the
+    appearance. address: its type, for LE. waits: the host has to open HID after the pairing.
+    driver: the kernel's. input_nodes, mirrors: how many the kernel creates and a pod gets.
+    input_class: one of its classes. button: what the tests press, with the index of its field in
+    the first report and the value. advice: what its owner has to know.
+    """
+
+    title: str
+    name: str
+    ids: tuple[int, int, int]
+    kind: int
+    address: Literal["public", "static", "private"] | None = None
+    waits: bool = False
+    sleep: Sleep = Sleep.POWERS_OFF
+    driver: str = "hid-generic"
+    reports: tuple[Report, ...]
+    input_nodes: int = 1
+    mirrors: int = 0
+    input_class: str = "joystick"
+    button: tuple[str, int, int] = ("BTN_SOUTH", 0, 1)
+    advice: str
+
+    @property
+    def is_le(self) -> bool:
+        """Whether it uses Bluetooth Low Energy."""
+        return self.address is not None
+
+
+_XBOX_PAIRING = "Switch it on, and hold the button beside the USB port until the logo flashes fast."
+_SWITCH = (
+    "It [needs a radio whose name starts with `Nintendo`](troubleshooting.md). The node needs Linux"
+    " 5.16."
+)
+
+MODELS = {
+    "dualsense": Model(
+        title="Sony DualSense",
+        name="DualSense Wireless Controller",
+        ids=(0x054C, 0x0CE6, 0x0100),
+        kind=_GAMEPAD_CLASS,
+        driver="playstation",
+        reports=reports.DUALSENSE,
+        input_nodes=3,
+        button=("BTN_SOUTH", 9, 2),
+        advice="Hold Create and PS until the light flashes. The node needs Linux 5.12.",
+    ),
+    "dualshock": Model(
+        title="Sony DualShock 4",
+        name="Wireless Controller",
+        ids=(0x054C, 0x05C4, 0x0100),
+        kind=_GAMEPAD_CLASS,
+        driver="playstation",
+        reports=reports.DUALSHOCK,
+        input_nodes=3,
+        button=("BTN_SOUTH", 6, 2),
+        advice="Hold Share and PS until the light flashes.",
+    ),
+    "xbox-series": Model(
+        title="Xbox Series X|S",
+        name="Xbox Wireless Controller",
+        ids=(0x045E, 0x0B13, 0x0517),
+        kind=_GAMEPAD,
+        address="public",
+        driver="microsoft",
+        reports=reports.XBOX_SERIES,
+        advice=_XBOX_PAIRING,
+    ),
+    "xbox-elite": Model(
+        title="Xbox Elite Series 2",
+        name="Xbox Wireless Controller",
+        ids=(0x045E, 0x0B22, 0x0517),
+        kind=_GAMEPAD,
+        address="public",
+        driver="microsoft",
+        reports=reports.XBOX_ELITE,
+        mirrors=2,
+        advice=f"{_XBOX_PAIRING} Keys that it sends in place of its paddles have their own node.",
+    ),
+    "xbox-one-s": Model(
+        title="Xbox One S, firmware 3 or 4",
+        name="Xbox Wireless Controller",
+        ids=(0x045E, 0x02FD, 0x0903),
+        kind=_GAMEPAD_CLASS,
+        waits=True,
+        driver="microsoft",
+        reports=reports.XBOX_ONE_S,
+        advice=f"{_XBOX_PAIRING} With firmware 5 it uses LE, and has to be paired again.",
+    ),
+    "switch-pro": Model(
+        title="Nintendo Switch Pro",
+        name="Pro Controller",
+        ids=(0x057E, 0x2009, 0x0001),
+        kind=_GAMEPAD_CLASS,
+        waits=True,
+        sleep=Sleep.DISCONNECTS,
+        driver="nintendo",
+        reports=reports.SWITCH_PRO,
+        input_nodes=2,
+        button=("BTN_SOUTH", 2, 4),
+        advice=f"Hold the small button beside the USB port until the lights run. {_SWITCH}",
+    ),
+    "joy-con": Model(
+        title="Nintendo Joy-Con (R)",
+        name="Joy-Con (R)",
+        ids=(0x057E, 0x2007, 0x0001),
+        kind=_GAMEPAD_CLASS,
+        waits=True,
+        sleep=Sleep.DISCONNECTS,
+        driver="nintendo",
+        reports=reports.RIGHT_JOY_CON,
+        input_nodes=2,
+        button=("BTN_SOUTH", 2, 4),
+        advice=f"Hold the button between SL and SR. {_SWITCH} Two Joy-Cons stay two devices.",
+    ),
+    "8bitdo": Model(
+        title="8BitDo in X-input mode",
+        name="8BitDo SN30 Pro+",
+        ids=(0x045E, 0x02E0, 0x0903),
+        kind=_GAMEPAD_CLASS,
+        sleep=Sleep.FALLS_SILENT,
+        driver="microsoft",
+        reports=reports.X_INPUT,
+        advice="Switch it on with X and Start, and hold its pair button. Each mode is another device.",
+    ),
+    "stadia": Model(
+        title="Google Stadia",
+        name="StadiaABCD-1234",
+        ids=(0x18D1, 0x9400, 0x0100),
+        kind=_GAMEPAD,
+        address="static",
+        sleep=Sleep.DISCONNECTS,
+        reports=reports.STADIA,
+        mirrors=2,
+        advice=(
+            "It needs Google's Bluetooth firmware. Hold Y and the Stadia button until the light"
+            " pulses orange. The volume keys of a headset have their own node."
+        ),
+    ),
+    "wii": Model(
+        title="Wii Remote",
+        name="Nintendo RVL-CNT-01",
+        ids=(0x057E, 0x0306, 0x8600),
+        kind=_JOYSTICK_CLASS,
+        waits=True,
+        driver="wiimote",
+        reports=reports.WII,
+        input_nodes=3,
+        input_class="key",
+        button=("BTN_SOUTH", 0, 1 << 11),
+        advice=(
+            "Press the red button under the battery cover, not 1 and 2. The class `gamepad` does not"
+            " select it. Plug an extension in before the pod starts."
+        ),
+    ),
+    "keyboard": Model(
+        title="A keyboard",
+        name="Keyboard",
+        ids=(_PID_CODES, 0x0003, 0x0100),
+        kind=_KEYBOARD,
+        address="private",
+        sleep=Sleep.FALLS_SILENT,
+        reports=(reports.TYPING, reports.MEDIA),
+        input_class="keyboard",
+        button=("KEY_ENTER", 2, reports.KEY_ENTER),
+        advice="Its address changes until it is paired. [Keyboards](keyboards.md) has more.",
+    ),
+    "tv-remote": Model(
+        title="A TV remote",
+        name="TV Remote",
+        ids=(_PID_CODES, 0x0004, 0x0100),
+        kind=_REMOTE_CONTROL,
+        address="public",
+        sleep=Sleep.FALLS_SILENT,
+        reports=(reports.ARROWS, reports.MEDIA),
+        input_class="key",
+        button=("KEY_ENTER", 0, reports.KEY_ENTER),
+        advice=(
+            "If it does not announce itself as a keyboard, [the key that wakes it can be"
+            " lost](keyboards.md#after-a-sleep)."
+        ),
+    ),
+    "scanner": Model(
+        title="A barcode scanner",
+        name="Scanner",
+        ids=(_PID_CODES, 0x0005, 0x0100),
+        kind=_KEYBOARD,
+        address="static",
+        sleep=Sleep.DISCONNECTS,
+        reports=(reports.TYPING,),
+        input_class="keyboard",
+        button=("KEY_ENTER", 2, reports.KEY_ENTER),
+        advice=(
+            "Put it into its keyboard mode (HID). [The code that wakes it arrives"
+            " whole](keyboards.md#after-a-sleep)."
+        ),
+    ),
+}

@@ -1,0 +1,112 @@
+"""The input reports of each model, written from the sources that each section names."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from harness.bluetooth.controllers.layout import (
+    BUTTON,
+    CONSUMER,
+    DESKTOP,
+    KEYBOARD,
+    SIMULATION,
+    Field,
+    Report,
+    axis,
+    buttons,
+    flags,
+    hat,
+    keys,
+    padding,
+)
+
+_GAMEPAD, _KEYBOARD, _CONTROLS = (DESKTOP, 0x05), (DESKTOP, 0x06), (CONSUMER, 0x01)
+_SYSTEM = (DESKTOP, 0x80)
+_X, _Y, _Z, _RX, _RY, _RZ = range(0x30, 0x36)
+_GAS, _BRAKE = 0xC4, 0xC5
+_RECORD, _PLAY, _MUTE, _LOUDER, _QUIETER, _HOME, _BACK = 0xB2, 0xCD, 0xE2, 0xE9, 0xEA, 0x223, 0x224
+_MAIN_MENU = 0x85
+
+# -- keyboards and remotes
+
+KEY_A, KEY_ENTER = 0x04, 0x28
+_KEYS = (buttons(KEYBOARD, range(0xE0, 0xE8)), padding(8), keys(KEYBOARD, range(KEY_A, 0x66), 8, 6))
+TYPING = Report(1, _KEYS, _KEYBOARD)
+MEDIA = Report(2, (keys(CONSUMER, (_PLAY, _MUTE, _LOUDER, _QUIETER, _HOME, _BACK), 16),), _CONTROLS)
+ARROWS = Report(1, (keys(KEYBOARD, (KEY_ENTER, *range(0x4F, 0x53)), 8, 3),), _KEYBOARD)
+
+# -- Xbox and Stadia: the event codes that SDL lists for them in test/testevdev.c
+
+_XBOX_STICKS = tuple(axis(DESKTOP, usage, 16, 0x8000) for usage in (_X, _Y, _Z, _RZ))
+_XBOX = (
+    *(buttons(BUTTON, range(1, 16)), padding(1), *_XBOX_STICKS),
+    *(axis(SIMULATION, _BRAKE, 10), padding(6), axis(SIMULATION, _GAS, 10), padding(6)),
+    *(hat(1), padding(4)),
+)
+XBOX_SERIES = (Report(1, (*_XBOX, buttons(CONSUMER, [_RECORD]), padding(7)), _GAMEPAD),)
+# It can send keys in place of its paddles, and hid-microsoft makes one node of both reports.
+XBOX_ELITE = (*XBOX_SERIES, Report(5, _KEYS, _KEYBOARD))
+XBOX_ONE_S = (
+    Report(1, (*_XBOX, buttons(CONSUMER, [_BACK]), padding(7)), _GAMEPAD),
+    Report(2, (buttons(CONSUMER, [_HOME]), padding(7)), _CONTROLS),
+)
+_X_INPUT = (
+    *(buttons(BUTTON, range(1, 11)), padding(6)),
+    *(axis(DESKTOP, usage, 16, 0x8000) for usage in (_X, _Y, _RX, _RY)),
+    *(axis(DESKTOP, _Z, 10), padding(6), axis(DESKTOP, _RZ, 10), padding(6), hat(1), padding(4)),
+)
+X_INPUT = (
+    Report(1, _X_INPUT, _GAMEPAD),
+    Report(2, (buttons(DESKTOP, [_MAIN_MENU]), padding(7)), _SYSTEM),
+)
+_STADIA = (
+    *(buttons(BUTTON, (1, 2, 4, 5, 7, 8, 11, 12, 13, 14, 15, 17, 18, 19, 20)), padding(1)),
+    *(hat(0), padding(4), *(axis(DESKTOP, usage, 8, 0x80, 1) for usage in (_X, _Y, _Z, _RZ))),
+    *(axis(SIMULATION, _BRAKE, 8), axis(SIMULATION, _GAS, 8)),
+    *(buttons(CONSUMER, (_LOUDER, _QUIETER, _PLAY)), padding(5)),
+)
+STADIA = (Report(3, _STADIA, _GAMEPAD),)
+
+# -- Sony: the structures of drivers/hid/hid-playstation.c
+
+_STICK, _TRIGGER, _SENSOR = Field(8, 0x80, (0, 0xFF)), Field(8, 0, (0xFF,)), Field(16, 0, (0x2000,))
+_NO_FINGER, _FINGER, _OTHER_FINGER = 0x80, 1 | 100 << 8 | 200 << 20, 2 | 900 << 8 | 700 << 20
+_TOUCH = Field(
+    64, _NO_FINGER | _NO_FINGER << 32, (_FINGER | _NO_FINGER << 32, _FINGER | _OTHER_FINGER << 32)
+)
+_BATTERY = Field(8, 5)
+# The checksum of four bytes follows.
+_DUALSENSE = (
+    *(Field(8), *[_STICK] * 4, *[_TRIGGER] * 2, Field(8), hat(0), flags(28, range(14)), Field(32)),
+    *(*[_SENSOR] * 6, Field(40), _TOUCH, Field(96), _BATTERY, Field(19 * 8)),
+)
+DUALSENSE = (Report(0x31, _DUALSENSE),)
+_DUALSHOCK = (
+    *(Field(16), *[_STICK] * 4, hat(0), flags(20, range(14)), *[_TRIGGER] * 2, Field(24)),
+    *(*[_SENSOR] * 6, Field(40), _BATTERY, Field(16), Field(8, 1), Field(8), _TOUCH, Field(29 * 8)),
+)
+DUALSHOCK = (Report(0x11, _DUALSHOCK),)
+
+# -- Nintendo Switch: struct joycon_input_report of drivers/hid/hid-nintendo.c
+
+SWITCH_CENTRE = 0x7FF
+_SWITCH_AXIS = Field(12, SWITCH_CENTRE, (0, 2 * SWITCH_CENTRE))
+_NO_AXIS = Field(12)
+
+
+def _switch(used: Iterable[int], left: Field) -> tuple[Report]:
+    full_battery = Field(8, 0x80)
+    controls = (flags(24, used), left, left, _SWITCH_AXIS, _SWITCH_AXIS)
+    # Only the first of the three samples of the motion sensor changes.
+    return (
+        Report(0x30, (Field(8), full_battery, *controls, Field(8), *[_SENSOR] * 6, Field(192))),
+    )
+
+
+SWITCH_PRO = _switch((0, 1, 2, 3, *range(6, 14), *range(16, 20), 22, 23), _SWITCH_AXIS)
+RIGHT_JOY_CON = _switch((*range(8), 9, 10, 12), _NO_AXIS)
+
+# -- Wii Remote: buttons, accelerometer and four points of the camera (drivers/hid/hid-wiimote-core.c)
+
+_WII_BUTTONS = flags(16, (*range(5), *range(8, 13), 15))
+WII = (Report(0x33, (_WII_BUTTONS, *[_STICK] * 3, *[Field(24, 0xFFFFFF, (0x00C864,))] * 4)),)

@@ -1,0 +1,92 @@
+"""Use every control of an emulated model, and read what its input nodes report."""
+
+from __future__ import annotations
+
+import asyncio
+import select
+from collections.abc import AsyncIterator, Iterable
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple, Self
+
+import evdev
+from evdev import ecodes
+
+from harness.bluetooth.controllers import Modelled
+
+_REPEAT = 2
+_SECONDS = 30.0
+
+
+class Event(NamedTuple):
+    """A key or an axis of the node with this name has a new value."""
+
+    node: str
+    type: int
+    code: int
+    value: int
+
+    @property
+    def counts(self) -> bool:
+        """Whether a control has caused it. Key repeats and time stamps depend on the time."""
+        is_key = self.type == ecodes.EV_KEY and self.value != _REPEAT
+        return is_key or self.type == ecodes.EV_ABS
+
+
+class Recording:
+    """Open input nodes, and the `events` that they have reported until the last `read`."""
+
+    def __init__(self, paths: Iterable[str | Path]) -> None:
+        self._nodes = [evdev.InputDevice(str(path)) for path in paths]
+        self.events: list[Event] = []
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for node in self._nodes:
+            node.close()
+
+    def read(self) -> list[Event]:
+        """Add the queued events to `events`, and return them."""
+        before = len(self.events)
+        for node in self._nodes:
+            with suppress(BlockingIOError):
+                while True:
+                    queued = [Event(node.name, e.type, e.code, e.value) for e in node.read()]
+                    assert (ecodes.EV_SYN, ecodes.SYN_DROPPED) not in [e[1:3] for e in queued]
+                    self.events += [event for event in queued if event.counts]
+        return self.events[before:]
+
+    async def wait(self, seconds: float = _SECONDS) -> None:
+        """Wait for a new event. Raises TimeoutError."""
+        async with asyncio.timeout(seconds):
+            while not self.read():
+                await asyncio.to_thread(select.select, self._nodes, [], [], 1)
+
+    def silent(self) -> set[tuple[str, int, int]]:
+        """Return the axes and the buttons that have had no event.
+
+        Keys are left out: a keyboard's descriptor has a range of them, and the device only some.
+        """
+        declared = {
+            (node.name, kind, code)
+            for node in self._nodes
+            for kind, codes in node.capabilities(absinfo=False).items()
+            for code in codes
+            if kind == ecodes.EV_ABS or (kind == ecodes.EV_KEY and code in ecodes.BTN)
+        }
+        return declared - {event[:3] for event in self.events}
+
+
+async def sweep(controller: Modelled, recording: Recording) -> AsyncIterator[None]:
+    """Use each control and let go of it; yield after each. The nodes have to report both."""
+    for report in controller.model.reports:
+        for changed in report.each_control():
+            for sent in (changed, report.at_rest()):
+                await controller.send(sent)
+                try:
+                    await recording.wait()
+                except TimeoutError:
+                    raise AssertionError(f"no event for the report {sent.hex()}") from None
+            yield

@@ -47,3 +47,10 @@ def test_the_emulator_is_only_installed_for_sessions_that_need_it(
     monkeypatch.setattr(Path, "exists", lambda path: False)
     missing = runpy.run_path(str(DEV))["missing_packages"](arguments.split())
     assert ("qemu-user-static" in missing) == installed
+
+
+def test_the_end_of_a_job_that_failed_beside_others_is_printed_last(capsys):
+    stages = [{"bad": ["-c", "echo why; exit 1"], "good": ["-c", "echo fine"]}]
+    with pytest.raises(SystemExit, match="failed: bad"):
+        runpy.run_path(str(DEV))["run_stages"](Path("/bin/sh"), stages)
+    assert capsys.readouterr().out.splitlines()[2:] == ["bad    | why"]

@@ -20,13 +20,13 @@ from draplugin.driver.orphans import OrphanCollector
 from draplugin.driver.slices import sanitize
 from draplugin.driver.sockets import MAX_PATH_BYTES, socket_paths
 from draplugin.parameters import ParameterError, decode
-from draplugin.testing import FakeKubelet, PrepareFailed, Timings, UnprepareFailed
+from draplugin.testing import FakeKubelet, PrepareFailed, UnprepareFailed
 from draplugin.testing.pluginclient import PluginClient
 
 from .builders import DRIVER, NODE, claim_object, claim_path, ref
 from .driver import Fortune, make
 from .scripted import ScriptedServer, json_reply, status
-from .waiting import until
+from .waiting import give_up, until
 
 
 async def test_cdi_file_is_written_again_after_reboot(
@@ -375,15 +375,12 @@ async def test_retry_waits_for_prepare_in_progress(
     arrivals: list[str],
 ) -> None:
     """k/k #119414, #117146."""
-    kubelet.timings = Timings(call=0.2)
     server.set_object(claim_path(ref()), claim_object(ref()))
     driver.gate = asyncio.Event()
     async with make(driver, store, server.api(), kubelet):
         await kubelet.registered(DRIVER)
         for _ in range(3):
-            with pytest.raises(PrepareFailed, match="DEADLINE_EXCEEDED"):
-                await kubelet.prepare(DRIVER, ref())
-        kubelet.timings = Timings()
+            await give_up(kubelet.prepare(DRIVER, ref()), arrivals)
         before = len(arrivals)
         last = asyncio.create_task(kubelet.prepare(DRIVER, ref()))
         await until(lambda: len(arrivals) > before)

@@ -11,12 +11,12 @@ from typing import Any
 import pytest
 from draplugin import Claim, Plugin, Prepared, cdi
 from draplugin.kube import Forbidden
-from draplugin.testing import FakeKubelet, PreparedDevice, PrepareFailed, Timings
+from draplugin.testing import FakeKubelet, PreparedDevice, PrepareFailed
 
 from .builders import DRIVER, NODE, claim_object, claim_path, ref
 from .driver import Fortune, make
 from .scripted import ScriptedServer, status
-from .waiting import until
+from .waiting import give_up, until
 
 
 async def test_prepare_returns_a_cdi_id_and_writes_the_file(
@@ -90,15 +90,12 @@ async def test_a_retry_after_the_timeout_waits_for_the_running_work(
     claim = ref()
     server.set_object(claim_path(claim), claim_object(claim))
     driver.gate = asyncio.Event()
-    timings = Timings(call=0.2)
     async with (
-        FakeKubelet(kubelet_root, timings=timings) as kubelet,
+        FakeKubelet(kubelet_root) as kubelet,
         make(driver, store, server.api(), kubelet),
     ):
         await kubelet.registered(DRIVER)
-        with pytest.raises(PrepareFailed, match="DEADLINE_EXCEEDED"):
-            await kubelet.prepare(DRIVER, claim)
-        kubelet.timings = Timings()
+        await give_up(kubelet.prepare(DRIVER, claim), arrivals)
         retry = asyncio.create_task(kubelet.prepare(DRIVER, claim))
         await until(lambda: arrivals == [claim.uid, claim.uid])
         driver.gate.set()

@@ -57,3 +57,20 @@ def test_a_snapshot_waits_for_udev_until_the_timeout(recorder: Recorder) -> None
     recorder.now = UDEV_TIMEOUT
     recorder.snapshots.set_existing([UNSETTLED])
     assert recorder.snapshots.get(UNSETTLED) == PAD
+
+
+@pytest.mark.parametrize(("known", "early"), [(PAD, PAD), (replace(PAD, name="Other"), None)])
+def test_only_a_known_node_does_not_wait_for_udev(recorder, known, early):
+    recorder.snapshots.set_existing([UNSETTLED])
+    assert recorder.snapshots.get(UNSETTLED, {known.fingerprint}) == early
+    assert recorder.snapshots.get(NODE, {known.fingerprint}) == PAD
+    assert recorder.snapshots.take_changed() == set()
+
+
+def test_a_known_node_that_udev_changes_is_reported_once(recorder, monkeypatch):
+    recorder.snapshots.set_existing([UNSETTLED])
+    recorder.snapshots.get(UNSETTLED, {PAD.fingerprint})
+    remapped = replace(PAD, types={1: (30,)})
+    monkeypatch.setattr(_snapshots, "snapshot_of", lambda *_: remapped)
+    assert recorder.snapshots.get(NODE, {PAD.fingerprint}) == remapped
+    assert [recorder.snapshots.take_changed() for _ in range(2)] == [{NODE.sysfs_path}, set()]

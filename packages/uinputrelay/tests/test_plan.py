@@ -136,3 +136,15 @@ def test_identical_input_nodes_keep_the_mirrors_that_an_earlier_relay_gave_them(
 def test_a_plan_that_was_executed_changes_nothing_more():
     first = planned(LISTED, snapshots=[NEW, MOTION], age=2)
     assert planned(LISTED, first.nodes, [NEW, MOTION], age=3) == first
+
+
+@pytest.mark.parametrize(
+    ("new", "replaced"),
+    [(replace(MOTION, name="Classic Controller"), []), (replace(MOTION, version=1), [MOTION])],
+    ids=["another extension", "a node with the same name"],
+)
+def test_beside_a_node_that_stays_a_new_one_replaces_only_one_of_its_name(new, replaced):
+    both = DesiredState((DesiredPeripheral("AA", None, (DesiredNode(OLD), DesiredNode(MOTION))),))
+    nodes = planned(both, snapshots=[OLD, new], age=2.0).nodes.values()
+    assert [node.snapshot for node in nodes] == [OLD, MOTION, new]
+    assert [node.snapshot for node in nodes if node.replaced] == replaced

@@ -72,6 +72,8 @@ class DesiredPeripheral:
     while the device is connected, False while it sleeps, and None if neither is certain. Its return
     from a sleep causes one wake press (see ``engine._wakepress``). With ``exclusive``, no other
     program on the host receives events of the input nodes, even while no event is forwarded.
+    ``last_disconnection`` is any text that changes with each disconnection, for a device whose
+    input nodes outlive its link. The relay then releases what was held.
     """
 
     address: str
@@ -80,6 +82,7 @@ class DesiredPeripheral:
     axes: Mapping[int, Axis] = field(default_factory=dict)
     awake: bool | None = None
     exclusive: bool = False
+    last_disconnection: str = field(default="", kw_only=True)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "axes", MappingProxyType(dict(sorted(self.axes.items()))))
@@ -245,6 +248,7 @@ class Observed:
 
 
 def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
+    last = peripheral.last_disconnection
     return {
         "address": peripheral.address,
         "adapter": peripheral.adapter,
@@ -258,6 +262,7 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
         "axes": {str(code): axis._asdict() for code, axis in peripheral.axes.items()},
         "awake": peripheral.awake,
         "exclusive": peripheral.exclusive,
+        **({"last_disconnection": last} if last else {}),  # the digests of other states stay
     }
 
 
@@ -272,6 +277,9 @@ def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
         axes=_read_axes(members.get("axes", {}), f"{where}.axes"),
         awake=None if awake is None else checks.boolean(awake, f"{where}.awake"),
         exclusive=_read_flag(members, "exclusive", where),
+        last_disconnection=checks.text(
+            members.get("last_disconnection", ""), f"{where}.last_disconnection", 64
+        ),
     )
 
 

@@ -28,6 +28,7 @@ from ..forwarding._forwarder import Forwarder
 from ..forwarding._thread import ForwardingThread
 from ..handover._store import DescriptorStore
 from ..inputs._discovery import InputNode
+from ..inputs._release import release
 from ..inputs._source import Source, WrongDeviceError
 from ..kernel._restpositions import StillPeriods, rest_positions
 from ..mirrors._split import moved_keys
@@ -220,6 +221,20 @@ class MirroredNode:
         self._grabs_postponed = 0
         self._close_source()
 
+    def release(self) -> None:
+        """Release what is held on the input node, and forward that. A failure sets ``error``."""
+        if self.input_node is None:
+            return
+        self.pause()
+        try:
+            release(self.input_node, self.snapshot)
+            if self.forwarder is not None:
+                self.forwarder.forward_queue()
+        except (WrongDeviceError, FileNotFoundError):
+            self.detach()
+        except OSError as error:
+            self.fail(error)
+
     def press_now(self) -> None:
         """Send a wake press to the mirror, if the input node is being read."""
         if self.is_read and self.forwarder is not None:
@@ -263,6 +278,9 @@ class MirroredNode:
     def _open(self, input_node: InputNode) -> Source:
         """Open the input node."""
         self.source = source = self._inputs.open(input_node, self.mirror_id, self.snapshot)
+        if self.target.exclusive and not input_node.settled:
+            # Even while a key is down: only the console reads a node that udev has not announced.
+            source.set_exclusive(True)
         source.set_axes(self.target.axes, source.discard)
         return source
 

@@ -156,13 +156,13 @@ def _assign_inputs(
 ) -> None:
     """Give each input node of a device to its node, and add a node for each new one.
 
-    If listed nodes have no input node then, the new ones have replaced them. That is only certain
-    if all input nodes of the device could be read.
+    Whether a new one has replaced a listed one is only certain if all of them could be read.
     """
     nodes, ages = result.nodes, {each.input_node: each.age for each in found}
     assigned = assign(peripheral.address, [each[:2] for each in found], attached)
     listed = {mirror_id: nodes[mirror_id] for mirror_id in nodes_by_id(peripheral)}
-    missing = listed.keys() - _keyboards(listed).keys() - {mirror_id for mirror_id, *_ in assigned}
+    expected = {i: listed[i].snapshot for i in listed.keys() - _keyboards(listed).keys()}
+    missing = expected.keys() - {mirror_id for mirror_id, *_ in assigned}
     for mirror_id, input_node, snapshot in assigned:
         if mirror_id in nodes:
             nodes[mirror_id] = replace(nodes[mirror_id], input_node=input_node)
@@ -176,8 +176,22 @@ def _assign_inputs(
         else:
             index = _free_index(nodes, mirror_id, len(peripheral.nodes))
             nodes[mirror_id] = Node(snapshot, index, input_node)
-            for other in missing if len(assigned) == len(found) else ():
+            for other in (
+                _replaced(expected, missing, snapshot) if len(assigned) == len(found) else ()
+            ):
                 nodes[other] = replace(nodes[other], replaced=True)
+
+
+def _replaced(
+    expected: Mapping[MirrorId, Snapshot], missing: set[MirrorId], new: Snapshot
+) -> set[MirrorId]:
+    """Return the missing nodes that a new one replaces: all if none is left, or those of its name.
+
+    Others may return, as the node of a Wii Remote's Nunchuk does after another extension.
+    """
+    if missing == expected.keys():
+        return missing
+    return {mirror_id for mirror_id in missing if expected[mirror_id].name == new.name}
 
 
 def _delay(mirror_id: MirrorId, age: float, *, has_missing: bool) -> float:

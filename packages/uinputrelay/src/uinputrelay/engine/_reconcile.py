@@ -24,6 +24,7 @@ from ..handover._store import DescriptorStore
 from ..inputs._discovery import Discovery, InputNode
 from ..inputs._matching import nodes_by_id
 from ..inputs._ownership import Select, select_by_address
+from ..inputs._release import disconnected
 from ..inputs._snapshots import InputSnapshots
 from ..inputs._source import Source, WrongDeviceError
 from ..mirrors._udevrule import UdevRule
@@ -124,6 +125,7 @@ class Engine:
     def apply(self, desired: DesiredState) -> Observed:
         """Make reality match the whole desired state, and return the whole observed state."""
         self._wake_presses.set_peripherals(desired.peripherals)
+        lost = disconnected(self._desired, desired)
         self._desired = desired
         self._digest = desired.digest
         # Before it is reported as applied: a relay that is killed afterwards must not return to the
@@ -135,6 +137,9 @@ class Engine:
         with self._resuming(may_resume=False):
             self._reconcile()
             self._finish_continuing()
+            for node in self._nodes.values():
+                if node.address in lost:
+                    node.release()
             self._wake_presses.update()
         self._resume_all()
         return self.observe()
@@ -269,8 +274,8 @@ class Engine:
             raise
 
     def _handle_udev_events(self) -> None:
-        self._discovery.drain()
-        self._loop.schedule(UDEV_DELAY)
+        # Until a new node is grabbed, its keys go to the console.
+        self._loop.schedule(IMMEDIATELY if self._discovery.drain() else UDEV_DELAY)
 
     def _look_for_rests(self, now: float) -> None:
         for node in self._nodes.values():
@@ -289,7 +294,8 @@ class Engine:
         self._report()
 
     def _update_mirrors(self, input_nodes: list[InputNode]) -> None:
-        self._detach_absent({input_node.sysfs_path for input_node in input_nodes})
+        present = {input_node.sysfs_path for input_node in input_nodes}
+        self._detach_absent(present)
         logged, self._errors = self._errors, {}
         known = {mirror_id: node.facts() for mirror_id, node in self._nodes.items()}
         attached = attached_inputs(self._desired, known, self._kept_inputs.attached())
@@ -301,6 +307,9 @@ class Engine:
         complete = self._set_nodes(planned)
         self._read_inputs(planned)
         self._retry_failed(logged, complete=complete)
+        if changed := self._snapshots.take_changed():
+            self._detach_absent(present - changed)
+            self._loop.schedule(IMMEDIATELY)
 
     def _detach_absent(self, present: set[str]) -> None:
         """Detach every input node whose sysfs path is not in ``present``."""
@@ -319,8 +328,9 @@ class Engine:
 
     def _snapshot(self, peripheral: DesiredPeripheral, input_node: InputNode) -> Snapshot | None:
         """Return the snapshot of an input node, or None while it cannot be read."""
+        known = {node.snapshot.fingerprint for node in peripheral.nodes}
         try:
-            return self._snapshots.get(input_node)
+            return self._snapshots.get(input_node, known)
         except (OSError, WrongDeviceError, InvalidValueError) as error:
             self._errors[peripheral.address] = f"{input_node.path}: {error}"
             return None

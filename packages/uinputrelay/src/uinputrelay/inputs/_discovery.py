@@ -88,15 +88,20 @@ class Discovery:
         """Descriptors that become readable when a device is added, changed or removed."""
         return (*(monitor.fileno() for monitor in self._monitors), self._hid_devices.fd)
 
-    def drain(self) -> None:
-        """Read all notifications. The caller then scans once for all of them."""
+    def drain(self) -> bool:
+        """Read all notifications, and return whether one is about a new evdev node.
+
+        The caller then scans once for all of them.
+        """
         self._hid_devices.receive()
+        is_added = False
         for monitor in self._monitors:
             try:
-                while monitor.poll(timeout=0) is not None:
-                    pass
+                while (device := monitor.poll(timeout=0)) is not None:
+                    is_added |= device.action == "add" and device.sys_name.startswith("event")
             except OSError:  # ENOBUFS: notifications were lost, but a scan follows anyway
                 pass
+        return is_added
 
     def scan(self) -> list[InputNode]:
         """List every evdev node that is not a mirror, in order of registration."""

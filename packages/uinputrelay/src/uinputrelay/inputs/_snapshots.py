@@ -1,14 +1,18 @@
-"""Read the snapshot of each input node once, after udev has applied its rules to the node."""
+"""Read the snapshot of each input node, after udev has applied its rules to the node.
+
+The rules can change its keys and axes, or load a driver that replaces it. A node that is known as
+it is does not wait for them, because a device that wakes may type at once.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 
 from ..snapshot import Snapshot
 from ._discovery import InputNode
 from ._source import snapshot_of
 
-UDEV_TIMEOUT = 1.0  # s; after this time a snapshot is read even if udev has not applied its rules
+UDEV_TIMEOUT = 10.0  # s; after this time a snapshot is read even if udev has not applied its rules
 
 
 class InputSnapshots:
@@ -19,6 +23,8 @@ class InputSnapshots:
         self._clock = clock
         self._first_seen: dict[str, float] = {}
         self._snapshots: dict[str, Snapshot] = {}
+        self._early: dict[str, Snapshot] = {}
+        self._changed: set[str] = set()
 
     def set_existing(self, nodes: Iterable[InputNode]) -> None:
         """Set the existing input nodes, and forget all others."""
@@ -27,17 +33,34 @@ class InputSnapshots:
             node.sysfs_path: self._first_seen.get(node.sysfs_path, now) for node in nodes
         }
         self._snapshots = {k: s for k, s in self._snapshots.items() if k in self._first_seen}
+        self._early = {k: s for k, s in self._early.items() if k in self._first_seen}
 
-    def get(self, node: InputNode) -> Snapshot | None:
-        """Return the snapshot of a node, or None while udev has not applied its rules.
+    def get(self, node: InputNode, known: Collection[str] = ()) -> Snapshot | None:
+        """Return the snapshot of a node, or None while it waits for udev.
 
-        Raises OSError, WrongDeviceError or InvalidValueError if it cannot be read.
+        ``known`` has the fingerprints that do not wait. Raises OSError, WrongDeviceError or
+        InvalidValueError if the node cannot be read.
         """
-        if node.sysfs_path not in self._snapshots:
+        path = node.sysfs_path
+        if path not in self._snapshots:
             if not node.settled and not self.has_existed(node, UDEV_TIMEOUT):
-                return None
-            self._snapshots[node.sysfs_path] = snapshot_of(node.path, node.identity)
-        return self._snapshots[node.sysfs_path]
+                return self._before_udev(node, known) if known else None
+            self._snapshots[path] = snapshot = snapshot_of(node.path, node.identity)
+            if self._early.pop(path, snapshot).fingerprint != snapshot.fingerprint:
+                self._changed.add(path)
+        return self._snapshots[path]
+
+    def _before_udev(self, node: InputNode, known: Collection[str]) -> Snapshot | None:
+        snapshot = self._early.get(node.sysfs_path) or snapshot_of(node.path, node.identity)
+        if snapshot.fingerprint not in known:
+            return None
+        self._early[node.sysfs_path] = snapshot
+        return snapshot
+
+    def take_changed(self) -> set[str]:
+        """Return the sysfs paths of the nodes that were known until udev changed them, once."""
+        changed, self._changed = self._changed, set()
+        return changed
 
     def age(self, node: InputNode) -> float:
         """Return for how many seconds a node has existed."""

@@ -37,9 +37,9 @@ class Identity:
     phys: str
 
 
-def open_checked(path: str, expected: Identity) -> int:
-    """Open an input node read-only. Raises OSError or WrongDeviceError."""
-    fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
+def open_checked(path: str, expected: Identity, access: int = os.O_RDONLY) -> int:
+    """Open an input node. Raises OSError or WrongDeviceError."""
+    fd = os.open(path, access | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
         identity = Identity(_ioctls.uniq(fd), _ioctls.phys(fd))
         if identity != expected:

@@ -1,0 +1,43 @@
+"""Release what was held when a device lost its link, on an input node that outlives the link.
+
+bluetoothd keeps the input nodes of keyboards (UserspaceHID=persist) and tells the kernel nothing,
+which then repeats a held key for ever. Events that are written to the node count as the device's
+own (drivers/input/evdev.c, evdev_write), so they end the repeat, and reach the mirror or the host.
+"""
+
+from __future__ import annotations
+
+import os
+from functools import partial
+
+from ..kernel import _ioctls
+from ..kernel._restpositions import rest_positions
+from ..kernel._state import at_rest, difference
+from ..kernel._statereader import StateReader
+from ..model import DesiredState
+from ..snapshot import Snapshot
+from ._discovery import InputNode
+from ._source import open_checked
+
+
+def disconnected(before: DesiredState, desired: DesiredState) -> set[str]:
+    """Return the addresses of the devices that have disconnected between two states."""
+    known = {each.address: each.last_disconnection for each in before.peripherals}
+    return {
+        each.address
+        for each in desired.peripherals
+        if each.last_disconnection not in ("", known.get(each.address))
+        # A relay that starts while a key is held must not take an old disconnection for a new one.
+        and (each.address in known or not each.awake)
+    }
+
+
+def release(node: InputNode, snapshot: Snapshot) -> None:
+    """Put all keys, contacts and axes to rest. Raises OSError or WrongDeviceError."""
+    fd = open_checked(node.path, node.identity, os.O_RDWR)
+    try:
+        held = StateReader(snapshot.absinfo).read(fd)
+        for frame in difference(held, at_rest(held, rest_positions(snapshot))):
+            os.write(fd, _ioctls.encode(frame))
+    finally:
+        _ioctls.in_background(partial(os.close, fd))

@@ -1,0 +1,80 @@
+"""The keys of a device that has just returned, and those that were held when it left."""
+
+from __future__ import annotations
+
+import statistics
+import subprocess
+import time
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from .devices import KEY_A, KEY_B, SYN, desired, key, keyboard_and_mouse, wait_until
+
+pytestmark = pytest.mark.lab
+
+REMOTE = replace(desired(keyboard_and_mouse(), awake=True), exclusive=True)
+
+
+def is_announced(source):
+    return Path(f"/run/udev/data/c13:{source.minor}").exists()
+
+
+@pytest.fixture
+def stop_udev():
+    def control(option):
+        subprocess.run(["udevadm", "control", option], check=True)
+
+    def stop():
+        subprocess.run(["udevadm", "settle"], check=True)
+        control("--stop-exec-queue")
+
+    yield stop
+    control("--start-exec-queue")
+
+
+def test_a_known_node_is_grabbed_before_udev_even_while_a_key_is_down(bench, plug, read, stop_udev):
+    mirror = read(bench.apply(REMOTE).peripherals[0].nodes[0].path)
+    stop_udev()
+    source = plug(keyboard_and_mouse())
+    source.frame(key(KEY_A, 1))
+    host = read(source.path)
+    bench.engine.step(1)
+    source.frame(key(KEY_B, 1))
+    events = bench.collect(mirror, lambda events: key(KEY_B, 1) in events)
+    assert (events, host.events()) == ([key(KEY_A, 1), SYN, key(KEY_B, 1), SYN], [])
+    assert not is_announced(source)
+
+
+def test_the_time_until_a_known_node_is_grabbed_is_printed_beside_that_of_udev(bench, plug):
+    """docs/threat-model.md has the figures."""
+    bench.apply(REMOTE)
+    grabbed, announced = [], []
+    for times in [grabbed, announced] * 9:
+        subprocess.run(["udevadm", "settle"], check=True)
+        bench.step_until_idle()
+        source, start = plug(keyboard_and_mouse()), time.monotonic()
+        if times is grabbed:
+            bench.wait_connected()
+        else:
+            wait_until(lambda source=source: is_announced(source), "udev")
+        times.append(time.monotonic() - start)
+        source.unplug()
+        bench.wait_disconnected()
+    relay, udev = (1000 * statistics.median(times) for times in (grabbed, announced))
+    print(f"median: grabbed after {relay:.0f} ms, announced by udev after {udev:.0f} ms")
+    assert not bench.nodes()[0].error
+
+
+@pytest.mark.parametrize("exclusive", [True, False])
+def test_each_disconnection_releases_the_keys_of_a_node_that_stays(bench, plug, read, exclusive):
+    remote, source = replace(REMOTE, exclusive=exclusive), plug(keyboard_and_mouse())
+    bench.apply(remote)
+    mirror, host = read(bench.wait_connected()[0].path), read(source.path)
+    for disconnection in ("1", "2"):
+        source.frame(key(KEY_A, 1))
+        bench.apply(replace(remote, last_disconnection=disconnection))
+        bench.step_until_idle()
+        press = [key(KEY_A, 1), SYN, key(KEY_A, 0), SYN]
+        assert (mirror.events(), host.events()) == (press, [] if exclusive else press)

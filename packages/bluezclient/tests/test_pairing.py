@@ -782,6 +782,14 @@ async def test_discovery_that_is_already_started_or_stopped_is_not_an_error(
         assert (await window.pair(PAD)).bonded
 
 
+async def test_a_radio_that_keeps_answering_in_progress_is_reported(client, fake_bluez):
+    for _ in range(100):
+        fake_bluez.fail_next("StartDiscovery", "InProgress", "Operation already in progress")
+    with pytest.raises(Busy, match="the radio refuses to search"):
+        async with client.pairing_window(ADAPTER):
+            pass
+
+
 async def test_a_window_never_connects_a_device_that_is_not_bonded(
     client: Client, fake_bluez: FakeBluez
 ) -> None:

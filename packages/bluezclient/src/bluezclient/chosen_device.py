@@ -8,6 +8,7 @@ from bluezclient.address import Address
 from bluezclient.errors import AdapterUnpowered, DeadlineExceeded, DeviceUnknown
 from bluezclient.model import Device, State
 from bluezclient.pairing_attempt import Deadline
+from bluezclient.private_address import resolves
 from bluezclient.reconnect import ReconnectingClient
 
 
@@ -15,13 +16,15 @@ class ChosenDevice:
     """The device with an address on one adapter.
 
     `path` is its object path, or "" if bluetoothd has not found it yet. An LE device keeps its path
-    when it reveals its identity address.
+    when it reveals its identity address. `identity_key` is that of a bond that was removed: without
+    the bond, bluetoothd lists the device under its private address.
     """
 
     def __init__(self, bluez: ReconnectingClient, adapter: Address, address: Address) -> None:
         self._bluez, self._adapter, self._address = bluez, adapter, address
         known = bluez.state.device(address, adapter)
         self.path = known.path if known else ""
+        self.identity_key: bytes | None = None
 
     @property
     def device(self) -> Device | None:
@@ -30,7 +33,8 @@ class ChosenDevice:
 
     def note(self, device: Device) -> None:
         """Follow the device to its object path; called for each device that changes."""
-        if device.address == self._address:
+        key = self.identity_key
+        if device.address == self._address or (key and resolves(key, device.address)):
             self.path = device.path
 
     async def until(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable, Iterable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from functools import partial
 from pathlib import Path
 
 from bluezclient.address import Address
@@ -23,6 +24,7 @@ from bluezclient.errors import (
 from bluezclient.links import LinkTracker
 from bluezclient.model import Adapter, Device, State
 from bluezclient.pairing_window import PairingWindow, pairing_window
+from bluezclient.private_address import identity_key
 from bluezclient.properties import ADAPTER, DEVICE
 from bluezclient.reconnect import ReconnectingClient
 from bluezclient.unpair import remove_device
@@ -39,6 +41,7 @@ class Client(ReconnectingClient):
 
     def __init__(self, connect: Connector, call_deadline: float, links: LinkTracker) -> None:
         super().__init__(connect, call_deadline, links)
+        self._storage_root: Path | None = None
         self._unconnectable: set[Address] = set()
         self._making_connectable: set[Address] = set()
 
@@ -66,13 +69,15 @@ class Client(ReconnectingClient):
         that bonded devices can reconnect. bluetoothd clears it when any client sets
         `Discoverable=false` (BlueZ `src/adapter.c`).
         `storage_root`: bluetoothd's storage, usually /var/lib/bluetooth. When the D-Bus object of a
-        device disappears, the client checks there whether the bond was removed as well.
+        device disappears, the client checks there whether the bond was removed as well. A device
+        with a private address is recognised by the key there when it is paired again.
         `kernel_reasons`: also read from the kernel why a connection ended, because BlueZ before
         5.83 does not report it. Without CAP_NET_ADMIN this option has no effect.
         `connect`: a function that opens the bus connections; replaces `bus_address` in tests.
         """
         connector = connect or system_bus(bus_address, call_deadline)
         client = cls(connector, call_deadline, LinkTracker(_bond_exists(storage_root)))
+        client._storage_root = storage_root
         if keep_connectable:
             client.subscribe(client._keep_connectable)
         async with client._running(kernel_reasons=kernel_reasons):
@@ -245,7 +250,8 @@ class Client(ReconnectingClient):
         address = adapter.address if isinstance(adapter, Adapter) else adapter
         if isinstance(agent, str):
             agent = Capability(agent)
-        return pairing_window(self, address, agent, on_prompt, transport)
+        key = partial(identity_key, self._storage_root)
+        return pairing_window(self, address, agent, on_prompt, transport, key)
 
     async def rejected_restores(
         self, adapter: Adapter | Address, restored: Iterable[Address], *, deadline: float = 10.0

@@ -26,8 +26,12 @@ class Discovery:
         self._path = adapter_path
         self._transport = transport
 
-    async def start(self) -> None:
-        """Start the session if it is not running. Raises `AdapterUnpowered`."""
+    async def start(self) -> bool:
+        """Start the session if it is not running. Raises `AdapterUnpowered`.
+
+        Returns False after InProgress, which bluetoothd also answers if the radio has refused
+        (BlueZ `src/adapter.c`, `discovery_complete`).
+        """
         discovery_filter = {
             "Transport": Variant("s", self._transport),
             "DuplicateData": Variant("b", False),
@@ -37,6 +41,8 @@ class Discovery:
         )
         with suppress(Busy):
             await self._connection.call(self._path, ADAPTER, "StartDiscovery")
+            return True
+        return False
 
     async def stop(self) -> None:
         """Stop the session if it is running."""

@@ -57,6 +57,7 @@ class _Record:
     since: float = 0.0
     began: float = 0.0
     ended: float = float("-inf")
+    ended_on_wall: float | None = None
     next_cause: DisconnectCause | None = None
     had_bond: bool = False
     vanished: float | None = None
@@ -321,6 +322,8 @@ class LinkTracker:
 
     @staticmethod
     def _link(record: _Record, available: bool, now: float, wall: float) -> Link:
+        if record.ended == now:
+            record.ended_on_wall = wall
         if record.published is not record.reason:
             record.published, record.since = record.reason, wall
         return Link(
@@ -329,6 +332,7 @@ class LinkTracker:
             since=record.since,
             flapping=is_flapping(record.sessions, now),
             key_missing=record.auth_failures >= KEY_MISSING_AFTER,
+            ended=record.ended_on_wall,
         )
 
 

@@ -142,6 +142,8 @@ class Link:
     `flapping`: the device had three short connections within a minute.
     `key_missing`: authentication failed three times in a row, so the device has probably deleted
     its key. The bond on the host is kept.
+    `ended`: the time at which the last connection ended, also if another one has begun since; None
+    if this client has seen no end.
     """
 
     connected: bool | None
@@ -149,6 +151,7 @@ class Link:
     since: float
     flapping: bool = False
     key_missing: bool = False
+    ended: float | None = field(default=None, compare=False, kw_only=True)
 
 
 class Availability(StrEnum):

@@ -49,6 +49,9 @@ PAUSE_AFTER_DISCOVERY = 0.5  # seconds
 # discovery session has ended.
 RESTART_AFTER = 1.0  # seconds
 
+# Returns the identity key in the bond of an adapter and a device, if there is one.
+IdentityKey = Callable[[Address, Address], bytes | None]
+
 
 class PairingWindow(Resumable[tuple[str, str]]):
     """An open pairing window, created by `Client.pairing_window`."""
@@ -60,12 +63,14 @@ class PairingWindow(Resumable[tuple[str, str]]):
         registration: AgentRegistration,
         on_prompt: PromptHandler | None,
         transport: str,
+        identity_key: IdentityKey = lambda *_: None,
     ) -> None:
         super().__init__(bluez, f"the pairing window on {adapter}")
         self.adapter = adapter
         self._registration = registration
         self._on_prompt = on_prompt
         self._transport = transport
+        self._identity_key = identity_key
         self._approval: Approval | None = None
         self._path = ""  # of the device that is being paired
         self._chosen: ChosenDevice | None = None
@@ -152,7 +157,9 @@ class PairingWindow(Resumable[tuple[str, str]]):
         if self._pairable and not self._current_adapter().pairable:
             await self._set_pairable(True)
         if self._discovering and (fresh or not self._current_adapter().discovering):
-            await self._set_discovering(None)
+            is_accepted = await self._set_discovering(None)
+            if not (is_accepted or self._current_adapter().discovering):
+                raise Busy("the radio refuses to search; if this lasts, unplug it or reboot")
 
     def _current_adapter(self) -> Adapter:
         return self._bluez.state.require_adapter(self.adapter)
@@ -161,13 +168,19 @@ class PairingWindow(Resumable[tuple[str, str]]):
         path = self._current_adapter().path
         await self._registration.connection.set(path, ADAPTER, "Pairable", "b", pairable)
 
-    async def _set_discovering(self, on: bool | None) -> None:
-        """Start or stop discovery; None repeats the last request, after the session has ended."""
+    async def _set_discovering(self, on: bool | None) -> bool:
+        """Start or stop discovery, and return False if a start was answered with InProgress.
+
+        None repeats the last request, after the session has ended.
+        """
         if self._discovery is None:
             raise BusLost("the pairing window has no bus connection")
         async with self._discovery_lock:
             self._discovering = on = self._discovering if on is None else on
-            await (self._discovery.start() if on else self._discovery.stop())
+            if on:
+                return await self._discovery.start()
+            await self._discovery.stop()
+            return True
 
     async def close(self) -> None:
         """Stop discovery."""
@@ -243,6 +256,7 @@ class PairingWindow(Resumable[tuple[str, str]]):
                 # An LE device also advertises to reconnect. It is then connected after the pause.
                 await self._pause_discovery()
                 if chosen.device is not None and not chosen.device.connected:
+                    chosen.identity_key = self._identity_key(self.adapter, chosen.device.address)
                     await remove_device(self._bluez, chosen.device)
                     return True
 
@@ -362,13 +376,14 @@ async def pairing_window(
     agent: AgentRegistration | Capability,
     on_prompt: PromptHandler | None,
     transport: str,
+    identity_key: IdentityKey = lambda *_: None,
 ) -> AsyncIterator[PairingWindow]:
     """Keep a window open while the block runs; see `Client.pairing_window`."""
     require_powered(bluez.require_available(), adapter)
     async with AsyncExitStack() as stack:
         if isinstance(agent, Capability):
             agent = await stack.enter_async_context(agent_registration(bluez, agent))
-        window = PairingWindow(bluez, adapter, agent, on_prompt, transport)
+        window = PairingWindow(bluez, adapter, agent, on_prompt, transport, identity_key)
         running = asyncio.create_task(window.run(), name=f"pairing window on {adapter}")
         try:
             await window.until_open(2 * bluez.call_deadline)

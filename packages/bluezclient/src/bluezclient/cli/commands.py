@@ -7,6 +7,7 @@ import asyncio
 import time
 from collections.abc import Callable, Coroutine
 from contextlib import AsyncExitStack
+from pathlib import Path
 from typing import ClassVar
 
 from rich.console import Group
@@ -141,9 +142,13 @@ def _device_data(device: Device, state: State) -> dict[str, object]:
     return {"device": device, "link": state.link(device)}
 
 
+def _storage(options: argparse.Namespace) -> Path | None:
+    return Path(options.storage) if options.storage.is_dir() else None
+
+
 async def watch(options: argparse.Namespace, output: Output) -> int:
     """Show every change of a link until interrupted."""
-    storage = options.storage if options.storage.is_dir() else None
+    storage = _storage(options)
     async with Client.open(options.bus, keep_connectable=False, storage_root=storage) as bluez:
         if output.console.is_terminal and not output.json:
             await _watch_live(bluez, output)
@@ -199,7 +204,7 @@ async def _watch_lines(bluez: Client, output: Output) -> None:
 async def pair(options: argparse.Namespace, output: Output) -> int:
     """Pair with one device, and show the devices in range while that runs."""
     prompts = TerminalPrompts(output)
-    async with Client.open(options.bus) as bluez:
+    async with Client.open(options.bus, storage_root=_storage(options)) as bluez:
         adapter = _choose_adapter(bluez.require_available(), options.adapter)
         window = bluez.pairing_window(adapter, options.capability, on_prompt=prompts.answer)
         async with window as opened:

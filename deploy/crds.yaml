@@ -96,6 +96,18 @@ spec:
                 - message: alias must not contain control characters such as line
                     breaks
                   rule: '!self.matches(''[\\x00-\\x1f\\x7f]'')'
+              privacy:
+                description: Whether the radio uses private addresses for Bluetooth
+                  LE, with the values of bluetoothd's setting Privacy. If it is not
+                  set, it is "off". All radios of a node need the same value. A change
+                  restarts bluetoothd, and LE devices have to be paired again.
+                enum:
+                - "off"
+                - network
+                - device
+                - limited-network
+                - limited-device
+                type: string
             type: object
           status:
             description: The observed state of this radio. Only the operator writes
@@ -114,7 +126,8 @@ spec:
                   not paired through a PairingRequest. These devices are blocked;
                   the message lists them and says what to do. AddressInUse appears
                   if a radio of another node has the same address; only one of them
-                  is used.
+                  is used. PrivacyConflict appears if the radios of a node have different
+                  values of spec.privacy.
                 items:
                   description: One aspect of the state of the object.
                   properties:

@@ -171,8 +171,9 @@ spec:
       resources:
       - secrets
   validations:
-  - expression: '[oldObject, object].all(s, s == null || s.metadata.name.startsWith(''bluetooth-bond-''))'
+  - expression: '[oldObject, object].all(s, s == null || s.metadata.name.matches(''^bluetooth-(bond|identity)-''))'
     message: the operator can only write Secrets whose names start with bluetooth-bond-
+      or bluetooth-identity-
   - expression: object == null || object.type == 'bluetooth.liken.sh/bond'
     message: the operator can only write Secrets of the type bluetooth.liken.sh/bond
 ---
@@ -534,6 +535,9 @@ spec:
           name: bonds
         - mountPath: /run/dbus
           name: bus
+        - mountPath: /etc/bluetooth/user
+          name: settings
+          readOnly: true
       nodeSelector:
         kubernetes.io/os: linux
       priorityClassName: system-node-critical
@@ -572,6 +576,10 @@ spec:
           medium: Memory
           sizeLimit: 1Mi
         name: bus
+      - configMap:
+          name: bluetoothd
+          optional: true
+        name: settings
       - emptyDir:
           medium: Memory
           sizeLimit: 1Mi

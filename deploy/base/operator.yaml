@@ -64,6 +64,9 @@ spec:
               mountPath: /var/lib/bluetooth
             - name: bus
               mountPath: /run/dbus
+            - name: settings
+              mountPath: /etc/bluetooth/user
+              readOnly: true
       containers:
         - name: operator
           image: bluetooth-operator
@@ -150,6 +153,11 @@ spec:
           emptyDir:
             medium: Memory
             sizeLimit: 1Mi
+        # Lines for bluetoothd's main.conf and input.conf: docs/settings.md.
+        - name: settings
+          configMap:
+            name: bluetoothd
+            optional: true
         # The state that the probes read.
         - name: health
           emptyDir:

@@ -209,8 +209,10 @@ spec:
         request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
   validations:
     - expression: >-
-        [oldObject, object].all(s, s == null || s.metadata.name.startsWith('bluetooth-bond-'))
-      message: the operator can only write Secrets whose names start with bluetooth-bond-
+        [oldObject, object].all(s, s == null || s.metadata.name.matches('^bluetooth-(bond|identity)-'))
+      message: >-
+        the operator can only write Secrets whose names start with bluetooth-bond- or
+        bluetooth-identity-
     - expression: object == null || object.type == 'bluetooth.liken.sh/bond'
       message: the operator can only write Secrets of the type bluetooth.liken.sh/bond
 ---

@@ -98,6 +98,14 @@ spec:
                       message: alias must have at most 248 bytes of UTF-8
                     - rule: "!self.matches('[\\\\x00-\\\\x1f\\\\x7f]')"
                       message: alias must not contain control characters such as line breaks
+                privacy:
+                  type: string
+                  enum: ["off", network, device, limited-network, limited-device]
+                  description: >-
+                    Whether the radio uses private addresses for Bluetooth LE, with the values of
+                    bluetoothd's setting Privacy. If it is not set, it is "off". All radios of a node
+                    need the same value. A change restarts bluetoothd, and LE devices have to be
+                    paired again.
             status:
               type: object
               description: The observed state of this radio. Only the operator writes it.
@@ -129,7 +137,8 @@ spec:
                     radio to complete the deletion. ForeignBonds appears if the radio is paired with
                     devices that were not paired through a PairingRequest. These devices are blocked;
                     the message lists them and says what to do. AddressInUse appears if a radio of
-                    another node has the same address; only one of them is used.
+                    another node has the same address; only one of them is used. PrivacyConflict
+                    appears if the radios of a node have different values of spec.privacy.
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -36,7 +36,7 @@ class Pod:
     """The folders that the containers of the operator's pod share.
 
     bus: volume with the private bus. media: folder of the host that media bus claims mount.
-    programs: folder with the image's compiled program.
+    programs: folder with what the Containerfile makes: the compiled program, and the links in etc.
     settings: folder with files that replace those in /etc, or None.
     """
 
@@ -56,11 +56,14 @@ class Pod:
         programs.mkdir()
         compiler = ["gcc", "-Wall", "-Wextra", "-Werror", "-o", str(programs / "bus-login")]
         subprocess.run([*compiler, str(IMAGE / "bus-login.c")], check=True)
+        (programs / "etc/bluetooth").mkdir(parents=True)
+        for name in ("main.conf", "input.conf"):
+            (programs / "etc/bluetooth" / name).symlink_to(f"/run/dbus/settings/{name}")
         return cls(bus, media, programs, settings)
 
     def command(self, *argv: str, capabilities: tuple[str, ...] = ()) -> list[str]:
         """Return the command that runs `argv` as process 1 of a container with these capabilities."""
-        layers = [self.settings, IMAGE / "etc"] if self.settings else [IMAGE / "etc"]
+        layers = filter(None, (self.settings, IMAGE / "etc", self.programs / "etc"))
         variables = {
             "ETC": ":".join(map(str, layers)),
             "BUS": self.bus,

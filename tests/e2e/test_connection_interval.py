@@ -21,7 +21,7 @@ async def test_a_connection_has_about_10_ms_until_the_device_asks_for_another_in
     logs: Path, system_bus: object, remote: Remote
 ) -> None:
     monitor = Daemon("trace", ["stdbuf", "-oL", "btmon", "--color=never"], logs)
-    daemon = Bluetoothd(logs, (IMAGE / "etc/bluetooth/main.conf").read_text())
+    daemon = Bluetoothd(logs, (IMAGE / "etc/bluetooth/defaults/main.conf").read_text())
     daemon.forget()
 
     async def commands() -> list[tuple[str, str, str]]:

@@ -13,15 +13,24 @@ from harness.containers.sandbox import Pod, missing
 REASON = missing("unshare", "setpriv", "gcc")
 pytestmark = pytest.mark.skipif(bool(REASON), reason=REASON)
 
-# Lines of input.conf -> the start of the reason.
+# Lines after [General] -> the line that is named, and the start of the remedy.
 REFUSED = {
-    "ClassicBondedOnly=false": 'has the line "ClassicBondedOnly=false". Set ClassicBondedOnly to true',
-    "ClassicBondedOnly=": 'has the line "ClassicBondedOnly=". ',
-    "ClassicBondedOnly=yes": 'has the line "ClassicBondedOnly=yes". ',
-    " ClassicBondedOnly = true false": 'has the line " ClassicBondedOnly = true false". ',
-    "ClassicBondedOnly=true\nClassicBondedOnly=false": 'has the line "ClassicBondedOnly=false". ',
-    "UserspaceHID=false": 'has the line "UserspaceHID=false". Set UserspaceHID to true',
-    "UserspaceHID=persist": 'has the line "UserspaceHID=persist". ',
+    "ClassicBondedOnly=false": '"ClassicBondedOnly=false". Set ClassicBondedOnly to true',
+    "ClassicBondedOnly=": '"ClassicBondedOnly=". ',
+    "ClassicBondedOnly=yes": '"ClassicBondedOnly=yes". ',
+    " ClassicBondedOnly = true false": '"ClassicBondedOnly = true false". ',
+    "ClassicBondedOnly=true\nClassicBondedOnly=false": '"ClassicBondedOnly=false". ',
+    "UserspaceHID=false": '"UserspaceHID=false". Set UserspaceHID to persist or true',
+    "LEAutoSecurity=false": '"LEAutoSecurity=false". Set LEAutoSecurity to true',
+    "[Policy]\r\nAutoEnable=true\r": '"AutoEnable=true". Set AutoEnable to false',
+    "AlwaysPairable=true": '"AlwaysPairable=true". Set AlwaysPairable to false',
+    "JustWorksRepairing=always": '"JustWorksRepairing=always". Set JustWorksRepairing to never',
+    "[GATT]\nClient=false": '"Client=false". Set Client to true',
+    "TemporaryTimeout=0": '"TemporaryTimeout=0". Set it to 1 or more',
+    "Privacy=device": '"Privacy=device". Remove it and set spec.privacy',
+    "IdleTimeout: 30": '"IdleTimeout: 30". Write KEY=VALUE',
+    "[LE": '"[LE". Write KEY=VALUE',
+    "; a comment": '"; a comment". Write KEY=VALUE',
 }
 # These settings pass, so that the next check fails: /dev/uhid is missing.
 ACCEPTED = [
@@ -29,14 +38,15 @@ ACCEPTED = [
     "ClassicBondedOnly = true ",
     "#ClassicBondedOnly=false",
     "UserspaceHID=true",
+    "UserspaceHID=persist\r",
     "IdleTimeout=30",
 ]
 
 
-def refusal(folder: Path, settings: str) -> str:
-    """Return why start-bluetoothd refuses these settings on a node without /dev/uhid."""
-    (folder / "etc/bluetooth").mkdir(parents=True)
-    (folder / "etc/bluetooth/input.conf").write_text(f"[General]\n{settings}\n")
+def refusal(folder: Path, content: str, name: str = "input.conf") -> str:
+    """Return why start-bluetoothd refuses this entry of the ConfigMap on a node without /dev/uhid."""
+    (folder / "etc/bluetooth/user").mkdir(parents=True)
+    (folder / "etc/bluetooth/user" / name).write_text(content)
     pod = Pod.create(folder, folder / "etc")
     without_uhid = "mount -t tmpfs tmpfs /dev && exec start-bluetoothd"
     # The capability is needed for the mount.
@@ -52,11 +62,20 @@ def refusal(folder: Path, settings: str) -> str:
 
 @pytest.mark.parametrize(("settings", "expected"), REFUSED.items(), ids=REFUSED)
 def test_other_settings_are_refused(tmp_path: Path, settings: str, expected: str) -> None:
-    reason = refusal(tmp_path, settings)
-    assert reason.startswith(f"bluetoothd was not started: /etc/bluetooth/input.conf {expected}")
+    start = "bluetoothd was not started: input.conf in the ConfigMap bluetoothd has the line"
+    assert refusal(tmp_path, f"[General]\n{settings}\n").startswith(f"{start} {expected}")
+
+
+def test_a_setting_outside_of_any_group_is_refused(tmp_path):
+    assert "Put a group before it" in refusal(tmp_path, "MinConnectionInterval=6", "main.conf")
+
+
+def test_an_entry_with_another_name_is_refused(tmp_path):
+    assert "has the entry main.cfg. Name it main.conf" in refusal(tmp_path, "", "main.cfg")
 
 
 @pytest.mark.parametrize("settings", ACCEPTED)
 def test_a_node_without_uhid_is_refused_after_the_settings(tmp_path: Path, settings: str) -> None:
     expected = '/dev/uhid is missing. Run "modprobe uhid" on this node.'
-    assert refusal(tmp_path, settings) == f"bluetoothd was not started: {expected}\n"
+    reason = refusal(tmp_path, f"\ufeff[General]\n{settings}")
+    assert reason == f"bluetoothd was not started: {expected}\n"

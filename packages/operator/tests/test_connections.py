@@ -90,3 +90,16 @@ def test_a_missing_input_node_is_reported_and_then_the_device_is_connected_again
         e.reason for e in peripheral_events(PeripheralStatus(), status_of(world)) if e.warning
     ]
     assert warnings == [reason] * (reason != "Ready")
+
+
+@pytest.mark.parametrize(
+    ("uuid", "is_claimed", "is_called"),
+    [("110b", True, True), ("110b", False, False), ("110a", True, False)],
+    ids=["a speaker", "no sound server", "a phone"],
+)
+def test_a_speaker_is_called_while_the_media_bus_is_claimed(build, uuid, is_claimed, is_called):
+    device = build.pad(
+        uuids=frozenset({f"0000{uuid}-0000-1000-8000-00805f9b34fb"}), connected=False
+    )
+    world = build.world(device=device, claimed_buses=frozenset([build.radio_address] * is_claimed))
+    assert list(connections(world)) == [Call(build.radio_address, build.pad_address)] * is_called

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
+from bluetooth_operator.plan.adapters import radio_problem
 from bluetooth_operator.plan.devices import devices
 from bluetooth_operator.world import Uninstall
 from bluezclient import Address
@@ -190,3 +191,10 @@ def test_a_pad_bonded_to_two_radios_is_the_device_of_the_radio_that_its_peripher
     assert [(device.name, device.attributes["connected"]) for device in found] == [
         ("a0-ab-51-33-b7-12", False)
     ]
+
+
+def test_a_radio_that_has_a_new_address_leaves_no_media_bus_and_no_wrong_advice(build):
+    new = Address("04:4A:69:66:92:28")
+    world = build.world(adapter=build.radio(address=new), cluster=build.cluster(peripherals=[]))
+    assert [device.name for device in devices(world)] == [f"{new.dashes}-media"]
+    assert "has another address now" in radio_problem(world, build.radio_address)[1]

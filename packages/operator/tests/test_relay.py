@@ -12,9 +12,10 @@ from bluetooth_operator.plan import relay
 from bluetooth_operator.plan.actions import UpdateClaimNodes
 from bluetooth_operator.plan.claim_nodes import claim_nodes, reason_to_evict
 from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.relay import desired_state
 from bluetooth_operator.plan.secrets import secrets
 from bluetooth_operator.plan.whole import plan
-from bluezclient import DeviceDescription, Reason
+from bluezclient import DeviceDescription, Link, Reason
 from draplugin import Taint
 from uinputrelay import Axis, DesiredNode, ReservedNumber
 
@@ -196,3 +197,23 @@ def test_the_cdi_files_of_claims_whose_mirrors_changed_are_updated(
     update = UpdateClaimNodes(claim, world.mirrors(build.pad_address), why)
     assert list(claim_nodes(world)) == ([update] if moved else [])
     assert claim.moved(world.mirrors(build.pad_address)) == moved
+
+
+@pytest.mark.parametrize(
+    ("icon", "link", "last"),
+    [
+        ("input-keyboard", Link(connected=True, reason=Reason.CONNECTED, since=9.0), ""),
+        (
+            "input-keyboard",
+            Link(connected=True, reason=Reason.CONNECTED, since=9.0, ended=8.0),
+            "8.0",
+        ),
+        ("input-keyboard", Link(connected=False, reason=Reason.NEVER_CONNECTED, since=9.0), "9.0"),
+        ("input-gaming", Link(connected=False, reason=Reason.ASLEEP, since=9.0, ended=9.0), ""),
+    ],
+    ids=["connected", "back already", "away since before the start", "its nodes do not stay"],
+)
+def test_the_relay_is_told_of_each_disconnection_of_a_keyboard(build, icon, link, last):
+    world = build.world(device=build.pad(icon=icon))
+    bluez = replace(world.bluez, links={(build.radio_address, build.pad_address): link})
+    assert desired_state(replace(world, bluez=bluez)).peripherals[0].last_disconnection == last

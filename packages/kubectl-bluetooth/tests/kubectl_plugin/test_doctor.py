@@ -99,7 +99,12 @@ def test_every_state_in_which_something_does_not_work_is_a_problem(kind: str) ->
     check = doctor.adapters if kind == "Adapter" else doctor.peripherals
     for recorded in objects(kind).values():
         conditions = {item["type"]: item for item in recorded["status"]["conditions"]}
-        special = conditions.keys() & {"DeletionRefused", "ForeignBonds", "AddressInUse"}
+        special = conditions.keys() & {
+            "DeletionRefused",
+            "ForeignBonds",
+            "AddressInUse",
+            "PrivacyConflict",
+        }
         works = conditions["Ready"]["status"] == "True" and not special
         (finding,) = check(json.dumps({"items": [recorded]}))
         assert (finding.status == "ok") is works

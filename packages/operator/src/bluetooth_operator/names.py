@@ -31,6 +31,9 @@ KEY_LABEL = f"{GROUP}/key"
 FORMAT_ANNOTATION = f"{GROUP}/format"
 SECRET_TYPE = f"{GROUP}/bond"
 SECRET_PREFIX = "bluetooth-bond-"  # noqa: S105 - a name, not a secret
+IDENTITY_PREFIX = "bluetooth-identity-"
+# On the Secret with the identity key of a radio: the radio.
+IDENTITY_LABEL = f"{GROUP}/identity"
 NODES_KEY = "nodes.json"
 
 TAINT_DISCONNECTED = f"{DRIVER}/disconnected"

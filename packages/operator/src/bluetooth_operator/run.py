@@ -163,6 +163,7 @@ async def run(config: Config) -> None:
             bonds=BondFiles(config.bluetooth, lambda: bluez.state, wakeup),
             claims=store,
             bond_key=keyring.current,
+            privacy=lambda: storage.privacy,
         )
         stack.push_async_callback(sources.stop)
         stack.push_async_callback(reconciler.stop)

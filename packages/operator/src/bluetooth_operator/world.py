@@ -14,6 +14,7 @@ from bluezclient import Adapter, Address, Prompt, SeenDevice, State
 from uinputrelay import NodeState, Observed, PeripheralState
 
 from .claims.prepared import PreparedController
+from .kinds.adapter import NO_PRIVACY
 from .kinds.adapter import Adapter as AdapterObject
 from .kinds.bond_secret import StoredBond
 from .kinds.ledger import BondKey, Ledger
@@ -91,6 +92,14 @@ class Missing:
     earlier: int = 0
 
 
+@dataclass(frozen=True, slots=True)
+class Privacy:
+    """A value of `Adapter.spec.privacy`, and the radios that need their identity keys for it."""
+
+    mode: str = NO_PRIVACY
+    radios: frozenset[Address] = frozenset()
+
+
 _Function = TypeVar("_Function", bound=Callable[..., object])
 
 
@@ -124,6 +133,7 @@ class World:
     `missing_nodes`: the connected input devices that have no input node.
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
+    `privacy`: what bluetoothd was started with.
     """
 
     now: float
@@ -151,6 +161,7 @@ class World:
     uninstall: Uninstall = Uninstall()
     refusal: str = ""
     bond_key: str = ""
+    privacy: Privacy = Privacy()
     _derived: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @property

@@ -18,7 +18,7 @@ from .test_restore import files, restore
 pytestmark = pytest.mark.api
 
 OBJECTS = ("adapters,peripherals",)
-KEYS = ("-n", "bluetooth-system", "secrets", "-l", "bluetooth.liken.sh/adapter")
+KEYS = ("-n", "bluetooth-system", "secrets", "--field-selector=type=bluetooth.liken.sh/bond")
 
 
 def create(kubectl: Kubectl, manifest: str) -> None:

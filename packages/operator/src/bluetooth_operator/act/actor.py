@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
+from functools import partial
 from typing import cast
 
 from bluezclient import Client
@@ -12,6 +13,7 @@ from draplugin import Prepared
 from draplugin.kube import CRDS, NAMESPACES, RESOURCECLAIMS, Api, NotFound
 
 from ..bonds.encryption import NO_KEYS, Keyring
+from ..bonds.identity import stored_identity
 from ..claims.prepared import ADDRESS, device_nodes, record
 from ..kinds.form import RawObject
 from ..kinds.metadata import parse_metadata
@@ -22,6 +24,7 @@ from ..plan.actions import (
     CheckUninstall,
     IfAbandoned,
     LoadBonds,
+    SetPrivacy,
     UpdateClaimNodes,
     Witness,
     log_keys,
@@ -57,6 +60,7 @@ class Actor:
     ) -> None:
         self._api, self._bluez, self._namespace = api, bluez, namespace
         self._update_claim, self._storage, self._leadership = update_claim, storage, leadership
+        self._keyring = keyring
         self._events = EventRecorder(api)
         self._calls = ApiCalls(api, namespace, keyring, self._events)
         self.uninstall = Uninstall()
@@ -73,6 +77,10 @@ class Actor:
                 for bond in bonds:
                     await self._calls.check(Witness.secret(bond))
                 await self._storage.load(bonds)
+            case SetPrivacy(privacy):
+                stored = partial(stored_identity, self._api, self._namespace, self._keyring)
+                identities = {radio: await stored(radio) for radio in privacy.radios}
+                await self._storage.set_privacy(privacy, identities)
             case CheckUninstall(deleted):
                 self.uninstall = Uninstall(deleted, await self._is_being_uninstalled())
             case UpdateClaimNodes():

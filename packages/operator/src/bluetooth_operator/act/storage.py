@@ -4,18 +4,21 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
-from bluezclient import Client, DeadlineExceeded, State
+from bluezclient import Address, Client, DeadlineExceeded, State
 from bluezclient.storage import restore
 
 from ..bonds import bluetoothd
+from ..bonds.identity import read_privacy, write_privacy
 from ..bonds.ledger_file import LedgerFile
 from ..bonds.restore import write_bonds
 from ..kinds.bond_secret import StoredBond
 from ..plan.local_bonds import Storage
+from ..world import Privacy
 
 _log = logging.getLogger(__name__)
 
@@ -31,6 +34,7 @@ class BondStorage:
         self._root, self._bluez = root, bluez
         self._problem = ""
         self.ledger = LedgerFile(root)
+        self.privacy = read_privacy(root)
         self.is_loading = False
         self._loading = asyncio.Lock()
         bluetoothd.release(root)  # the last process may have been killed during `load`
@@ -54,10 +58,23 @@ class BondStorage:
 
         `first` is a call to bluetoothd whose effect no plan may see before the restart.
         """
+        write = partial(write_bonds, self._root, bonds, self.ledger, keep=False)
         async with self._loading:
-            await self._load(bonds, first)
+            await self._restart(write, f"{len(bonds)} new bonds", first)
 
-    async def _load(self, bonds: Sequence[StoredBond], first: Call | None) -> None:
+    async def set_privacy(self, privacy: Privacy, identities: Mapping[Address, bytes]) -> None:
+        """Like `load`, for the setting and the identity keys of the radios."""
+        if not (self._root / bluetoothd.PIPE).exists():
+            raise OSError("spec.privacy needs the bluetoothd of the operator's pod")
+
+        def write() -> None:
+            write_privacy(self._root, privacy, identities)
+            self.privacy = privacy
+
+        async with self._loading:
+            await self._restart(write, f"privacy {privacy.mode}", None)
+
+    async def _restart(self, write: Callable[[], None], what: str, first: Call | None) -> None:
         radios = len(self._bluez.state.adapters)
 
         def is_back(state: State) -> bool:
@@ -69,9 +86,9 @@ class BondStorage:
                 await first()
             try:
                 if was_running := await bluetoothd.stop(self._root):
-                    _log.info("bluetoothd is restarted, with %d new bonds", len(bonds))
+                    _log.info("bluetoothd is restarted, with %s", what)
                     await self._until(lambda state: not state.available)
-                write_bonds(self._root, bonds, self.ledger, keep=False)
+                write()
             finally:
                 bluetoothd.release(self._root)
             if was_running:

@@ -86,14 +86,15 @@ class Keyring:
         if not encrypted.key:
             return encrypted
         try:
-            data = self._decrypt(encrypted, cast("Mapping[str, Any]", raw)["data"])
+            data = self.decrypt(encrypted, cast("Mapping[str, Any]", raw)["data"])
         except ValueError as error:
             problem = str(error)
             unread = replace(encrypted, files={}, snapshots=(), remedy=_REMEDY)
             return replace(unread, problem=problem, refusal=problem)
         return parse_secret(RawObject({**cast("Mapping[str, Any]", raw), "data": data}))
 
-    def _decrypt(self, bond: StoredBond, data: Mapping[str, str]) -> Mapping[str, str]:
+    def decrypt(self, bond: StoredBond, data: Mapping[str, str]) -> Mapping[str, str]:
+        """The data of a Secret that was encrypted for this bond. Raises ValueError."""
         key = self.keys.get(bond.key)
         if key is None:
             raise ValueError(f"it is encrypted with the key {bond.key}, which this node lacks")

@@ -13,12 +13,15 @@ from .form import RawObject, renamed, section, status_of
 from .metadata import Metadata, address_named, parse_metadata
 from .reasons import Reason
 
+NO_PRIVACY = "off"
+
 
 @dataclass(frozen=True, slots=True)
 class AdapterSpec:
     """What a user sets. An empty alias leaves the name to bluetoothd."""
 
     alias: str = ""
+    privacy: str = NO_PRIVACY
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,6 +21,7 @@ class Reason(StrEnum):
     ADAPTER_PRESENT = "AdapterPresent"
     DEVICES_BLOCKED = "DevicesBlocked"
     ADDRESS_IN_USE = "AddressInUse"
+    PRIVACY_CONFLICT = "PrivacyConflict"
     BONDS_NOT_LOADED = "BondsNotLoaded"
     OPERATOR_GONE = "OperatorGone"
 

@@ -12,7 +12,7 @@ from uinputrelay import Observed
 from ..bonds.disk import BondFiles
 from ..claims.prepared import prepared_buses, prepared_controllers
 from ..kinds.ledger import Ledger
-from ..world import Uninstall, WindowState, World
+from ..world import Privacy, Uninstall, WindowState, World
 from .clock import Clock
 from .missing_nodes import MissingNodes
 from .objects import Objects
@@ -41,6 +41,7 @@ class Sources:
     bonds: BondFiles
     claims: Store
     bond_key: str = ""
+    privacy: Callable[[], Privacy] = Privacy
     clock: Clock = field(default_factory=Clock)
     missing_nodes: MissingNodes = field(default_factory=MissingNodes)
 
@@ -87,4 +88,5 @@ class Sources:
             uninstall=uninstall,
             refusal=self.refusal(),
             bond_key=self.bond_key,
+            privacy=self.privacy(),
         )

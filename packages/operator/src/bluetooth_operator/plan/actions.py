@@ -20,6 +20,7 @@ from ..kinds.metadata import Metadata, Version
 from ..kinds.pairing_request import PairingRequestStatus
 from ..kinds.peripheral import PeripheralStatus
 from ..kinds.resources import PERIPHERALS
+from ..world import Privacy
 from .events import Event
 
 
@@ -119,6 +120,18 @@ class LoadBonds:
     def target(self) -> str:
         """There is one bluetoothd."""
         return "loading of bonds"
+
+
+@dataclass(frozen=True, slots=True)
+class SetPrivacy:
+    """Give bluetoothd this setting and the identity keys of the radios, and restart it."""
+
+    privacy: Privacy
+
+    @property
+    def target(self) -> str:
+        """There is one bluetoothd."""
+        return "privacy of the radios"
 
 
 @dataclass(frozen=True, slots=True)
@@ -341,7 +354,9 @@ ApiCall = (
     | RemoveFinalizer
     | FinishUnpairing
 )
-Action = ApiCall | IfAbandoned | CheckUninstall | LoadBonds | UpdateClaimNodes | BluezCall
+Action = (
+    ApiCall | IfAbandoned | CheckUninstall | LoadBonds | SetPrivacy | UpdateClaimNodes | BluezCall
+)
 
 _KEYS = {"Adapter": "adapter", "Peripheral": "peripheral", "PairingRequest": "request"}
 

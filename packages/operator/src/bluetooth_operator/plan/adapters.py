@@ -16,6 +16,7 @@ from ..kinds.conditions import Condition, condition, settle
 from ..kinds.reasons import Reason
 from ..kinds.resources import ADAPTERS
 from ..world import World
+from . import privacy
 from .actions import (
     Action,
     Adopt,
@@ -121,6 +122,8 @@ def _conditions(
     others = [node for node in adapter.also_on if node != world.node]
     if radio is not None and others:
         yield _address_in_use(world, others)
+    if radio is not None:
+        yield from privacy.conflict(world)
     # Outdated bonds are about to be removed.
     foreign = foreign_bonds(world, adapter.address)
     devices = [d for d in foreign if standings(world).get(d.key) is not Standing.OUTDATED]
@@ -169,6 +172,11 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
         return Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
     if radio is None:
         message = f"Radio {address.dashes} is not plugged into node {world.node}. Plug it in."
+        if world.radios():
+            message += (
+                " If the node has only one radio, that has another address now:"
+                " docs/troubleshooting.md says how to keep it."
+            )
         return Reason.ADAPTER_REMOVED, message
     if radio.blocked:
         command = f'Run "rfkill unblock bluetooth" on node {world.node}.'

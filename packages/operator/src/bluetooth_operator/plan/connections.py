@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bluezclient import Address
+from bluezclient import Address, Device, classify
 
 from ..bonds.ownership import controllers
 from ..world import Missing, World
@@ -31,9 +31,15 @@ def connections(world: World) -> Iterator[Call | Reconnect]:
         missing = world.missing_nodes.get(address)
         if missing is not None and _reconnect_at(missing) <= world.now:
             yield Reconnect(adapter, address)
-        is_waiting = device.reconnect_mode == "host" and not device.connected
-        if is_waiting and world.claims_on(address) and not world.windows:
+        if not device.connected and not world.windows and _is_awaited(world, adapter, device):
             yield Call(adapter, address)
+
+
+def _is_awaited(world: World, adapter: Address, device: Device) -> bool:
+    """Whether a pod needs a device that waits for the host. A speaker may or may not wait."""
+    if "audioSink" in classify.profile_flags(device.uuids) and adapter in world.claimed_buses:
+        return device.reconnect_mode != "device"
+    return device.reconnect_mode == "host" and bool(world.claims_on(device.address))
 
 
 def lacks_input_node(world: World, address: Address) -> bool:

@@ -43,8 +43,9 @@ def devices(world: World) -> tuple[Device, ...]:
     A device that a claim has is listed until the claim is released, also if its radio has moved to
     another node. Only its taints can evict the pod, also one whose claim was never prepared.
     """
-    # A radio whose Adapter was deleted keeps its controllers, which are still paired.
-    known = world.owned_adapters() & {*world.objects.adapters, *world.radios()}
+    # An unplugged radio keeps its bus, unless the node has another: some have a new address after
+    # each boot.
+    known = set(world.radios()) or world.owned_adapters() & set(world.objects.adapters)
     suffix = names.MEDIA_SUFFIX
     awaited_buses = _addresses(n.removesuffix(suffix) for n in world.awaited if n.endswith(suffix))
     radios = sorted(known | world.claimed_buses | awaited_buses)

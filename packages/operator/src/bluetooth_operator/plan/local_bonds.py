@@ -13,7 +13,8 @@ from ..bonds.standing import Standing, local_keys, open_requests, standings, tic
 from ..kinds.bond_secret import StoredBond
 from ..kinds.ledger import BondKey, Ledger, Pairing, digests
 from ..world import World, derived
-from .actions import LoadBonds, SetPowered, Unpair
+from .actions import LoadBonds, SetPowered, SetPrivacy, Unpair
+from .privacy import awaits_privacy, desired, privacy_problem
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,12 +25,14 @@ class Storage:
     removed: frozenset[BondKey] = frozenset()
 
 
-def local_bonds(world: World) -> Iterator[LoadBonds | Unpair]:
+def local_bonds(world: World) -> Iterator[LoadBonds | SetPrivacy | Unpair]:
     """Give bluetoothd the bonds that it lacks, and take the outdated ones from it."""
     if is_pairing(world):
         return  # a restart would end it, and its bond is not yet what it will be
     if to_load(world) and not world.storage_problem:
         yield LoadBonds(to_load(world))
+    if awaits_privacy(world):
+        yield SetPrivacy(desired(world))
     for (adapter, device), standing in standings(world).items():
         # bluetoothd refuses that while the radio is off. Until then the device is blocked.
         is_removable = world.radios()[adapter].powered and device not in world.objects.unread
@@ -65,13 +68,14 @@ def _is_lacking(world: World, bond: StoredBond) -> bool:
 
 
 def awaits_bonds(world: World, adapter: Address) -> bool:
-    """Whether a radio has stored bonds that bluetoothd has yet to load."""
-    return any(bond.adapter == adapter for bond in to_load(world))
+    """Whether bluetoothd has yet to load stored bonds of a radio, or the keys for privacy."""
+    return awaits_privacy(world) or any(bond.adapter == adapter for bond in to_load(world))
 
 
 def loading_problem(world: World) -> str:
     """Why bonds cannot be loaded; empty unless that is known."""
-    return world.storage_problem or world.failures.get(LoadBonds(()).target, "")
+    failure = world.failures.get(LoadBonds(()).target, "")
+    return world.storage_problem or failure or privacy_problem(world)
 
 
 def is_starting(world: World, adapter: Address) -> bool:

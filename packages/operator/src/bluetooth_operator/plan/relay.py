@@ -44,7 +44,18 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         axes=demand.axes(parameters),
         awake=is_awake(world, controller),
         exclusive=peripheral is None or not peripheral.spec.shared_with_node,
+        last_disconnection=_last_disconnection(world, controller),
     )
+
+
+def _last_disconnection(world: World, controller: Controller) -> str:
+    """Of a device whose input nodes bluetoothd keeps (BlueZ, src/shared/uhid.h); else empty."""
+    device = controller.device
+    link = world.bluez.links.get((controller.adapter, controller.address))
+    if device is None or link is None or device.icon != "input-keyboard":
+        return ""
+    # Without an end, it may have disconnected while no operator ran.
+    return str(link.ended or ("" if link.connected else link.since))
 
 
 def _replaced(world: World, controller: Controller) -> Iterator[DesiredNode]:

@@ -344,8 +344,9 @@ def record_release(session: nox.Session) -> None:
 
 @nox.session(venv_backend="none", default=False)
 def reference(session: nox.Session) -> None:
-    """Generate docs/reference from the schemas of the CustomResourceDefinitions."""
+    """Generate docs/reference from the CustomResourceDefinitions, and docs/controllers.md."""
     run(session, "python", "-m", "tools.reference")
+    run(session, "python", "-m", "harness.bluetooth.controllers.page")
 
 
 @nox.session(venv_backend="none", default=False)

@@ -68,6 +68,7 @@ class Recording:
         """Return the axes and the buttons that have had no event.
 
         Keys are left out: a keyboard's descriptor has a range of them, and the device only some.
+        The kernel makes an axis and a button of two usages in the range of media keys.
         """
         declared = {
             (node.name, kind, code)
@@ -76,7 +77,9 @@ class Recording:
             for code in codes
             if kind == ecodes.EV_ABS or (kind == ecodes.EV_KEY and code in ecodes.BTN)
         }
-        return declared - {event[:3] for event in self.events}
+        of_media_keys = ((ecodes.EV_ABS, ecodes.ABS_VOLUME), (ecodes.EV_KEY, ecodes.BTN_0))
+        unused = declared - {event[:3] for event in self.events}
+        return {each for each in unused if each[1:] not in of_media_keys}
 
 
 async def sweep(controller: Modelled, recording: Recording) -> AsyncIterator[None]:

@@ -101,6 +101,7 @@ class Scenario:
         self.namespace = namespace
         self.logs = product.logs
         self.adapter = adapter
+        self._listed = ""  # the address under which a request has listed the controller
         self._started: dict[str, str] = {}  # name of a pod -> its UID
 
     @property
@@ -162,7 +163,10 @@ class Scenario:
 
         def lists_controller(request: Object) -> bool:
             seen = request.get("status", {}).get("seen") or ()
-            return self.address in {device["address"] for device in seen}
+            # A private address is listed as it is, unless the host has a bond.
+            own = {self.address, self.controller.advertised_address}
+            self._listed = min(own & {device["address"] for device in seen}, default="")
+            return bool(self._listed)
 
         return await self.wait_for_request(
             f"status.seen lists {self.address}", lists_controller, name
@@ -170,7 +174,7 @@ class Scenario:
 
     async def approve(self, name: str = "pad") -> None:
         """Approve the controller's address, as a user does with kubectl."""
-        patch = {"spec": {"device": self.address}}
+        patch = {"spec": {"device": self._listed or self.address}}
         await self.api.patch(PAIRINGREQUESTS, name, patch, self.namespace)
 
     async def wait_until_paired(self, name: str = "pad") -> Object:
@@ -407,7 +411,8 @@ class Scenario:
     async def sleep(self) -> Mapping[str, Any]:
         """Let the controller turn itself off; wait until its device says so, and return that."""
         await self.controller.sleep()
-        await self._wait_for_input_nodes(False)
+        if self.model.input_class == "joystick":  # bluetoothd keeps those of keyboards
+            await self._wait_for_input_nodes(False)
         return await self._wait_until_connected(False)
 
     async def wake(self) -> None:

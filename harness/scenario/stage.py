@@ -34,6 +34,7 @@ class Stage:
     def __init__(self, api: Api, product: Installation, namespace: str, adapter: str) -> None:
         self._api, self._product = api, product
         self._namespace, self._adapter = namespace, adapter
+        self.logs = product.logs
         self._scenarios: dict[str, Scenario] = {}
         self._controllers = AsyncExitStack()
         # The manifests of the claim and the pod that `playing` has started, and the UID of the pod.
@@ -45,10 +46,12 @@ class Stage:
         """Return the scenario of the controller with this name, which the first call creates."""
         if name not in self._scenarios:
             controller = await self._controllers.enter_async_context(new(self._product.logs))
-            self._scenarios[name] = Scenario(
-                self._api, self._product, controller, model, self._namespace, self._adapter
-            )
+            self._scenarios[name] = self.scenario(controller, model)
         return self._scenarios[name]
+
+    def scenario(self, controller: Controller, model: ControllerModel) -> Scenario:
+        """Return a scenario for a controller that the caller starts and ends."""
+        return Scenario(self._api, self._product, controller, model, self._namespace, self._adapter)
 
     async def paired(self, scenario: Scenario, pair: Pair = pair_with_a_request) -> Scenario:
         """Pair the controller unless it is paired."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 HERE = Path(__file__).parent
@@ -77,21 +77,22 @@ _DEVICES = ("uinput", "uhid", "evdev", "hci_vhci", "hidp", "hid_playstation")
 _SHARES = ("virtio_console", "virtio_net", "virtio_rng", "9pnet_virtio", "9p")
 _PODS = ("overlay", "bridge", "veth")
 
+_FORKY = Recipe(
+    suite="forky",
+    packages=(*_BASE, *_HOST, *_PYTHON, *_MEDIA_BUS, *_NODE, "bluez-test-tools", "libudev1"),
+    requirements="guest-requirements.txt",
+    modules=(*_SHARES, *_DEVICES, *_PODS),
+)
+
 RECIPES = {
-    "forky": Recipe(
-        suite="forky",
-        packages=(
-            *_BASE,
-            *_HOST,
-            *_PYTHON,
-            *_MEDIA_BUS,
-            *_NODE,
-            "bluez-test-tools",
-            "libudev1",
-            "linux-image-amd64",
-        ),
-        requirements="guest-requirements.txt",
-        modules=(*_SHARES, *_DEVICES, *_PODS),
+    "forky": replace(_FORKY, packages=(*_FORKY.packages, "linux-image-amd64")),
+    # The oldest supported kernel.
+    "linux-5.10": replace(_FORKY, kernel_of="bullseye"),
+    # Only for its kernel. It has no merged /usr.
+    "bullseye": Recipe(
+        suite="bullseye",
+        packages=("busybox-static", "kmod", "linux-image-amd64"),
+        steps=("cp /bin/busybox /usr/bin/", "ln -s ../../lib/modules /usr/lib/modules"),
     ),
     # The oldest supported versions: systemd 252, BlueZ 5.66, Python 3.11.
     "bookworm": Recipe(

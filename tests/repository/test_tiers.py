@@ -103,8 +103,10 @@ def test_each_shard_has_a_test_and_is_in_the_manual() -> None:
 
 def test_the_tier_long_runs_one_shard_after_the_other(pytestconfig: pytest.Config) -> None:
     shards = pytestconfig.getini("long_shards")
+    options = {"old-kernel": ["--lab-root=linux-5.10"]}
     assert DEV["plan"](["long"]) == [
-        {shard: ["-s", "long", "--", f"--tier={shard}"]} for shard in shards
+        {shard: ["-s", "long", "--", f"--tier={shard}", *options.get(shard, ())]}
+        for shard in shards
     ]
 
 

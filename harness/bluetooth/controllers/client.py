@@ -432,3 +432,7 @@ class Modelled(Controller):
     async def forget_host(self) -> None:
         """Delete the keys, as the pairing button does. The controller has to be asleep."""
         await self._call("forget_host")
+
+    async def ignore_driver(self) -> None:
+        """Answer no output report of BR/EDR until the next disconnection, so that a driver fails."""
+        await self._call("ignore_driver")

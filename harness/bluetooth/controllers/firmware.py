@@ -37,8 +37,11 @@ class Firmware:
         """Return a feature report without its number, if the device has it."""
         return None
 
-    def answer(self, output: bytes) -> bytes | None:
-        """Return the input report that answers an output report, if there is one."""
+    def answer(self, output: bytes, state: bytes) -> bytes | None:
+        """Return the input report that answers an output report, if there is one.
+
+        An answer has the buttons too. `state` is the last input report.
+        """
         return None
 
 
@@ -90,7 +93,7 @@ class Switch(Firmware):
     def connected(self, address: str) -> None:
         self._address, self.is_silent = bytes.fromhex(address.replace(":", "")), True
 
-    def answer(self, output: bytes) -> bytes | None:
+    def answer(self, output: bytes, state: bytes) -> bytes | None:
         if output[0] != self._COMMAND:
             return None
         command, arguments, data = output[10], output[11:], b""
@@ -101,8 +104,7 @@ class Switch(Firmware):
             data = arguments[:5] + self._FLASH.get(start, b"").ljust(size, b"\xff")[:size]
         elif command == self._REPORT_MODE:
             self.is_silent = False
-        state = self.model.reports[0].at_rest()[1:13]
-        reply = bytes([self._REPLY, *state, self._ACKNOWLEDGED, command, *data])
+        reply = bytes([self._REPLY, *state[1:13], self._ACKNOWLEDGED, command, *data])
         return reply.ljust(1 + self._SIZE, b"\0")
 
 
@@ -111,20 +113,26 @@ class Wii(Firmware):
 
     _STATUS, _WRITE, _READ, _CAMERA = 0x15, 0x16, 0x17, 0xB0
     _STATUS_REPLY, _READ_REPLY, _RESULT = 0x20, 0x21, 0x22
+    _CAMERA_SWITCHES = (0x13, 0x1A)
     _NOTHING_THERE, _BATTERY = 7, 0xC0
 
     def descriptor(self) -> bytes:
         inputs = {self._STATUS_REPLY: 6, self._READ_REPLY: 21, self._RESULT: 4, 0x33: 17}
         return layout.vendor_descriptor(inputs, dict.fromkeys(range(0x10, 0x1B), 21))
 
-    def answer(self, output: bytes) -> bytes | None:
+    def answer(self, output: bytes, state: bytes) -> bytes | None:
+        buttons = state[1:3]
         if output[0] == self._STATUS:
-            return bytes([self._STATUS_REPLY, 0, 0, 0, 0, 0, self._BATTERY])
+            return bytes([self._STATUS_REPLY, *buttons, 0, 0, 0, self._BATTERY])
         if output[0] == self._WRITE:
             error = 0 if output[2] == self._CAMERA else self._NOTHING_THERE
-            return bytes([self._RESULT, 0, 0, self._WRITE, error])
+            return bytes([self._RESULT, *buttons, self._WRITE, error])
+        if output[0] in self._CAMERA_SWITCHES:
+            return bytes([self._RESULT, *buttons, output[0], 0])
         if output[0] == self._READ:
-            return bytes([self._READ_REPLY, 0, 0, self._NOTHING_THERE, *output[3:5]]) + bytes(16)
+            return bytes([self._READ_REPLY, *buttons, self._NOTHING_THERE, *output[3:5]]) + bytes(
+                16
+            )
         return None
 
 

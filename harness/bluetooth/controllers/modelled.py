@@ -33,6 +33,7 @@ class ClassicModelPeer(ClassicHidPeer):
         self.settings.setdefault("waits", "once" if model.waits else "")
         self.firmware = firmware_of(model)
         self.state = model.reports[0].at_rest()
+        self.is_deaf = False
         device = super().make(source, sink)
         self.hid.on("interrupt_data", self._output)
         device.host.remove_all_listeners("pin_code_request")
@@ -56,6 +57,13 @@ class ClassicModelPeer(ClassicHidPeer):
 
     async def forget_host(self) -> None:
         await self.device.keystore.delete_all()
+
+    async def ignore_driver(self) -> None:
+        self.is_deaf = True
+
+    def on_disconnected(self) -> None:
+        super().on_disconnected()
+        self.is_deaf = False
 
     async def _reset(self) -> None:
         await super()._reset()
@@ -85,7 +93,8 @@ class ClassicModelPeer(ClassicHidPeer):
         await self.device.host.send_sync_command(reply)
 
     def _output(self, message: bytes) -> None:
-        if reply := self.firmware.answer(message[1:]):  # after the header of HIDP
+        reply = self.firmware.answer(message[1:], self.state)  # after the header of HIDP
+        if reply and not self.is_deaf:
             self.hid.send_data(reply)
 
     def _get_report(self, number: int, report_type: int, size: int) -> Any:

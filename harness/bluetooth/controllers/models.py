@@ -159,10 +159,9 @@ MODELS = {
         address="static",
         sleep=Sleep.DISCONNECTS,
         reports=reports.STADIA,
-        mirrors=2,
         advice=(
             "It needs Google's Bluetooth firmware. Hold Y and the Stadia button until the light"
-            " pulses orange. The volume keys of a headset have their own node."
+            " pulses orange."
         ),
     ),
     "wii": Model(

@@ -1,0 +1,64 @@
+"""Find the commands that the product's messages suggest, by reading its source."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Callable, Iterator, Mapping
+from functools import partial
+from itertools import product
+from pathlib import Path
+
+_ROOT = Path(__file__).parents[1]
+_SOURCES = ("packages/operator/src", "packages/kubectl-bluetooth/src")
+_SCRIPT = _ROOT / "deploy/images/bluetooth-bluetoothd/bin/start-bluetoothd"
+_QUOTED = re.compile(r'(?:[Rr]un \\?"|"(?=kubectl ))([^"\\]+)\\?"')
+# The functions of both doctors that make a finding -> the position of its command.
+_FINDINGS = {"_problem": 1, "Finding": 2}
+
+
+def suggested_commands(values: Mapping[str, str]) -> set[str]:
+    """Return each command. `values` replace the expressions in it; an unknown one stays in braces."""
+    commands = set(_QUOTED.findall(_SCRIPT.read_text()))
+    for path in (path for folder in _SOURCES for path in (_ROOT / folder).rglob("*.py")):
+        module = ast.parse(path.read_text())
+        for scope in module.body:
+            commands.update(
+                _commands(scope, partial(_texts, _assigned(module) | _assigned(scope), values))
+            )
+    return commands - {""}
+
+
+def _assigned(scope: ast.AST) -> dict[str, list[ast.expr]]:
+    assigned: dict[str, list[ast.expr]] = {}
+    for node in scope.body if isinstance(scope, ast.Module) else ast.walk(scope):
+        if isinstance(node, ast.Assign):
+            assigned.setdefault(ast.unparse(node.targets[0]), []).append(node.value)
+    return assigned
+
+
+def _commands(scope: ast.AST, texts: Callable[[ast.expr], list[str]]) -> Iterator[str]:
+    for node in ast.walk(scope):
+        if isinstance(node, ast.Constant | ast.JoinedStr):
+            yield from (command for text in texts(node) for command in _QUOTED.findall(text))
+        elif isinstance(node, ast.Call) and (at := _FINDINGS.get(ast.unparse(node.func))):
+            yield from (text for argument in node.args[at : at + 1] for text in texts(argument))
+
+
+def _texts(
+    assigned: Mapping[str, list[ast.expr]], values: Mapping[str, str], node: ast.expr
+) -> list[str]:
+    """A variable that is assigned in several places gives one text for each."""
+    name, texts = ast.unparse(node), partial(_texts, assigned, values)
+    match node:
+        case _ if name in values:
+            return [values[name]]
+        case ast.Constant(str(text)):
+            return [text]
+        case ast.FormattedValue(value):
+            return texts(value)
+        case ast.JoinedStr(parts):
+            return ["".join(pieces) for pieces in product(*map(texts, parts))]
+        case ast.Name() if name in assigned:
+            return [text for value in assigned[name] for text in texts(value)]
+    return [f"{{{name}}}"]

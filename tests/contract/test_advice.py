@@ -1,0 +1,88 @@
+"""Each command that a message suggests works as it is printed, on a real node."""
+
+import asyncio
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from harness.advice import suggested_commands
+from harness.scenario.installation import OPERATOR, RELAY
+from harness.scenario.system import NAMESPACE
+
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.long("recovery"),
+    pytest.mark.asyncio(loop_scope="module"),
+    pytest.mark.timeout(900),
+]
+
+ROOT = Path(__file__).parents[2]
+# The start of a command -> why it is not run.
+NOT_RUN = {
+    "systemctl ": "the guest does not run systemd",
+    "btmgmt ": "a virtual radio cannot get another address",
+    **dict.fromkeys(("fuser ", "rfkill "), "the guest does not have this program"),
+    "aa-status": "its exit status is not 0 in a guest without an AppArmor policy",
+    "pip install ": "the guest cannot reach a registry",
+    "--feature-gates=": "it is an option of Kubernetes' own programs",
+    "kubectl bluetooth ": "test_plugin.py and test_operation.py run it on a terminal",
+    "{command}": "it is a parameter, and one of the other commands",
+    "{found['command']}": "it is one of the commands of the operator's doctor",
+}
+# The guest's user is root.
+SHELL = 'sudo() { "$@"; }; set -o pipefail; '
+
+
+def disturbs(command):
+    """The others need the pairing and the relay."""
+    return "unpair" in command or "rollout restart" in command, command
+
+
+async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
+    radio = gamepad.adapter.replace("-", ":").upper()
+    values = {
+        **dict.fromkeys(("namespace", "facts.namespace"), NAMESPACE),
+        "device.dashes": gamepad.name,
+        "devices[0].adapter_address": radio,
+        "devices[0].address": gamepad.address,
+        "radio.address.dashes": gamepad.adapter,
+        "world.node": gamepad.node,
+        "DEVICE_CLASS": "bluetooth-input",
+        "GROUP": "bluetooth.liken.sh",
+        "kind": "peripheral",
+        "module": "uhid",
+        "name": RELAY,
+    }
+    (pod,) = await product.pods(OPERATOR)
+    in_operator = f"kubectl exec -n {NAMESPACE} {pod['metadata']['name']} -c operator -- "
+    path = f"{node_in_guest.folders.binaries}:{os.environ['PATH']}"
+    environment = {**os.environ, "PATH": path, "KUBECONFIG": str(node_in_guest.kubeconfig)}
+
+    failures = {}
+    for command in sorted(suggested_commands(values), key=disturbs):
+        plain = command.removeprefix("sudo ")
+        if reasons := [why for start, why in NOT_RUN.items() if plain.startswith(start)]:
+            print(f"not run: {command}: {reasons[0]}")
+            continue
+        line = command.replace(" NODE ", f" {gamepad.node} ")
+        # The plugin's doctor calls both a DaemonSet and a Peripheral `name`.
+        line = line.replace(f"peripheral {RELAY}", f"peripheral {gamepad.name}")
+        if command.endswith("/radio-"):  # it would end the operator's pod
+            line += " --dry-run=server"
+        elif command.startswith("bluezclient "):
+            line = in_operator + line
+        done = await asyncio.to_thread(
+            subprocess.run,
+            ["bash", "-c", SHELL + line],
+            capture_output=True,
+            text=True,
+            cwd=ROOT,
+            env=environment,
+            check=False,
+        )
+        if done.returncode:
+            failures[command] = done.stderr
+    assert failures == {}
+    await gamepad.controller.wait_connected(False)

@@ -1,0 +1,52 @@
+"""The operator connects the devices that would not work by themselves."""
+
+import asyncio
+
+import pytest
+from bluetooth_operator.kinds.resources import PERIPHERALS
+
+from harness.scenario.models import modelled, on_stage
+from harness.scenario.scenario import condition
+from harness.scenario.steps import same_descriptors, start_reader
+
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.long("recovery"),
+    pytest.mark.asyncio(loop_scope="module"),
+    pytest.mark.timeout(600),
+]
+
+
+async def test_a_gamepad_that_never_connects_by_itself_is_called_for_its_pod(stage):
+    async with on_stage(stage, "8bitdo", waits="always") as pad:
+        await pad.pair()
+        await start_reader(pad, pad.claim_manifest())
+        async with same_descriptors(pad):
+            await pad.sleep()
+            await pad.wake()
+
+
+async def test_a_gamepad_whose_driver_has_failed_is_reported_and_connected_again(
+    stage, node_in_guest
+):
+    async with on_stage(stage, "switch-pro") as pad:
+        await pad.pair()
+        await start_reader(pad, pad.claim_manifest())
+        async with same_descriptors(pad):
+            await pad.sleep()
+            await modelled(pad).ignore_driver()
+            await pad.controller.wake()
+            for reason in ("InputNodeMissing", "Ready"):
+                peripheral = await pad.wait_for(
+                    f"the reason {reason}",
+                    PERIPHERALS,
+                    pad.name,
+                    lambda found, reason=reason: (
+                        condition(found, "Ready")["reason"] == reason
+                        and found["status"]["connected"]
+                    ),
+                )
+            await pad.controller.wait_usable()
+        selector = f"--field-selector=involvedObject.uid={peripheral['metadata']['uid']}"
+        events = await asyncio.to_thread(node_in_guest.kubectl, "get", "events", "-A", selector)
+        assert "InputNodeMissing" in events

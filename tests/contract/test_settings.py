@@ -1,0 +1,89 @@
+"""What users can set for bluetoothd: lines of its files, and the privacy of the radio."""
+
+import asyncio
+import base64
+from pathlib import Path
+
+import pytest
+from bluetooth_operator.kinds.resources import ADAPTERS
+from draplugin.kube import PODS, SECRETS
+
+from harness.scenario.installation import OPERATOR
+from harness.scenario.models import on_stage
+from harness.scenario.scenario import condition
+from harness.scenario.steps import same_descriptors, start_reader
+from harness.scenario.system import NAMESPACE
+from harness.scenario.waiting import until
+
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.long("settings"),
+    pytest.mark.asyncio(loop_scope="module"),
+    pytest.mark.timeout(900),
+]
+
+
+def in_kernel(name):
+    """Return a setting of the only radio."""
+    (path,) = Path("/sys/kernel/debug/bluetooth").glob(f"hci*/{name}")
+    return path.read_text().split()
+
+
+@pytest.fixture
+def configure(node_in_guest):
+    def delete():
+        node_in_guest.kubectl("-n", NAMESPACE, "delete", "cm", "bluetoothd", "--ignore-not-found")
+
+    def create(text):
+        delete()
+        entry = f"--from-literal=main.conf={text}"
+        node_in_guest.kubectl("-n", NAMESPACE, "create", "configmap", "bluetoothd", entry)
+
+    yield lambda text: asyncio.to_thread(create, text)
+    delete()
+
+
+async def test_a_harmful_setting_is_refused_with_the_reason_and_another_one_is_added_to_the_defaults(
+    the_remote, product, client, configure
+):
+    await configure("[Policy]\nAutoEnable=true")
+    (pod,) = await product.pods(OPERATOR)
+    await client.delete(PODS, pod["metadata"]["name"], NAMESPACE)
+    await the_remote.wait_for(
+        "the reason in the Adapter",
+        ADAPTERS,
+        the_remote.adapter,
+        lambda adapter: "Set AutoEnable to false" in condition(adapter, "Ready")["message"],
+        seconds=300,
+    )
+
+    await configure("\ufeff[LE]\r\nMaxConnectionInterval = 24 \r\n")
+    await product.replace_pod(OPERATOR)
+    await the_remote.wait_for_adapter()
+    assert in_kernel("conn_min_interval") + in_kernel("conn_max_interval") == ["7", "24"]
+
+
+async def test_a_private_radio_keeps_its_identity_and_its_devices_in_a_new_pod(
+    stage, product, client, adapter
+):
+    async def wait_for_key(accept):
+        async def key():
+            return bytes.fromhex(in_kernel("identity")[3])
+
+        return await until("the radio's identity key", key, accept, logs=product.logs)
+
+    await client.patch(ADAPTERS, adapter, {"spec": {"privacy": "device"}})
+    key = await wait_for_key(any)
+    secret = await client.get(SECRETS, f"bluetooth-identity-{adapter}", NAMESPACE)
+    assert key.hex().encode() in base64.b64decode(secret["data"]["identity"])
+
+    async with on_stage(stage, "xbox-series") as pad:
+        await pad.pair()
+        await start_reader(pad, pad.claim_manifest())
+        async with same_descriptors(pad):
+            await product.replace_pod(OPERATOR)
+            await pad.wake()
+            assert await wait_for_key(any) == key
+
+    await client.patch(ADAPTERS, adapter, {"spec": {"privacy": "off"}})
+    await wait_for_key(lambda key: not any(key))

@@ -36,6 +36,7 @@ nav:
       - Install, update and uninstall: docs/install.md
       - From the box to a pod that prints buttons: docs/first-controller.md
       - Share a controller, or decide who gets it: docs/sharing.md
+      - Which controllers work: docs/controllers.md
       - Keyboards and remotes: docs/keyboards.md
       - Speakers and headphones: docs/media-bus.md
       - Troubleshooting: docs/troubleshooting.md
@@ -58,6 +59,7 @@ nav:
       - Back up and move the pairings: docs/backup.md
       - Several nodes, and large clusters: docs/fleets.md
       - Update programs and manifests: docs/upgrading.md
+      - Settings of bluetoothd: docs/settings.md
       - Encrypt the Bluetooth keys: docs/encryption.md
       - Metrics and a dashboard: docs/metrics.md
       - What to do about each alert: docs/alerts.md

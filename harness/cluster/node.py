@@ -226,7 +226,8 @@ class Node:
         # The kubelet and the containers have to see each other's mounts.
         _run(["mount", "--make-rshared", "/"])
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
-        Path("/sys/kernel/debug/sched/base_slice_ns").write_text(str(_TIME_SLICE_NANOSECONDS))
+        if (time_slice := Path("/sys/kernel/debug/sched/base_slice_ns")).exists():  # Linux 6.6
+            time_slice.write_text(str(_TIME_SLICE_NANOSECONDS))
         _prefer_pods()
         _run(_route_service(self.api.server))
         for name in nodeconfig.CDI_FOLDERS:

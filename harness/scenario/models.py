@@ -23,10 +23,15 @@ _TYPES = {"ABS": ecodes.EV_ABS, "KEY": ecodes.EV_KEY, "BTN": ecodes.EV_KEY}
 
 
 @asynccontextmanager
-async def on_stage(stage: Stage, name: str, **settings: Any) -> AsyncIterator[Scenario]:
-    """Yield the scenario of a model that is not paired. It is the only controller."""
+async def on_stage(
+    stage: Stage, name: str, nodes: int = 0, **settings: Any
+) -> AsyncIterator[Scenario]:
+    """Yield the scenario of a model that is not paired. It is the only controller.
+
+    nodes: how many a pod gets, if the kernel makes others than in the table.
+    """
     model = MODELS[name]
-    nodes = model.mirrors or model.input_nodes
+    nodes = nodes or model.mirrors or model.input_nodes
     facts = ControllerModel(model.title, model.button[0], model.input_class, nodes)
     await stage.empty()
     async with Modelled(stage.logs, name, **settings) as controller:

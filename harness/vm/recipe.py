@@ -69,6 +69,8 @@ _MEDIA_BUS = ("xdg-dbus-proxy",)
 
 # What a kubelet needs to run pods. containerd calls apparmor_parser on nodes with AppArmor.
 _NODE = ("apparmor", "containerd", "runc", "containernetworking-plugins", "iptables")
+# What messages of the product tell users to run on a node.
+_ADVISED = ("psmisc", "rfkill")
 
 # To build the Python packages that have no wheel (evdev) and to import hid-tools.
 _PYTHON = ("python3-venv", "python3-dev", "gcc", "libc6-dev", "linux-libc-dev", "libevdev2")
@@ -79,15 +81,29 @@ _PODS = ("overlay", "bridge", "veth")
 
 _FORKY = Recipe(
     suite="forky",
-    packages=(*_BASE, *_HOST, *_PYTHON, *_MEDIA_BUS, *_NODE, "bluez-test-tools", "libudev1"),
+    packages=(
+        *_BASE,
+        *_HOST,
+        *_PYTHON,
+        *_MEDIA_BUS,
+        *_NODE,
+        *_ADVISED,
+        "bluez-test-tools",
+        "libudev1",
+    ),
     requirements="guest-requirements.txt",
     modules=(*_SHARES, *_DEVICES, *_PODS),
 )
 
 RECIPES = {
     "forky": replace(_FORKY, packages=(*_FORKY.packages, "linux-image-amd64")),
-    # The oldest supported kernel.
-    "linux-5.10": replace(_FORKY, kernel_of="bullseye"),
+    # The oldest supported kernel. Its ext4 loads the checksum only when it needs it.
+    "linux-5.10": replace(
+        _FORKY,
+        kernel_of="bullseye",
+        packages=(*_FORKY.packages, "mount"),
+        initramfs=("crc32c_generic", *_FORKY.initramfs),
+    ),
     # Only for its kernel. It has no merged /usr.
     "bullseye": Recipe(
         suite="bullseye",

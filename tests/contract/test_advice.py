@@ -23,7 +23,6 @@ ROOT = Path(__file__).parents[2]
 NOT_RUN = {
     "systemctl ": "the guest does not run systemd",
     "btmgmt ": "a virtual radio cannot get another address",
-    **dict.fromkeys(("fuser ", "rfkill "), "the guest does not have this program"),
     "aa-status": "its exit status is not 0 in a guest without an AppArmor policy",
     "pip install ": "the guest cannot reach a registry",
     "--feature-gates=": "it is an option of Kubernetes' own programs",

@@ -17,8 +17,8 @@ pytestmark = [
 SHARDS = (pytest.mark.long("models-1"), pytest.mark.long("models-2"), pytest.mark.long("models-3"))
 
 
-async def live(stage, product, name):
-    async with on_stage(stage, name) as pad:
+async def live(stage, product, name, nodes=0):
+    async with on_stage(stage, name, nodes) as pad:
         await pad.pair()
         await pad.wait_until_stored()
         device = await pad.wait_until_published()
@@ -56,6 +56,7 @@ async def test_every_control_reaches_the_pod_from_the_pairing_to_the_unpairing(
 @pytest.mark.skipif(
     not platform.release().startswith("5.10."), reason="needs --lab-root=linux-5.10"
 )
-@pytest.mark.parametrize("name", ["keyboard", "xbox-series"])
-async def test_a_keyboard_and_a_gamepad_also_work_on_the_oldest_kernel(stage, product, name):
-    await live(stage, product, name)
+@pytest.mark.parametrize(("name", "nodes"), [("xbox-series", 1), ("keyboard", 2)])
+async def test_a_keyboard_and_a_gamepad_also_work_on_the_oldest_kernel(stage, product, name, nodes):
+    """It gives the media keys of the keyboard a node of their own."""
+    await live(stage, product, name, nodes)

@@ -37,6 +37,8 @@ LE_LIMITED_NO_BREDR = bytes([0x05])
 
 # Time for the host to receive an advertisement and connect, even on an emulated machine.
 _ADVERTISING_SECONDS = 5.0
+# What is left of the 31 bytes of an advertisement. Linux 5.10 drops a longer one.
+_NAME_BYTES = 18
 
 _READ, _WRITE = Characteristic.Properties.READ, Characteristic.Properties.WRITE
 _NOTIFY = Characteristic.Properties.NOTIFY
@@ -174,10 +176,13 @@ class LeHidPeer(Peer):
 
     def _advertisement(self) -> AdvertisingData:
         hid = bytes(GATT_HUMAN_INTERFACE_DEVICE_SERVICE)
+        name, kind = self.settings["name"].encode(), AdvertisingData.COMPLETE_LOCAL_NAME
+        if len(name) > _NAME_BYTES:
+            kind = AdvertisingData.SHORTENED_LOCAL_NAME
         return AdvertisingData(
             [
                 (AdvertisingData.FLAGS, LE_LIMITED_NO_BREDR),
-                (AdvertisingData.COMPLETE_LOCAL_NAME, self.settings["name"].encode()),
+                (kind, name[:_NAME_BYTES]),
                 (AdvertisingData.INCOMPLETE_LIST_OF_16_BIT_SERVICE_CLASS_UUIDS, hid),
                 (AdvertisingData.APPEARANCE, self.appearance.to_bytes(2, "little")),
             ]

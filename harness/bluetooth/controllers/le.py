@@ -65,6 +65,8 @@ class LeHidPeer(Peer):
         next(iter(self.reports.values())).on("subscription", self._subscribed)
         device.add_services(self._services())
         device.advertising_data = bytes(self._advertisement())
+        if len(self._name()[1]) > _NAME_BYTES:
+            device.scan_response_data = bytes(AdvertisingData([self._name()]))
         return device
 
     def address(self) -> str:
@@ -174,15 +176,15 @@ class LeHidPeer(Peer):
             Service(GATT_BATTERY_SERVICE, [level]),
         ]
 
+    def _name(self) -> tuple[Any, bytes]:
+        return AdvertisingData.COMPLETE_LOCAL_NAME, self.settings["name"].encode()
+
     def _advertisement(self) -> AdvertisingData:
         hid = bytes(GATT_HUMAN_INTERFACE_DEVICE_SERVICE)
-        name, kind = self.settings["name"].encode(), AdvertisingData.COMPLETE_LOCAL_NAME
-        if len(name) > _NAME_BYTES:
-            kind = AdvertisingData.SHORTENED_LOCAL_NAME
         return AdvertisingData(
             [
                 (AdvertisingData.FLAGS, LE_LIMITED_NO_BREDR),
-                (kind, name[:_NAME_BYTES]),
+                *([self._name()] if len(self._name()[1]) <= _NAME_BYTES else []),
                 (AdvertisingData.INCOMPLETE_LIST_OF_16_BIT_SERVICE_CLASS_UUIDS, hid),
                 (AdvertisingData.APPEARANCE, self.appearance.to_bytes(2, "little")),
             ]

@@ -631,7 +631,8 @@ ENDS: dict[str, tuple[str, str, dict[str, Any], tuple[str, str, str]]] = {
         "", EARLIER, {"seen": (SEEN,)},
         (
             "Expired", "NotApproved",
-            "The window closed before a device was approved. Devices seen: A0:AB:51:33:B7:12.",
+            ("The window closed before a device was approved. Devices seen: A0:AB:51:33:B7:12."
+            " Put the device into pairing mode, and create another PairingRequest."),
         ),
     ),
     "approved and never seen": (OTHER, EARLIER, {}, never_seen("none")),

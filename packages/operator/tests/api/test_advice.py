@@ -60,7 +60,8 @@ async def test_each_message_asks_only_for_what_the_request_still_allows(system, 
 
             name = f"request-{number}{left}"
             body = {"metadata": {"name": name, "namespace": system.namespace}, "spec": raw["spec"]}
-            await system.api.create(PAIRINGREQUESTS, body)
+            kind = {"apiVersion": PAIRINGREQUESTS.api_version, "kind": PAIRINGREQUESTS.kind}
+            await system.api.create(PAIRINGREQUESTS, kind | body)
             for field in re.findall(r"[Ss]et spec\.(\w+)", message):
                 assert is_open, "nobody reads the spec any more"
                 patch = {"spec": {field: VALUES[field]}}

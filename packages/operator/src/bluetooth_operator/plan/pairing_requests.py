@@ -263,7 +263,8 @@ def _why_expired(request: PairingRequest, status: PairingRequestStatus) -> tuple
     addresses = [seen.address for seen in status.seen]
     listed = f"Devices seen: {', '.join(addresses) or 'none'}."
     if request.device is None:
-        return Reason.NOT_APPROVED, f"The window closed before a device was approved. {listed}"
+        message = f"The window closed before a device was approved. {listed} {_PAIR_AGAIN}"
+        return Reason.NOT_APPROVED, message
     if request.device.colons not in addresses:
         message = (
             f"{request.device} was not seen while the window was open. {listed} Hold its pairing"

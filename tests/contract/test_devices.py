@@ -359,10 +359,12 @@ async def test_a_pod_starts_while_the_remote_sleeps_and_reads_the_press_that_wak
     lines = await remote.press()
     assert events(lines, "MSC_SCAN"), "the scan codes arrive with their keys"
     assert events(lines, "KEY_UNKNOWN") == WAKE_PRESS
-    before = await identity(remote)
-    await return_with_other_numbers(remote)
+    before = await identity(remote), remote.input_nodes()
+    await remote.sleep()
+    assert remote.input_nodes() == before[1], "it is a keyboard, so its input node stays"
+    await remote.wake()
     await remote.press()
-    assert await identity(remote) == before
+    assert (await identity(remote), remote.input_nodes()) == before
 
 
 async def test_a_remote_that_lost_its_link_while_it_was_awake_gets_no_press(

@@ -43,9 +43,11 @@ def devices(world: World) -> tuple[Device, ...]:
     A device that a claim has is listed until the claim is released, also if its radio has moved to
     another node. Only its taints can evict the pod, also one whose claim was never prepared.
     """
-    # An unplugged radio keeps its bus, unless the node has another: some have a new address after
-    # each boot.
-    known = set(world.radios()) or world.owned_adapters() & set(world.objects.adapters)
+    # A radio whose Adapter was deleted keeps its controllers, which are still paired.
+    known = world.owned_adapters() & {*world.objects.adapters, *world.radios()}
+    if world.radios():
+        # Some radios have a new address after each boot. One without bonds leaves no bus behind.
+        known &= {*world.radios(), *(controller.adapter for controller in controllers(world))}
     suffix = names.MEDIA_SUFFIX
     awaited_buses = _addresses(n.removesuffix(suffix) for n in world.awaited if n.endswith(suffix))
     radios = sorted(known | world.claimed_buses | awaited_buses)

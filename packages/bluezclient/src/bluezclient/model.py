@@ -142,8 +142,8 @@ class Link:
     `flapping`: the device had three short connections within a minute.
     `key_missing`: authentication failed three times in a row, so the device has probably deleted
     its key. The bond on the host is kept.
-    `ended`: the time at which the last connection ended, also if another one has begun since; None
-    if this client has seen no end.
+    `ended`: the time of the last disconnection, or None if this client has seen none. A new
+    connection does not reset it.
     """
 
     connected: bool | None

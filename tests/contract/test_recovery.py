@@ -5,6 +5,8 @@ import asyncio
 import pytest
 from bluetooth_operator.kinds.resources import PERIPHERALS
 
+from harness.bluetooth import inputs
+from harness.scenario.installation import OPERATOR
 from harness.scenario.models import modelled, on_stage
 from harness.scenario.scenario import condition
 from harness.scenario.steps import same_descriptors, start_reader
@@ -24,6 +26,19 @@ async def test_a_gamepad_that_never_connects_by_itself_is_called_for_its_pod(sta
         async with same_descriptors(pad):
             await pad.sleep()
             await pad.wake()
+
+
+async def test_a_pod_keeps_a_device_whose_whole_name_bluetoothd_uses_only_after_a_restart(
+    stage, product
+):
+    async with on_stage(stage, "stadia", short_name="Stadia") as pad:
+        await pad.pair()
+        await start_reader(pad, pad.claim_manifest())
+        assert [node.name for node in inputs.of(pad.address)] == ["Stadia"]
+        async with same_descriptors(pad):
+            await product.replace_pod(OPERATOR)
+            await pad.wake()
+            assert [node.name for node in inputs.of(pad.address)] == ["StadiaABCD-1234"]
 
 
 async def test_a_gamepad_whose_driver_has_failed_is_reported_and_connected_again(

@@ -393,7 +393,8 @@ class OldKeyboard(Controller):
 class Modelled(Controller):
     """The model with this name in `MODELS`. `press` knows only the model's `button`.
 
-    `address` is the identity address. settings: `waits="always"`, as for `DualSense`.
+    `address` is the identity address. settings: `waits="always"`, as for `DualSense`;
+    `short_name`, which an LE device advertises in place of its name.
     """
 
     def __init__(self, logs: Path, name: str, **settings: Any) -> None:

@@ -177,6 +177,8 @@ class LeHidPeer(Peer):
         ]
 
     def _name(self) -> tuple[Any, bytes]:
+        if short := self.settings.get("short_name"):
+            return AdvertisingData.SHORTENED_LOCAL_NAME, short.encode()
         return AdvertisingData.COMPLETE_LOCAL_NAME, self.settings["name"].encode()
 
     def _advertisement(self) -> AdvertisingData:

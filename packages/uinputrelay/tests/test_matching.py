@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from uinputrelay import Snapshot
+from uinputrelay import DesiredNode, DesiredPeripheral, Snapshot
 from uinputrelay.inputs._discovery import InputNode
-from uinputrelay.inputs._matching import assign, mirror_ids
+from uinputrelay.inputs._matching import assign, mirror_ids, with_listed_name
 from uinputrelay.model import MirrorId
 
 PAD = Snapshot("Pad", 5, 1, 2, 3, types={0: (), 1: (304,)})
@@ -70,3 +70,30 @@ def test_identical_nodes_get_different_ids() -> None:
         MirrorId(A, "g"),
         MirrorId(A, "f", 1),
     ]
+
+
+@pytest.mark.parametrize(
+    ("listed", "found", "is_same"),
+    [
+        ("Keyb", "Keyboard K380", True),
+        ("Keyboard K380", "Keyb", True),
+        ("Keyb Mouse", "Keyboard K380 Mouse", True),
+        ("bluez-hog-device", "Keyboard K380", True),
+        ("Keyboard K380 Mouse", "bluez-hog-device Mouse", True),
+        ("bluez-hog-device Mouse", "Keyboard K380", False),
+        ("Pro Controller", "Xbox Controller", False),
+        ("", "Pad", False),
+    ],
+)
+def test_a_node_stays_the_same_when_bluetoothd_learns_its_whole_name(listed, found, is_same):
+    peripheral = DesiredPeripheral(A, nodes=(DesiredNode(replace(PAD, name=listed)),))
+    snapshot = with_listed_name(replace(PAD, name=found), peripheral, {found})
+    assert snapshot.name == (listed if is_same else found)
+
+
+@pytest.mark.parametrize(
+    ("found", "present"), [(TOUCH, {"Pad", TOUCH.name}), (replace(TOUCH, version=4), {TOUCH.name})]
+)
+def test_an_additional_node_and_one_with_other_ids_keep_their_longer_names(found, present):
+    peripheral = DesiredPeripheral(A, nodes=(DesiredNode(PAD),))
+    assert with_listed_name(found, peripheral, present) == found

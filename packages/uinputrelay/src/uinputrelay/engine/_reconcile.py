@@ -22,7 +22,7 @@ from typing import Any
 from ..checks import InvalidValueError
 from ..handover._store import DescriptorStore
 from ..inputs._discovery import Discovery, InputNode
-from ..inputs._matching import nodes_by_id
+from ..inputs._matching import nodes_by_id, with_listed_name
 from ..inputs._ownership import Select, select_by_address
 from ..inputs._release import disconnected
 from ..inputs._snapshots import InputSnapshots
@@ -324,7 +324,12 @@ class Engine:
         selected, error = self._select(peripheral, input_nodes, attached)
         if error:
             self._errors[peripheral.address] = error
-        return [Found(n, self._snapshot(peripheral, n), self._snapshots.age(n)) for n in selected]
+        names = {input_node.name for input_node in selected}
+        snapshots = ((n, self._snapshot(peripheral, n)) for n in selected)
+        return [
+            Found(n, found and with_listed_name(found, peripheral, names), self._snapshots.age(n))
+            for n, found in snapshots
+        ]
 
     def _snapshot(self, peripheral: DesiredPeripheral, input_node: InputNode) -> Snapshot | None:
         """Return the snapshot of an input node, or None while it cannot be read."""

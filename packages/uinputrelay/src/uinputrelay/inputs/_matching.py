@@ -6,6 +6,9 @@ axes are equal. A program that has opened a mirror relies on all of these; SDL, 
 the layout of a gamepad by name and version. So a device has other nodes after a firmware update
 that changes its version, with another driver, or in another mode.
 
+A provisional name is the exception. An LE device can advertise a shortened name or none, and
+bluetoothd uses that until it is restarted (BlueZ, profiles/input/hog.c, hog_device_accept).
+
 Paths and device numbers do not identify a node. Identical nodes of one device have the same
 fingerprint and are distinguished by the order in which the driver registers them. A node that stays
 connected keeps its mirror while an identical one disconnects and reconnects.
@@ -14,12 +17,15 @@ connected keeps its mirror while an identical one disconnects and reconnects.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
+from dataclasses import replace
 from itertools import count
 
 from ..model import DesiredNode, DesiredPeripheral, MirrorId
 from ..snapshot import Snapshot
 from ._discovery import InputNode
+
+_UNNAMED = "bluez-hog-device"
 
 
 def mirror_ids(address: str, fingerprints: Iterable[str]) -> list[MirrorId]:
@@ -36,6 +42,33 @@ def nodes_by_id(peripheral: DesiredPeripheral) -> dict[MirrorId, DesiredNode]:
     """Return the nodes of a desired peripheral by the ids of their mirrors, in order."""
     fingerprints = (node.snapshot.fingerprint for node in peripheral.nodes)
     return dict(zip(mirror_ids(peripheral.address, fingerprints), peripheral.nodes, strict=True))
+
+
+def with_listed_name(
+    snapshot: Snapshot, peripheral: DesiredPeripheral, present: Container[str]
+) -> Snapshot:
+    """Return the snapshot, with the name of a listed node that is otherwise the same.
+
+    One of the two names has to be provisional. ``present`` are the names of the device's input nodes.
+    """
+    listed = {node.snapshot.fingerprint: node.snapshot.name for node in peripheral.nodes}
+    if snapshot.fingerprint in listed:
+        return snapshot
+    renamed = (
+        replace(snapshot, name=name)
+        for name in listed.values()
+        if name not in present
+        and (_is_provisional(name, snapshot.name) or _is_provisional(snapshot.name, name))
+    )
+    return next((each for each in renamed if each.fingerprint in listed), snapshot)
+
+
+def _is_provisional(short: str, full: str) -> bool:
+    """The kernel may append words to both, such as "Mouse" (hid-input.c, hidinput_allocate)."""
+    if short.startswith(_UNNAMED):
+        return full.endswith(short.removeprefix(_UNNAMED))
+    ends = (end for end in range(1, len(short) + 1) if short[end : end + 1] in ("", " "))
+    return any(full.startswith(short[:end]) and full.endswith(short[end:]) for end in ends)
 
 
 def assign(

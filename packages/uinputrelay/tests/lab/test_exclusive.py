@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import subprocess
 from dataclasses import replace
 
 import pytest
@@ -112,6 +113,8 @@ def test_the_host_learns_that_a_key_was_released_that_was_pressed_at_the_connect
 ) -> None:
     keyboard = keyboard_and_mouse()
     source = plug(keyboard)
+    # Programs of the host open a node when udev announces it. Before that it is grabbed at once.
+    subprocess.run(["udevadm", "settle"], check=True)
     host = read(source.path)
     source.frame(key(KEY_A, 1))
     bench.apply(replace(desired(keyboard, types=None if claimed else NOTHING), exclusive=True))

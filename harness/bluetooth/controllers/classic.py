@@ -97,6 +97,8 @@ class ClassicHidPeer(Peer):
         self.authenticated = False
         device.sdp_service_records = self._records()
         self.hid = Hid(device, self._opened)
+        # The first byte is the header of HIDP.
+        self.hid.on("interrupt_data", lambda data: self.emit(event="output", report=data[1:].hex()))
         self.hid.register_get_report_cb(self._get_report)
         self.hid.register_set_report_cb(self._set_report)
         return device

@@ -26,6 +26,7 @@ class Controller:
     """Base class of the emulated controllers, which are async context managers.
 
     address: the Bluetooth address in upper case with colons; set by `start`.
+    outputs: the output reports of the present or last connection, each with its number.
     """
 
     kind: str
@@ -42,6 +43,7 @@ class Controller:
         self.connected = False
         self.usable = False
         self.stuck = False
+        self.outputs: list[bytes] = []
 
     async def __aenter__(self) -> Self:
         try:
@@ -184,6 +186,10 @@ class Controller:
             match message["event"]:
                 case "link":
                     self.connected = message["connected"]
+                    if self.connected:
+                        self.outputs.clear()
+                case "output":
+                    self.outputs.append(bytes.fromhex(message["report"]))
                 case "usable":
                     self.usable = message["usable"]
                 case "stuck":

@@ -91,6 +91,12 @@ def padding(bits: int, value: int = 0) -> Field:
     return Field(bits, value, (), _items((_SIZE, bits), (_COUNT, 1), (_INPUT, _CONSTANT)))
 
 
+def output(number: int, size: int) -> Field:
+    """An output report with so many bytes in the same collection. It has to be the last field."""
+    common = ((_PAGE, VENDOR), (_USAGE, 1), (_LOW, 0), (_HIGH, 0xFF), (_SIZE, 8))
+    return Field(0, items=_items((_ID, number), *common, (_COUNT, size), (_OUTPUT, _VARIABLE)))
+
+
 def flags(bits: int, used: Iterable[int]) -> Field:
     """Buttons that only a vendor's driver knows."""
     return Field(bits, 0, tuple(1 << bit for bit in used))

@@ -22,6 +22,7 @@ from bumble.gatt import (
     GATT_REPORT_MAP_CHARACTERISTIC,
     GATT_REPORT_REFERENCE_DESCRIPTOR,
     Characteristic,
+    CharacteristicValue,
     Descriptor,
     Service,
 )
@@ -44,7 +45,7 @@ _READ, _WRITE = Characteristic.Properties.READ, Characteristic.Properties.WRITE
 _NOTIFY = Characteristic.Properties.NOTIFY
 _BLIND_WRITE = Characteristic.Properties.WRITE_WITHOUT_RESPONSE
 _READABLE, _WRITABLE = Characteristic.READABLE, Characteristic.WRITEABLE
-_INPUT_REPORT = 0x01
+_INPUT_REPORT, _OUTPUT_REPORT = 0x01, 0x02
 
 
 class LeHidPeer(Peer):
@@ -53,6 +54,7 @@ class LeHidPeer(Peer):
     appearance: int
     vendor_product_version: tuple[int, int, int]
     address_type = OwnAddressType.RANDOM
+    output_reports: tuple[int, ...] = ()  # their numbers
 
     def make(self, source: Any, sink: Any) -> Any:
         device = Device.with_hci(
@@ -171,10 +173,23 @@ class LeHidPeer(Peer):
                         GATT_HID_CONTROL_POINT_CHARACTERISTIC, _BLIND_WRITE, _WRITABLE, bytes(1)
                     ),
                     *self.reports.values(),
+                    *map(self._output, self.output_reports),
                 ],
             ),
             Service(GATT_BATTERY_SERVICE, [level]),
         ]
+
+    def _output(self, number: int) -> Characteristic[bytes]:
+        def write(_link: Any, data: bytes) -> None:
+            self.emit(event="output", report=bytes([number, *data]).hex())
+
+        return Characteristic(
+            GATT_REPORT_CHARACTERISTIC,
+            _READ | _WRITE | _BLIND_WRITE,
+            _READABLE | _WRITABLE,
+            CharacteristicValue(read=lambda _link: b"", write=write),
+            [_reference(number, _OUTPUT_REPORT)],
+        )
 
     def _name(self) -> tuple[Any, bytes]:
         if short := self.settings.get("short_name"):
@@ -197,14 +212,15 @@ def _constant(uuid: Any, value: bytes) -> Characteristic[bytes]:
     return Characteristic(uuid, _READ, _READABLE, value)
 
 
+def _reference(number: int, kind: int) -> Descriptor:
+    return Descriptor(GATT_REPORT_REFERENCE_DESCRIPTOR, _READABLE, bytes([number, kind]))
+
+
 def _report(number: int, value: bytes) -> Characteristic[bytes]:
-    reference = Descriptor(
-        GATT_REPORT_REFERENCE_DESCRIPTOR, _READABLE, bytes([number, _INPUT_REPORT])
-    )
     return Characteristic(
         GATT_REPORT_CHARACTERISTIC,
         _READ | _WRITE | _NOTIFY,
         _READABLE | _WRITABLE,
         value,
-        [reference],
+        [_reference(number, _INPUT_REPORT)],
     )

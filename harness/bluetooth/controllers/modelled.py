@@ -17,6 +17,7 @@ from harness.bluetooth.controllers.firmware import firmware_of
 from harness.bluetooth.controllers.le import LeHidPeer
 from harness.bluetooth.controllers.models import MODELS
 from harness.bluetooth.controllers.peer import RefusedError
+from harness.bluetooth.controllers.reports import XBOX_RUMBLE
 
 # One report in each connection event, as a device sends what it has stored.
 _REPORT_SECONDS = 0.01
@@ -112,6 +113,7 @@ class LeModelPeer(LeHidPeer):
         self.settings |= {"name": model.name, "battery": 55}
         self.appearance, self.vendor_product_version = model.kind, model.ids
         self.stored: list[str] = []
+        self.output_reports = (XBOX_RUMBLE,) if model.driver == "microsoft" else ()
         identity = PairingConfig.AddressType.RANDOM
         if model.address == "public":
             self.address_type, identity = OwnAddressType.PUBLIC, PairingConfig.AddressType.PUBLIC

@@ -28,7 +28,7 @@ Other devices that use the HID profile should work like these.
 
 ## What does not work
 
-* **Rumble and lights.** Events go only from the controller to the pod.
+* **Adaptive triggers, trigger motors and speakers.** [Rumble and player lights](programs.md) work if the claim asks for them.
 * **Steam Controller.** Over Bluetooth it is a keyboard and a mouse. Its gamepad mode needs `hidraw`, which no pod gets.
 * **DualShock 3.** It pairs only by cable.
 * **Xbox controllers without Bluetooth**, which use Microsoft's own radio.

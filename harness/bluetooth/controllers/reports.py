@@ -17,6 +17,7 @@ from harness.bluetooth.controllers.layout import (
     flags,
     hat,
     keys,
+    output,
     padding,
 )
 
@@ -43,11 +44,13 @@ _XBOX = (
     *(axis(SIMULATION, _BRAKE, 10), padding(6), axis(SIMULATION, _GAS, 10), padding(6)),
     *(hat(1), padding(4)),
 )
-XBOX_SERIES = (Report(1, (*_XBOX, buttons(CONSUMER, [_RECORD]), padding(7)), _GAMEPAD),)
+XBOX_RUMBLE = 3  # the number of struct xb1s_ff_report in drivers/hid/hid-microsoft.c
+_XBOX_END = (padding(7), output(XBOX_RUMBLE, 8))
+XBOX_SERIES = (Report(1, (*_XBOX, buttons(CONSUMER, [_RECORD]), *_XBOX_END), _GAMEPAD),)
 # It can send keys in place of its paddles, and hid-microsoft makes one node of both reports.
 XBOX_ELITE = (*XBOX_SERIES, Report(5, _KEYS, _KEYBOARD))
 XBOX_ONE_S = (
-    Report(1, (*_XBOX, buttons(CONSUMER, [_BACK]), padding(7)), _GAMEPAD),
+    Report(1, (*_XBOX, buttons(CONSUMER, [_BACK]), *_XBOX_END), _GAMEPAD),
     Report(2, (buttons(CONSUMER, [_HOME]), padding(7)), _CONTROLS),
 )
 _X_INPUT = (

@@ -42,7 +42,7 @@ PACKAGES: dict[str, tuple[str, ...]] = {
     "kubectl-bluetooth": (),
 }
 # Folder of a package -> the optional dependencies that its tests need.
-EXTRAS: dict[str, str] = {"draplugin": "[cel,metrics,testing]"}
+EXTRAS: dict[str, str] = {"draplugin": "[cel,metrics,testing]", "uinputrelay": "[rumble]"}
 # For packages/uinputrelay/hatch_build.py.
 COMPILING = {"HATCH_BUILD_HOOK_ENABLE_CUSTOM": "true"}
 SHARED = ROOT / ".nox" / "shared"
@@ -360,8 +360,9 @@ def bench(session: nox.Session) -> None:
         ("operator", "load"),
     ):
         run(session, "python", f"packages/{package}/benchmarks/{name}.py", *session.posargs)
-    command = ("python", "packages/uinputrelay/benchmarks/bench_relay.py")
-    # CPU time then does not depend on what else the host does.
-    run(session, "python", "-m", "harness.vm", "run", "--", *command, LAB_ACCEL="icount")
+    for name in ("relay", "rumble"):
+        command = ("python", f"packages/uinputrelay/benchmarks/bench_{name}.py")
+        # CPU time then does not depend on what else the host does.
+        run(session, "python", "-m", "harness.vm", "run", "--", *command, LAB_ACCEL="icount")
     run(session, "python", "packages/operator/benchmarks/memory.py")
     run(session, "python", "packages/operator/benchmarks/fleet.py")

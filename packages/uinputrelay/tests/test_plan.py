@@ -148,3 +148,26 @@ def test_beside_a_node_that_stays_a_new_one_replaces_only_one_of_its_name(new, r
     nodes = planned(both, snapshots=[OLD, new], age=2.0).nodes.values()
     assert [node.snapshot for node in nodes] == [OLD, MOTION, new]
     assert [node.snapshot for node in nodes if node.replaced] == replaced
+
+
+@pytest.mark.parametrize(
+    ("has", "desired", "reserved", "offered", "renewed"),
+    [
+        (False, True, False, True, True),
+        (True, False, False, True, True),
+        (True, True, False, True, False),
+        (False, True, True, True, False),
+        (True, False, True, True, False),
+        (False, True, False, False, False),
+    ],
+)
+def test_a_mirror_is_replaced_for_rumble_unless_it_is_reserved(
+    has, desired, reserved, offered, renewed
+):
+    snapshot = replace(OLD, types={0x15: (0x50,)})
+    nodes = (DesiredNode(snapshot), DesiredNode(MOTION))
+    numbers = (ReservedNumber(13, 70, "AA", snapshot.fingerprint),) * reserved
+    state = DesiredState((DesiredPeripheral("AA", None, nodes, rumble=desired),), numbers)
+    pad, motion = (MirrorId("AA", node.snapshot.fingerprint) for node in nodes)
+    known = {pad: Node(snapshot, 0, has_rumble=has), motion: Node(MOTION, 1)}
+    assert planned(state, known, offers_rumble=offered).renewed == ({pad} if renewed else set())

@@ -7,6 +7,9 @@ if TYPE_CHECKING:
     from .checks import InvalidValueError
     from .client import Client, SupersededError
     from .engine import Engine
+    from .lights import Lights
+    from .mirrors._spec import can_rumble
+    from .mirrors._split import main_part
     from .model import (
         Axis,
         DesiredNode,
@@ -26,6 +29,9 @@ else:
         "checks": ("InvalidValueError",),
         "client": ("Client", "SupersededError"),
         "engine": ("Engine",),
+        "lights": ("Lights",),
+        "mirrors._spec": ("can_rumble",),
+        "mirrors._split": ("main_part",),
         "model": (
             *("Axis", "DesiredNode", "DesiredPeripheral", "DesiredState", "NodeState", "Observed"),
             *("PeripheralState", "ReservedNumber", "largest"),
@@ -54,6 +60,7 @@ __all__ = [
     "DesiredState",
     "Engine",
     "InvalidValueError",
+    "Lights",
     "NodeState",
     "Observed",
     "PeripheralState",
@@ -61,5 +68,7 @@ __all__ = [
     "Snapshot",
     "SupersededError",
     "__version__",
+    "can_rumble",
     "largest",
+    "main_part",
 ]

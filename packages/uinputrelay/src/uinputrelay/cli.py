@@ -19,12 +19,14 @@ from . import __version__, _serve, checks, protocol
 from .checks import InvalidValueError
 from .daemon import SocketInUseError
 from .engine import Engine
+from .feedback._rumble import IS_INSTALLED, NOT_INSTALLED
 from .forwarding._thread import COMPILED
 from .handover._store import DescriptorStore
 from .health import DIRECTORY
 from .inputs._discovery import Discovery, InputNode
 from .inputs._ownership import Selection
 from .inputs._source import snapshot_of
+from .mirrors._spec import can_rumble
 from .model import (
     INPUT_MAJOR,
     Axis,
@@ -209,6 +211,11 @@ def _add_mirror(mirror: argparse.ArgumentParser) -> None:
         help="let no other program receive events of the input node",
     )
     mirror.add_argument(
+        "--rumble",
+        action="store_true",
+        help="let programs move the motors of the device; needs the extra uinputrelay[rumble]",
+    )
+    mirror.add_argument(
         "--save", type=Path, metavar="FILE", help="write the snapshot of the node to a file"
     )
     mirror.add_argument(
@@ -267,6 +274,10 @@ def _mirror(options: argparse.Namespace) -> int:
         snapshot = Snapshot.from_json(options.stored.read_bytes())
     elif device is not None:
         snapshot = snapshot_of(device.path, device.identity)
+    if options.rumble and not (IS_INSTALLED and can_rumble(snapshot)):
+        why = f"{snapshot.name!r} cannot rumble" if IS_INSTALLED else NOT_INSTALLED
+        print(f"uinputrelay: {why}", file=sys.stderr)
+        return 1
     if options.save:
         options.save.write_text(snapshot.to_json() + "\n")
 
@@ -281,6 +292,7 @@ def _mirror(options: argparse.Namespace) -> int:
         nodes=(DesiredNode(snapshot, options.types),),
         axes=largest(*({code: axis} for code, axis in options.axis)),
         exclusive=options.exclusive,
+        rumble=options.rumble,
     )
     engine = Engine(phys_prefix=options.phys_prefix, select=select, mirror_unlisted=False)
     if options.json:
@@ -353,6 +365,8 @@ def _describe(node: NodeState) -> str:
         f"{node.losses} losses",
         repr(node.snapshot.name),
     ]
+    if node.rumble:
+        parts.append("with rumble")
     if node.replaced:
         parts.append("the device has other input nodes now")
     if node.error:

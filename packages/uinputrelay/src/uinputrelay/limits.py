@@ -22,5 +22,7 @@ CODE_COUNTS = {
     codes.EV_REP: 0x02,
     codes.EV_FF: 0x80,
 }
+# Effects of force feedback that a mirror has room for, as in drivers/input/ff-memless.c.
+EFFECTS = 16
 # Axes of the contacts on a touch surface, including ABS_MT_SLOT.
 MULTITOUCH = range(codes.ABS_MT_SLOT, codes.ABS_MT_TOOL_Y + 1)

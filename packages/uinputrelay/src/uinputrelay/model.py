@@ -12,12 +12,13 @@ import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from types import MappingProxyType
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from inputid import codes
 
 from . import _formats, checks, limits
 from .checks import InvalidValueError
+from .lights import Lights
 from .snapshot import Snapshot, read_axis_code, read_codes
 
 INPUT_MAJOR = 13
@@ -73,7 +74,9 @@ class DesiredPeripheral:
     from a sleep causes one wake press (see ``engine._wakepress``). With ``exclusive``, no other
     program on the host receives events of the input nodes, even while no event is forwarded.
     ``last_disconnection`` is any text that changes with each disconnection, for a device whose
-    input nodes outlive its link. The relay then releases what was held.
+    input nodes outlive its link. The relay then releases what was held. With ``rumble``, programs
+    can move the motors of the device; a mirror is replaced for that unless its number is reserved.
+    ``lights`` are set at each connection, and restored when they are no longer desired.
     """
 
     address: str
@@ -83,6 +86,8 @@ class DesiredPeripheral:
     awake: bool | None = None
     exclusive: bool = False
     last_disconnection: str = field(default="", kw_only=True)
+    rumble: bool = field(default=False, kw_only=True)
+    lights: Lights = field(default_factory=Lights, kw_only=True)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "axes", MappingProxyType(dict(sorted(self.axes.items()))))
@@ -114,16 +119,21 @@ class ReservedNumber(NamedTuple):
 
 @dataclass(frozen=True)
 class DesiredState:
-    """The whole desired state. The relay removes all mirrors that it does not contain."""
+    """The whole desired state. The relay removes all mirrors that it does not contain.
+
+    ``reserved`` has numbers of event nodes, and ``reserved_joysticks`` those of nodes jsN.
+    """
 
     peripherals: tuple[DesiredPeripheral, ...] = ()
     reserved: tuple[ReservedNumber, ...] = ()
+    reserved_joysticks: tuple[ReservedNumber, ...] = field(default=(), kw_only=True)
 
     def to_mapping(self) -> dict[str, object]:
         """Return the members of the JSON object."""
         return {
             "peripherals": [_peripheral_members(peripheral) for peripheral in self.peripherals],
             "reserved": [list(number) for number in self.reserved],
+            **_present(reserved_joysticks=[list(number) for number in self.reserved_joysticks]),
         }
 
     @classmethod
@@ -135,11 +145,8 @@ class DesiredState:
             _read_peripheral(item, f"peripherals[{n}]") for n, item in enumerate(items)
         )
         checks.unique((peripheral.address for peripheral in peripherals), "peripherals: address")
-        reserved = checks.items(members.get("reserved", []), "reserved", MAX_RESERVED)
-        return cls(
-            peripherals,
-            tuple(_read_reserved(item, f"reserved[{n}]") for n, item in enumerate(reserved)),
-        )
+        joysticks = _read_numbers(members, "reserved_joysticks")
+        return cls(peripherals, _read_numbers(members, "reserved"), reserved_joysticks=joysticks)
 
     @property
     def digest(self) -> str:
@@ -164,7 +171,9 @@ class NodeState:
     ``reserved`` means that a number is reserved for the mirror. ``differences`` lists how the
     mirror differs from the snapshot. Four counters start at 0 when the mirror is created and when
     the relay is restarted: forwarded ``events`` and ``frames``, ``reads`` for the read calls, and
-    ``losses`` for how often the kernel dropped events (SYN_DROPPED).
+    ``losses`` for how often the kernel dropped events (SYN_DROPPED). ``rumble`` means that the
+    mirror has force feedback, and ``can_rumble`` that this relay gives it that if desired.
+    ``joystick`` is the minor of a gamepad's node ``/dev/input/jsN``, which is also its N.
     """
 
     snapshot: Snapshot
@@ -182,6 +191,9 @@ class NodeState:
     reads: int = 0
     device: str = ""
     frames: int = field(default=0, kw_only=True)
+    rumble: bool = field(default=False, kw_only=True)
+    can_rumble: bool = field(default=False, kw_only=True)
+    joystick: int | None = field(default=None, kw_only=True)
 
     def to_json(self) -> str:
         """Return the JSON object as one line of ASCII."""
@@ -247,8 +259,12 @@ class Observed:
         )
 
 
+def _present(**members: object) -> dict[str, object]:
+    """Leave out optional members that are not used, so that such states keep their digests."""
+    return {name: value for name, value in members.items() if value}
+
+
 def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
-    last = peripheral.last_disconnection
     return {
         "address": peripheral.address,
         "adapter": peripheral.adapter,
@@ -262,7 +278,11 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
         "axes": {str(code): axis._asdict() for code, axis in peripheral.axes.items()},
         "awake": peripheral.awake,
         "exclusive": peripheral.exclusive,
-        **({"last_disconnection": last} if last else {}),  # the digests of other states stay
+        **_present(
+            last_disconnection=peripheral.last_disconnection,
+            rumble=peripheral.rumble,
+            lights=_present(**vars(peripheral.lights)),
+        ),
     }
 
 
@@ -280,7 +300,17 @@ def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
         last_disconnection=checks.text(
             members.get("last_disconnection", ""), f"{where}.last_disconnection", 64
         ),
+        rumble=_read_flag(members, "rumble", where),
+        lights=_read_lights(members.get("lights", {}), f"{where}.lights"),
     )
+
+
+def _read_lights(value: object, where: str) -> Lights:
+    members: Mapping[str, Any] = checks.members(value, where)
+    try:
+        return Lights(members.get("player"), members.get("color"))
+    except InvalidValueError as error:
+        raise InvalidValueError(f"{where}.{error}") from None
 
 
 def _read_address(value: object, where: str) -> str:
@@ -316,6 +346,11 @@ def _read_axes(value: object, where: str) -> dict[int, Axis]:
 
 def _read_setting(value: object, where: str) -> int | None:
     return None if value is None else checks.integer(value, where, 0, checks.INT32[1])
+
+
+def _read_numbers(members: dict[str, object], name: str) -> tuple[ReservedNumber, ...]:
+    items = checks.items(members.get(name, []), name, MAX_RESERVED)
+    return tuple(_read_reserved(item, f"{name}[{n}]") for n, item in enumerate(items))
 
 
 def _read_reserved(value: object, where: str) -> ReservedNumber:
@@ -372,6 +407,9 @@ def _read_node_state(value: object, where: str) -> NodeState:
         reads=_read_counter(members, "reads", where),
         frames=_read_counter(members, "frames", where),
         device=checks.text(members.get("device", ""), f"{where}.device", 64),
+        rumble=_read_flag(members, "rumble", where),
+        can_rumble=_read_flag(members, "can_rumble", where),
+        joystick=_read_optional_number(members, "joystick", where),
     )
 
 

@@ -86,6 +86,7 @@ class Source:
         self._device = Mirror(spec, f"source/{address}")
         self._plugged = True
         self.path, self.minor = self._device.path, self._device.minor
+        self.joystick = self._device.joystick
 
     def emit(self, *events: Event) -> None:
         """Write the events unchanged, in one write."""

@@ -106,14 +106,21 @@ def _properties(device: Path) -> set[str]:
 Emulate = Callable[[Hid], Hid]
 
 
-def dualsense(uniq: str, adapter: str = ADAPTER, claims: str | None = None) -> Hid:
+def dualsense(
+    uniq: str,
+    adapter: str = ADAPTER,
+    claims: str | None = None,
+    on_output: Callable[[bytes], None] = lambda _: None,
+) -> Hid:
     """A DualSense that is connected by Bluetooth, for hid-playstation.
 
     The driver replaces the HID uniq with the address that the device ``claims`` in report 0x09.
     """
     from hidtools.device.sony_gamepad import PS5ControllerBluetooth
 
-    return Hid(PS5ControllerBluetooth(), uniq, adapter, claims)
+    device = PS5ControllerBluetooth()
+    device.output_report = lambda data, size, _: on_output(bytes(data[:size]))
+    return Hid(device, uniq, adapter, claims)
 
 
 def keyboard(uniq: str, adapter: str = ADAPTER) -> Hid:

@@ -9,11 +9,11 @@ from __future__ import annotations
 import logging
 from collections.abc import Mapping, Sequence
 
-from ..mirrors import _numbers
+from ..mirrors import _joysticks, _numbers
 from ..mirrors._keyboard import create_mirror
 from ..mirrors._spec import PLACEHOLDER, mirror_spec
 from ..mirrors._uinput import Mirror
-from ..model import MirrorId, ReservedNumber
+from ..model import INPUT_MAJOR, MirrorId, ReservedNumber
 from ._kept import KeptMirrors
 from ._node import MirroredNode
 
@@ -33,7 +33,12 @@ class MirrorFactory:
         self._prefix = prefix
         self._uinput = uinput
         self._kept = kept
-        self._placeholders = {device.minor: device for device in kept.restore_placeholders()}
+        restored = list(kept.restore_placeholders())
+        self._placeholders = {each.minor: each for each in restored if each.joystick is None}
+        with_axis = (each for each in restored if each.joystick is not None)
+        self._joysticks = _joysticks.JoystickPlaceholders(
+            prefix, uinput, with_axis, kept.keep_placeholder
+        )
         self._error = ""
 
     @property
@@ -42,15 +47,22 @@ class MirrorFactory:
         return tuple(sorted(self._placeholders))
 
     def create_missing(
-        self, nodes: Mapping[MirrorId, MirroredNode], reserved: Sequence[ReservedNumber]
+        self,
+        nodes: Mapping[MirrorId, MirroredNode],
+        reserved: Sequence[ReservedNumber],
+        joysticks: Sequence[ReservedNumber] = (),
     ) -> bool:
         """Create a mirror for each node without one, and placeholders for free reserved numbers.
 
-        Return False if device numbers could not be allocated. If a single mirror cannot be created,
-        the ``error`` of its node says why.
+        ``joysticks`` are the reserved numbers of nodes jsN. Return False if device numbers could
+        not be allocated. If a single mirror cannot be created, the ``error`` of its node says why.
         """
+        # No mirror has this fingerprint, so it does not get such a number for its event node.
+        shared = (n._replace(fingerprint="") for n in joysticks if n.minor not in _joysticks.MINORS)
+        reserved = (*reserved, *shared)
         try:
-            done = self._execute_plans(nodes, reserved)
+            done = self._create_joysticks(nodes, reserved, joysticks)
+            done = done and self._execute_plans(nodes, reserved)
             error = "" if done else "other programs keep creating input devices"
         except OSError as failure:
             error = str(failure)
@@ -58,6 +70,27 @@ class MirrorFactory:
             _log.warning("cannot allocate device numbers: %s; retrying", error)
         self._error = error
         return not error
+
+    def _create_joysticks(
+        self,
+        nodes: Mapping[MirrorId, MirroredNode],
+        reserved: Sequence[ReservedNumber],
+        joysticks: Sequence[ReservedNumber],
+    ) -> bool:
+        """Occupy the reserved numbers of nodes jsN, with their own mirrors if these are missing."""
+        minors = {number.minor for number in joysticks if number.major == INPUT_MAJOR}
+        missing = [mirror_id for mirror_id, node in nodes.items() if node.mirror is None]
+        needs_devices = minors and (missing or minors - _numbers.used_minors())
+        if needs_devices and not self._execute_plans({}, reserved):
+            return False
+        self._joysticks.occupy(minors)
+        for minor, mirror_id in _numbers.assign(missing, joysticks, self._joysticks.minors).items():
+            with self._joysticks.only_free(minor):
+                done = self._execute_plans({mirror_id: nodes[mirror_id]}, reserved)
+            if not done:
+                return False
+            self._joysticks.occupy(minors)  # if the mirror could not be created
+        return True
 
     def _execute_plans(
         self, nodes: Mapping[MirrorId, MirroredNode], reserved: Sequence[ReservedNumber]
@@ -77,6 +110,7 @@ class MirrorFactory:
         for placeholder in self._placeholders.values():
             placeholder.close()
         self._placeholders.clear()
+        self._joysticks.close()
 
     def _execute(
         self,
@@ -120,8 +154,9 @@ class MirrorFactory:
         failed: set[MirrorId],
     ) -> bool:
         phys = f"{self._prefix}/{step.mirror_id.address}/{node.index}"
+        spec = mirror_spec(node.snapshot, rumble=node.target.rumble)
         try:
-            mirror = create_mirror(mirror_spec(node.snapshot), phys, self._uinput)
+            mirror = create_mirror(spec, phys, self._uinput)
         except OSError as error:
             node.lack_mirror(error)
             failed.add(step.mirror_id)
@@ -129,8 +164,12 @@ class MirrorFactory:
         if mirror.minor != step.minor and _is_for_another(step.mirror_id, mirror.minor, reserved):
             mirror.close()
             return False
-        self._kept.keep(mirror, step.mirror_id, node.index, node.snapshot)
-        node.set_mirror(mirror)
+        facts = (step.mirror_id, node.index, node.snapshot)
+        try:
+            node.set_mirror(mirror, self._kept.keep(mirror, *facts, rumble=node.target.rumble))
+        except OSError:
+            mirror.destroy()
+            raise
         _log.info("%s: %s mirrors %r", step.mirror_id.address, mirror.path, node.snapshot.name)
         return mirror.minor == step.minor
 

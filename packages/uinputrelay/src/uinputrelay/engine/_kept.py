@@ -3,6 +3,10 @@
 Each mirror is kept with its id, its index and its snapshot, and each open input node with the id of
 its mirror, so that identical nodes of one device are not confused. An input node that is grabbed
 stays so. Grabbing it again would let other programs receive events for some milliseconds.
+
+A mirror with force feedback is kept with a file of its effects. A relay without rumble must not
+continue with it, because it would never answer an upload. So its snapshot has another key, and such
+a relay gives it up as unreadable.
 """
 
 from __future__ import annotations
@@ -15,6 +19,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from .. import _formats, checks
+from ..feedback._rumble import IS_INSTALLED, NOT_INSTALLED, Rumble
 from ..handover._store import DescriptorStore
 from ..inputs._discovery import InputNode
 from ..inputs._source import Source
@@ -30,6 +35,8 @@ _DESIRED = "desired state"
 _MIRROR = "mirror "
 _PLACEHOLDER = "placeholder "
 _INPUT = "input "
+_EFFECTS = "effects of "
+_SNAPSHOT, _WITH_RUMBLE = "snapshot", "snapshot_with_rumble"
 
 
 @dataclass(frozen=True)
@@ -40,6 +47,7 @@ class KeptMirror:
     index: int
     snapshot: Snapshot
     mirror: Mirror
+    rumble: Rumble | None = None
 
 
 class KeptMirrors:
@@ -49,39 +57,68 @@ class KeptMirrors:
         self._store = store
         self._prefix = prefix
 
-    def keep(self, mirror: Mirror, mirror_id: MirrorId, index: int, snapshot: Snapshot) -> None:
-        """Keep a new mirror until it is destroyed."""
+    def keep(
+        self,
+        mirror: Mirror,
+        mirror_id: MirrorId,
+        index: int,
+        snapshot: Snapshot,
+        *,
+        rumble: bool = False,
+    ) -> Rumble | None:
+        """Keep a new mirror until it is destroyed, and serve its rumble. Raises OSError."""
+        name = f"{_MIRROR}{mirror.device}"
         record = {
             "address": mirror_id.address,
             "ordinal": mirror_id.ordinal,
             "index": index,
-            "snapshot": snapshot.to_mapping(),
+            _WITH_RUMBLE if rumble else _SNAPSHOT: snapshot.to_mapping(),
             **_formats.MARKER,
         }
-        self._keep(f"{_MIRROR}{mirror.device}", mirror, json.dumps(record).encode())
+        self._keep(name, mirror, json.dumps(record).encode())
+        return self._serve(name, mirror.owner) if rumble else None
 
-    def keep_placeholder(self, placeholder: Mirror) -> None:
-        """Keep a placeholder until it is destroyed."""
-        self._keep(f"{_PLACEHOLDER}{placeholder.minor}", placeholder)
+    def keep_placeholder(self, placeholder: Mirror, label: str = "") -> None:
+        """Keep a placeholder until it is destroyed. Its phys ends with the label or its minor."""
+        self._keep(f"{_PLACEHOLDER}{label or placeholder.minor}", placeholder)
+
+    def _serve(self, name: str, owner: int) -> Rumble:
+        """Serve the force feedback of a mirror, with the effects of an earlier relay if any."""
+        if not IS_INSTALLED:
+            raise OSError(NOT_INSTALLED)
+        kept = self._store.take(f"{_EFFECTS}{name}")
+        table = os.memfd_create("effects") if kept is None else kept.fd
+        self._store.keep(f"{_EFFECTS}{name}", table)
+        return Rumble(owner, table)
+
+    def _forget(self, name: str) -> None:
+        self._store.forget(name)
+        self._store.forget(f"{_EFFECTS}{name}")
 
     def _keep(self, name: str, device: Mirror, record: bytes = b"") -> None:
         self._store.keep(name, device.owner, record)
-        device.on_destroy = partial(self._store.forget, name)
+        device.on_destroy = partial(self._forget, name)
 
     def restore(self) -> Iterator[KeptMirror]:
         """Yield each mirror of the earlier relay. Those that cannot be used are destroyed."""
         for name, kept in self._store.take_all(_MIRROR):
             try:
-                mirror_id, index, snapshot = _read_mirror(kept.record)
-            except ValueError as error:
+                mirror_id, index, snapshot, has_rumble = _read_mirror(kept.record)
+                # First, because the mirror cannot be opened while an upload waits.
+                rumble = self._serve(name, kept.fd) if has_rumble else None
+            except (ValueError, OSError) as error:
                 _log.warning("cannot continue with a mirror: %s", error)
                 os.close(kept.fd)
-                self._store.forget(name)
+                self._forget(name)
                 continue
             phys = f"{self._prefix}/{mirror_id.address}/{index}"
             mirror = self._restore(name, kept.fd, mirror_spec(snapshot), phys)
             if mirror is not None:
-                yield KeptMirror(mirror_id, index, snapshot, mirror)
+                yield KeptMirror(mirror_id, index, snapshot, mirror, rumble)
+            elif rumble is not None:
+                rumble.stop()
+        for name in self._store.names(_EFFECTS):  # a relay without rumble has run in between
+            self._store.forget(name)
 
     def restore_placeholders(self) -> Iterator[Mirror]:
         """Yield each placeholder of the earlier relay."""
@@ -98,9 +135,9 @@ class KeptMirrors:
             device = continue_mirror(spec, phys, fd, name.rpartition("/")[2])
         except OSError as error:
             _log.warning("cannot continue with %s: %s", phys, error)
-            self._store.forget(name)
+            self._forget(name)
             return None
-        device.on_destroy = partial(self._store.forget, name)
+        device.on_destroy = partial(self._forget, name)
         return device
 
 
@@ -160,16 +197,21 @@ def restore_desired(store: DescriptorStore) -> DesiredState | None:
         return None
 
 
-def _read_mirror(record: bytes) -> tuple[MirrorId, int, Snapshot]:
-    """Return the id, the index and the snapshot of a mirror. Raises ValueError."""
+def _read_mirror(record: bytes) -> tuple[MirrorId, int, Snapshot, bool]:
+    """Return the id, index and snapshot of a mirror, and whether it rumbles. Raises ValueError."""
     members = _formats.members(json.loads(record), "mirror")
-    snapshot = Snapshot.from_mapping(members.get("snapshot"))
+    snapshot = Snapshot.from_mapping(members.get(_WITH_RUMBLE, members.get(_SNAPSHOT)))
     address = checks.text(members.get("address"), "mirror.address", MAX_ADDRESS)
     ordinal, index = (
         checks.integer(members.get(name), f"mirror.{name}", *checks.UINT16)
         for name in ("ordinal", "index")
     )
-    return MirrorId(address, snapshot.fingerprint, ordinal), index, snapshot
+    return (
+        MirrorId(address, snapshot.fingerprint, ordinal),
+        index,
+        snapshot,
+        _WITH_RUMBLE in members,
+    )
 
 
 def _read_input(record: bytes) -> tuple[MirrorId, bool]:

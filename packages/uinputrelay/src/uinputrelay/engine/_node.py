@@ -23,6 +23,7 @@ from functools import partial
 
 from inputid import codes
 
+from ..feedback._rumble import IS_INSTALLED, Rumble
 from ..forwarding._deadzones import dead_zones
 from ..forwarding._forwarder import Forwarder
 from ..forwarding._thread import ForwardingThread
@@ -31,7 +32,8 @@ from ..inputs._discovery import InputNode
 from ..inputs._release import release
 from ..inputs._source import Source, WrongDeviceError
 from ..kernel._restpositions import StillPeriods, rest_positions
-from ..mirrors._split import moved_keys
+from ..mirrors._spec import can_rumble
+from ..mirrors._split import is_gamepad, moved_keys
 from ..mirrors._uinput import Mirror
 from ..model import MirrorId, NodeState
 from ..snapshot import Snapshot
@@ -53,7 +55,7 @@ class MirroredNode:
     ``replaced`` and ``reserved`` are explained in ``NodeState``. ``awaits_release`` means that the
     input node cannot be grabbed yet, because a key is pressed. ``inputs`` keeps the open input node
     for a later relay. ``part_of`` is set for a second mirror (see ``_split``), which has no input
-    node: the node with that id forwards to it.
+    node: the node with that id forwards to it. ``rumble`` serves a mirror with force feedback.
     """
 
     def __init__(
@@ -73,6 +75,7 @@ class MirroredNode:
         self.target = NodeTarget()
         self.mirror: Mirror | None = None
         self.forwarder: Forwarder | None = None
+        self.rumble: Rumble | None = None
         self.input_node: InputNode | None = None
         self.source: Source | None = None
         self.error = ""
@@ -139,7 +142,8 @@ class MirroredNode:
         """Return what a plan needs to know about this node."""
         outdated = self.mirror is not None and self.mirror.is_outdated
         flags = (self.was_desired, self.replaced, self.reserved, outdated)
-        return Node(self.snapshot, self.index, self.input_node, self.target, *flags)
+        facts = (self.snapshot, self.index, self.input_node, self.target)
+        return Node(*facts, *flags, has_rumble=self.rumble is not None)
 
     def follow(self, planned: Node, *, renew: bool) -> list[Mirror]:
         """Become the planned node, except for its input node. With ``renew``, return the mirror."""
@@ -175,9 +179,9 @@ class MirroredNode:
             self.snapshot = replace(self.snapshot, rests=rests)
             forwarder.rests = rest_positions(self.snapshot)
 
-    def set_mirror(self, mirror: Mirror) -> None:
+    def set_mirror(self, mirror: Mirror, rumble: Rumble | None = None) -> None:
         """Use this new mirror."""
-        self.mirror = mirror
+        self.mirror, self.rumble = mirror, rumble
         self._flats = {}
         self.forwarder = Forwarder(mirror, rest_positions(self.snapshot))
         self.error = ""
@@ -195,8 +199,21 @@ class MirroredNode:
         self.pause()
         if self.is_read:
             self._set_rests(self.forwarder)
+        self._stop_rumble()
         taken, self.mirror, self.forwarder = self.mirror, None, None
         return [taken]
+
+    def _stop_rumble(self) -> None:
+        rumble, self.rumble = self.rumble, None
+        if rumble is not None:
+            rumble.stop()
+
+    def pass_output(self) -> None:
+        """Let rumble reach the input node if that is desired, and discard other output."""
+        if self.rumble is not None:
+            self.rumble.drive(self.input_node if self.target.rumble else None)
+        elif self.mirror is not None:
+            self.mirror.drain()
 
     def attach(self, input_node: InputNode) -> bool:
         """Use this input node. Return False if it is already attached or was just detached."""
@@ -219,6 +236,7 @@ class MirroredNode:
         self.error = ""
         self.before_start, self.awaits_release = None, False
         self._grabs_postponed = 0
+        self.pass_output()
         self._close_source()
 
     def release(self) -> None:
@@ -371,6 +389,7 @@ class MirroredNode:
             self._stop_reading()
         except OSError:  # the device was removed
             self._close_source()
+        self._stop_rumble()
         if self.mirror is not None:
             if destroy:
                 self.mirror.destroy()
@@ -398,4 +417,7 @@ class MirroredNode:
             input_path=self.input_node.path if self.input_node else None,
             replaced=self.replaced,
             reserved=self.reserved,
+            rumble=self.rumble is not None,
+            can_rumble=IS_INSTALLED and can_rumble(self.snapshot),
+            joystick=mirror.joystick if mirror and is_gamepad(self.snapshot) else None,
         )

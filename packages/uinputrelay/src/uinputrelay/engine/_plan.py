@@ -15,6 +15,7 @@ from inputid import codes
 from ..inputs._discovery import InputNode
 from ..inputs._matching import assign, nodes_by_id
 from ..mirrors._numbers import reserved_minors
+from ..mirrors._spec import can_rumble
 from ..mirrors._split import keyboard_part
 from ..model import MAX_NODES, Axis, DesiredPeripheral, DesiredState, MirrorId
 from ..snapshot import Snapshot
@@ -26,12 +27,14 @@ RECONNECT_TIMEOUT = 2.0  # s; by then a device that has reconnected has its know
 class NodeTarget:
     """The event types to forward (None for all) and the axis settings of the input node.
 
-    With ``exclusive``, no other program receives its events.
+    With ``exclusive``, no other program receives its events. With ``rumble``, programs can move the
+    motors of the device.
     """
 
     types: frozenset[int] | None = frozenset()
     axes: Mapping[int, Axis] = field(default_factory=dict)
     exclusive: bool = False
+    rumble: bool = False
 
     @property
     def is_read(self) -> bool:
@@ -57,6 +60,7 @@ class Node:
     reserved: bool = False
     outdated: bool = False
     part_of: MirrorId | None = None
+    has_rumble: bool = False
 
 
 class Found(NamedTuple):
@@ -104,6 +108,7 @@ def plan(
     attached: Mapping[str, MirrorId],
     *,
     mirror_unlisted: bool = True,
+    offers_rumble: bool = True,
 ) -> Plan:
     """Return the plan. ``found`` has the input nodes of each address, in order of registration."""
     result = Plan(dict(known))
@@ -112,14 +117,23 @@ def plan(
     for peripheral in desired.peripherals:
         inputs = found.get(peripheral.address, ())
         _assign_inputs(result, peripheral, inputs, attached, mirror_unlisted=mirror_unlisted)
-    result.nodes = _with_keyboards(dict(_desired_nodes(result.nodes, desired)), known, desired)
-    # A container had such a mirror, and may still have a descriptor that would receive the events
-    # of the next one. It may also have changed the axes (EVIOCSABS), which applies to all readers.
-    released = (i for i, node in result.nodes.items() if not node.reserved)
+    staying = dict(_desired_nodes(result.nodes, desired, offers_rumble=offers_rumble))
+    result.nodes = _with_keyboards(staying, known, desired)
     result.renewed = {
-        i for i in released if i in known and (known[i].reserved or known[i].outdated)
+        i for i, node in result.nodes.items() if i in known and _is_renewed(known[i], node)
     }
     return result
+
+
+def _is_renewed(known: Node, planned: Node) -> bool:
+    """Return whether a node gets another mirror. That never happens while its number is reserved.
+
+    Afterwards a container may still have a descriptor that would receive the events of the next
+    one. It may also have changed the axes (EVIOCSABS), which applies to all readers. And uinput
+    cannot add or remove force feedback.
+    """
+    differs = known.outdated or known.has_rumble != planned.target.rumble
+    return not planned.reserved and (known.reserved or differs)
 
 
 def _add_listed(nodes: dict[MirrorId, Node], peripheral: DesiredPeripheral) -> None:
@@ -206,7 +220,7 @@ def _delay(mirror_id: MirrorId, age: float, *, has_missing: bool) -> float:
 
 
 def _desired_nodes(
-    nodes: Mapping[MirrorId, Node], desired: DesiredState
+    nodes: Mapping[MirrorId, Node], desired: DesiredState, *, offers_rumble: bool
 ) -> Iterable[tuple[MirrorId, Node]]:
     """Yield the nodes that stay, with their targets. Those that are not listed are not read.
 
@@ -227,6 +241,8 @@ def _desired_nodes(
             target = NodeTarget(exclusive=peripheral.exclusive)
         else:
             continue
+        if offers_rumble and peripheral.rumble and can_rumble(node.snapshot):
+            target = replace(target, rumble=True)
         is_reserved = bool(reserved_minors(mirror_id, desired.reserved))
         yield mirror_id, replace(node, target=target, reserved=is_reserved, part_of=None)
 
@@ -251,7 +267,7 @@ def _with_keyboards(
         whole = nodes[whole_id]
         node = nodes.get(mirror_id) or replace(
             known.get(mirror_id) or Node(part, _free_index(nodes, mirror_id, whole.index)),
-            target=whole.target,
+            target=replace(whole.target, rumble=False),
             reserved=bool(reserved_minors(mirror_id, desired.reserved)),
         )
         nodes[mirror_id] = replace(node, part_of=whole_id, replaced=whole.replaced)

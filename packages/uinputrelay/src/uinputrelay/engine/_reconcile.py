@@ -20,6 +20,8 @@ from pathlib import Path
 from typing import Any
 
 from ..checks import InvalidValueError
+from ..feedback._leds import Leds, folder_of
+from ..feedback._rumble import IS_INSTALLED
 from ..handover._store import DescriptorStore
 from ..inputs._discovery import Discovery, InputNode
 from ..inputs._matching import nodes_by_id, with_listed_name
@@ -27,6 +29,7 @@ from ..inputs._ownership import Select, select_by_address
 from ..inputs._release import disconnected
 from ..inputs._snapshots import InputSnapshots
 from ..inputs._source import Source, WrongDeviceError
+from ..lights import led_values
 from ..mirrors._udevrule import UdevRule
 from ..mirrors._uinput import UINPUT, Mirror
 from ..model import DesiredPeripheral, DesiredState, MirrorId, NodeState, Observed, PeripheralState
@@ -99,6 +102,7 @@ class Engine:
             clock=clock,
         )
         self._snapshots = InputSnapshots(self._loop.schedule, clock)
+        self._leds = Leds(self._store, self._loop.schedule, clock)
         for fd in self._discovery.fds:
             self._loop.watch(fd, self._handle_udev_events)
         self._continue(kept_mirrors)
@@ -107,7 +111,7 @@ class Engine:
         """Use the mirrors and the desired state of an earlier relay."""
         for kept in kept_mirrors.restore():
             node = MirroredNode(kept.mirror_id, kept.snapshot, kept.index, self._kept_inputs)
-            node.set_mirror(kept.mirror)
+            node.set_mirror(kept.mirror, kept.rumble)
             self._nodes[kept.mirror_id] = node
         self._continued = list(self._nodes.values())
         desired = restore_desired(self._store)
@@ -300,12 +304,14 @@ class Engine:
         known = {mirror_id: node.facts() for mirror_id, node in self._nodes.items()}
         attached = attached_inputs(self._desired, known, self._kept_inputs.attached())
         found = {p.address: self._find(p, input_nodes, attached) for p in self._desired.peripherals}
-        planned = plan(self._desired, known, found, attached, mirror_unlisted=self._mirror_unlisted)
+        options = {"mirror_unlisted": self._mirror_unlisted, "offers_rumble": IS_INSTALLED}
+        planned = plan(self._desired, known, found, attached, **options)
         self._errors |= planned.errors
         for delay in planned.delays:
             self._loop.schedule(delay)
         complete = self._set_nodes(planned)
         self._read_inputs(planned)
+        self._set_lights()
         self._retry_failed(logged, complete=complete)
         if changed := self._snapshots.take_changed():
             self._detach_absent(present - changed)
@@ -354,7 +360,8 @@ class Engine:
             if i not in self._nodes:
                 self._nodes[i] = MirroredNode(i, node.snapshot, node.index, self._kept_inputs)
             released += self._nodes[i].follow(node, renew=i in planned.renewed)
-        complete = self._mirrors.create_missing(self._nodes, self._desired.reserved)
+        reserved = self._desired.reserved, self._desired.reserved_joysticks
+        complete = self._mirrors.create_missing(self._nodes, *reserved)
         for mirror_id in keyboards.keys() & self._nodes.keys():
             self._nodes[mirror_id].set_keyboard(self._nodes[keyboards[mirror_id]].mirror)
         for mirror in released:  # only now, so that the new mirrors have other numbers
@@ -370,11 +377,20 @@ class Engine:
         for node in self._nodes.values():
             node.reconcile()
             self._resume(node)
-            if node.mirror is not None:
-                node.mirror.drain()
+            node.pass_output()
             if node.awaits_release:
                 self._loop.schedule(RETRY)
         self._resume_all()
+
+    def _set_lights(self) -> None:
+        lights = {each.address: each.lights for each in self._desired.peripherals}
+        self._leds.update(
+            {
+                folder_of(node.input_node): values
+                for node in self._nodes.values()
+                if node.input_node and (values := led_values(node.snapshot, lights[node.address]))
+            }
+        )
 
     def _retry_failed(self, logged: dict[str, str], *, complete: bool) -> None:
         """Log new errors, and reconcile again with exponential back-off while there are any."""

@@ -49,7 +49,8 @@ def with_listed_name(
 ) -> Snapshot:
     """Return the snapshot, with the name of a listed node that is otherwise the same.
 
-    One of the two names has to be provisional. ``present`` are the names of the device's input nodes.
+    One of the two names has to be provisional. ``present`` are the names of the device's input
+    nodes.
     """
     listed = {node.snapshot.fingerprint: node.snapshot.name for node in peripheral.nodes}
     if snapshot.fingerprint in listed:

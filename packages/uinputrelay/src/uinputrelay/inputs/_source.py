@@ -19,9 +19,11 @@ from ..handover._store import Kept
 from ..kernel import _ioctls
 from ..kernel._state import State
 from ..kernel._statereader import StateReader
+from ..limits import EV_CNT
 from ..model import Axis
 from ..snapshot import AbsInfo, Snapshot
 
+_ALL_TYPES = frozenset(range(EV_CNT))
 _ROUNDS = 8  # corrections of a value that keeps changing; after that, the next report corrects it
 
 
@@ -37,15 +39,20 @@ class Identity:
     phys: str
 
 
+def check_identity(fd: int, path: str, expected: Identity) -> None:
+    """Raise WrongDeviceError if this descriptor of ``path`` is of another device, or OSError."""
+    identity = Identity(_ioctls.uniq(fd), _ioctls.phys(fd))
+    if identity != expected:
+        raise WrongDeviceError(
+            f"{path} is now another device: uniq {identity.uniq!r}, phys {identity.phys!r}"
+        )
+
+
 def open_checked(path: str, expected: Identity, access: int = os.O_RDONLY) -> int:
     """Open an input node. Raises OSError or WrongDeviceError."""
     fd = os.open(path, access | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
-        identity = Identity(_ioctls.uniq(fd), _ioctls.phys(fd))
-        if identity != expected:
-            raise WrongDeviceError(
-                f"{path} is now another device: uniq {identity.uniq!r}, phys {identity.phys!r}"
-            )
+        check_identity(fd, path, expected)
     except BaseException:
         os.close(fd)
         raise
@@ -102,8 +109,12 @@ class Source:
             raise
 
     def mask(self, types: frozenset[int] | None) -> None:
-        """Receive only these event types; None for all."""
-        _ioctls.set_mask(self.fd, types)
+        """Receive only these event types; None for all.
+
+        The kernel returns each play of an effect to the node's readers (drivers/input/input.c,
+        input_get_disposition). On the mirror, such an event would be the play of a program.
+        """
+        _ioctls.set_mask(self.fd, (_ALL_TYPES if types is None else types) - {codes.EV_FF})
 
     def set_exclusive(self, exclusive: bool) -> None:
         """Receive the events alone, or let other programs receive them too. Raises OSError."""

@@ -1,7 +1,7 @@
 """The ioctls of evdev and uinput, one function each. Errors name the ioctl that failed.
 
 Numbers and layouts: include/uapi/linux/input.h and uinput.h, for the generic ioctl encoding (x86,
-arm, riscv; not mips, powerpc or sparc). The relay does not use python-evdev, which has no
+arm, riscv; not mips, powerpc or sparc). Only rumble uses python-evdev, which has no
 EVIOCSMASK, no EVIOCGMTSLOTS and no batch writing, and whose UInput keeps an additional reader of
 the virtual device open.
 """
@@ -40,6 +40,11 @@ def _ioc(direction: int, family: str, number: int, size: int) -> int:
     return direction << 30 | size << 16 | ord(family) << 8 | number
 
 
+def request_pair(number: int, size: int) -> tuple[int, int]:
+    """Return the ioctls with which uinput's owner begins and ends a request of force feedback."""
+    return _ioc(_READ | _WRITE, "U", number, size), _ioc(_WRITE, "U", number + 1, size)
+
+
 EVIOCGID = _ioc(_READ, "E", 0x02, _ID.size)
 EVIOCSKEYCODE_V2 = _ioc(_WRITE, "E", 0x04, _KEYMAP_ENTRY.size)
 EVIOCGRAB = _ioc(_WRITE, "E", 0x90, 4)
@@ -61,6 +66,7 @@ UI_SET_CODE = {
         codes.EV_MSC: 104,
         codes.EV_LED: 105,
         codes.EV_SND: 106,
+        codes.EV_FF: 107,
         codes.EV_SW: 109,
     }.items()
 }
@@ -250,9 +256,9 @@ def set_monotonic(fd: int) -> None:
     ioctl(fd, EVIOCSCLOCKID, struct.pack("@i", time.CLOCK_MONOTONIC), "EVIOCSCLOCKID")
 
 
-def setup(fd: int, ids: tuple[int, int, int, int], label: bytes) -> None:
+def setup(fd: int, ids: tuple[int, int, int, int], label: bytes, effects: int = 0) -> None:
     """Set ids and name of a uinput device (UI_DEV_SETUP). A name of 80 bytes needs no final NUL."""
-    ioctl(fd, UI_DEV_SETUP, _SETUP.pack(*ids, label, 0), "UI_DEV_SETUP")
+    ioctl(fd, UI_DEV_SETUP, _SETUP.pack(*ids, label, effects), "UI_DEV_SETUP")
 
 
 def setup_axis(fd: int, code: int, info: AbsInfo) -> None:

@@ -10,7 +10,7 @@ Order of evdev minors (drivers/input/evdev.c, input_get_new_minor): 64..95, then
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -85,14 +85,14 @@ def plan(
     """
     free = [minor for minor in MINORS if minor not in used][:MAX_CONSIDERED]
     kept_free = {number.minor for number in reserved if number.major == INPUT_MAJOR} & set(free)
-    assigned = _assign(missing, reserved, kept_free)
+    assigned = assign(missing, reserved, kept_free)
     steps: list[Step] = [DestroyPlaceholder(minor) for minor in sorted(placeholders - kept_free)]
     steps.extend(_create_in_order(used, placeholders & kept_free, kept_free, assigned, missing))
     return steps
 
 
-def _assign(
-    missing: Sequence[MirrorId], reserved: Sequence[ReservedNumber], free: set[int]
+def assign(
+    missing: Sequence[MirrorId], reserved: Sequence[ReservedNumber], free: Container[int]
 ) -> dict[int, MirrorId]:
     """Assign a free reserved minor to each missing mirror that has one.
 

@@ -1,9 +1,8 @@
 """Derive the declaration of a mirror from its snapshot.
 
-A mirror never declares:
+A mirror declares EV_FF only if rumble is desired: a relay that hangs would block each upload of a
+program for 30 s, even after SIGKILL. It never declares:
 
-* EV_FF: the relay does not forward force feedback to the device, and an upload without a response
-  blocks the game for 30 s.
 * EV_REP: the input node already repeats keys, and its repeats are forwarded (value 2).
 * fuzz: the kernel would filter the events of an axis a second time.
 * the keys and the switch with which the kernel turns radios off and on (net/rfkill/input.c,
@@ -29,6 +28,9 @@ from ._split import is_keyboard, moved_keys
 
 _OMITTED_TYPES = frozenset({codes.EV_SYN, codes.EV_REP, codes.EV_FF})
 _OUTPUT_TYPES = frozenset({codes.EV_LED, codes.EV_SND})
+# What the kernel offers for a device with two motors (ff-memless.c, input_ff_create_memless).
+_WAVES = (codes.FF_PERIODIC, codes.FF_SQUARE, codes.FF_TRIANGLE, codes.FF_SINE)
+_RUMBLE = (codes.FF_RUMBLE, *_WAVES, codes.FF_GAIN)
 _RADIO_SWITCHES = frozenset(
     {
         (codes.EV_KEY, codes.KEY_BLUETOOTH),
@@ -62,7 +64,12 @@ class MirrorSpec:
 PLACEHOLDER = MirrorSpec(b"uinputrelay placeholder", (0x06, 0, 0, 0), (), {}, {})
 
 
-def mirror_spec(snapshot: Snapshot) -> MirrorSpec:
+def can_rumble(snapshot: Snapshot) -> bool:
+    """Return whether a node has motors, and its mirror can have force feedback."""
+    return codes.FF_RUMBLE in snapshot.codes(codes.EV_FF) and not is_keyboard(snapshot)
+
+
+def mirror_spec(snapshot: Snapshot, *, rumble: bool = False) -> MirrorSpec:
     """Return the declaration of the mirror of ``snapshot``."""
     differences: list[str] = []
     is_hid = is_keyboard(snapshot)
@@ -74,6 +81,8 @@ def mirror_spec(snapshot: Snapshot) -> MirrorSpec:
     }
     if snapshot.has_keyboard_key:
         types[codes.EV_KEY] = tuple(sorted({*types[codes.EV_KEY], codes.KEY_UNKNOWN}))
+    if rumble:
+        types[codes.EV_FF] = _RUMBLE
     rests = rest_positions(snapshot)
     axes = {
         code: _axis(code, axis._replace(value=rests.get(code, axis.value)), differences)

@@ -8,6 +8,7 @@ is more than a keyboard gets a uinput mirror without these keys, and a keyboard 
 from __future__ import annotations
 
 from collections.abc import Container, Mapping
+from dataclasses import replace
 from functools import lru_cache
 
 import inputid
@@ -54,6 +55,14 @@ def moved_keys(snapshot: Snapshot) -> frozenset[int]:
     if is_gamepad(snapshot):
         return frozenset(code for code in keys if code < _END_OF_CONSOLE_KEYS)
     return keys - _BUTTONS
+
+
+def main_part(snapshot: Snapshot) -> Snapshot:
+    """Return the snapshot of a node without the keys that its second mirror gets."""
+    if not (moved := moved_keys(snapshot)):
+        return snapshot
+    keys = tuple(code for code in snapshot.codes(codes.EV_KEY) if code not in moved)
+    return replace(snapshot, types={**snapshot.types, codes.EV_KEY: keys})
 
 
 @lru_cache(maxsize=1024)

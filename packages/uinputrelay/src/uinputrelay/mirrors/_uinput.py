@@ -14,6 +14,7 @@ from inputid import codes, name_of
 from ..kernel import _ioctls
 from ..kernel._state import UNKNOWN_SLOT, State
 from ..kernel._statereader import StateReader
+from ..limits import EFFECTS
 from ._spec import MirrorSpec
 
 UINPUT = "/dev/uinput"
@@ -40,13 +41,14 @@ class Mirror:
         """
         self.on_destroy: Callable[[], None] = lambda: None
         self._query_fd = -1
+        self._joystick: int | None = None
         self._reader = StateReader(spec.absinfo)
         self.owner = open_device(path) if owner is None else owner
         try:
             self.differences = spec.differences
             if owner is None:
                 self.differences += self._create(spec, phys)
-            sysfs = self._sysfs()
+            self._folder = sysfs = self._sysfs()
             self.path, self.major, self.minor = node_of(sysfs)
             if owner is not None:
                 self._continue(spec, phys)
@@ -60,6 +62,13 @@ class Mirror:
     def fd(self) -> int:
         """Takes input_event bytes, and returns what readers write to LEDs."""
         return self.owner
+
+    @property
+    def joystick(self) -> int | None:
+        """The minor of its node jsN, which a device with axes has once joydev is loaded."""
+        if self._joystick is None:
+            self._joystick = next((int(node.name[2:]) for node in self._folder.glob("js*")), None)
+        return self._joystick
 
     def _create(self, spec: MirrorSpec, phys: str) -> tuple[str, ...]:
         """Create the device. Return how it differs from ``spec``."""
@@ -196,7 +205,7 @@ def _declare(fd: int, spec: MirrorSpec, phys: str) -> tuple[str, ...]:
         f"property {prop}" for prop in spec.props if not _set_bit(fd, _ioctls.UI_SET_PROPBIT, prop)
     ]
     _ioctls.ioctl(fd, _ioctls.UI_SET_PHYS, phys.encode() + b"\0", "UI_SET_PHYS")
-    _ioctls.setup(fd, spec.ids, spec.name)
+    _ioctls.setup(fd, spec.ids, spec.name, EFFECTS if codes.EV_FF in spec.types else 0)
     for code, axis in spec.absinfo.items():
         _ioctls.setup_axis(fd, code, axis)
     return tuple(f"{what}: unknown to this kernel" for what in unknown)

@@ -1,0 +1,104 @@
+"""Write the LEDs of connected devices, and restore them when they are no longer desired.
+
+A device has new LEDs after each connection. The driver registers them after the input nodes, and
+then sets its own pattern. sysfs does not show when it has finished, so the relay waits a moment.
+"""
+
+from __future__ import annotations
+
+import json
+import logging
+from collections.abc import Callable, Mapping
+from pathlib import Path
+
+from .. import _formats, checks
+from ..handover._store import DescriptorStore
+from ..inputs._discovery import InputNode
+from ..lights import Values, restoring
+
+_log = logging.getLogger(__name__)
+
+SETTLE = 0.25  # s for which all LEDs have to exist
+PATIENCE = 20.0  # s until they have to exist; hid-nintendo asks the device many things before
+_KEPT = "lights"
+
+
+def folder_of(node: InputNode) -> Path:
+    """Return the folder of the LEDs. The node is ``input/inputN/eventN`` in its HID device."""
+    return Path(node.sysfs_path).parent.parent.parent / "leds"
+
+
+class Leds:
+    """``schedule`` requests another ``update`` after a delay (s).
+
+    What the LEDs showed before is kept in ``store``, so that a later relay can restore them.
+    """
+
+    def __init__(
+        self, store: DescriptorStore, schedule: Callable[[float], None], clock: Callable[[], float]
+    ) -> None:
+        self._store, self._schedule, self._clock = store, schedule, clock
+        self._before = _read_kept(store.take_data(_KEPT))
+        self._written: dict[Path, Values] = {}
+        self._first_desired: dict[Path, float] = {}
+        self._first_complete: dict[Path, float] = {}
+
+    def update(self, desired: Mapping[Path, Values]) -> None:
+        """Make the LEDs of each folder show these values, and restore all others."""
+        for folder in self._before.keys() - desired.keys():
+            self._write(folder, {})
+        for known in (self._written, self._first_desired, self._first_complete):
+            for folder in known.keys() - desired.keys():
+                del known[folder]
+        for folder, values in desired.items():
+            if self._written.get(folder) != values and self._is_due(folder, values):
+                self._written[folder] = values
+                self._write(folder, values)
+
+    def _is_due(self, folder: Path, values: Values) -> bool:
+        now = self._clock()
+        end = self._first_desired.setdefault(folder, now) + PATIENCE
+        if all(any(folder.glob(file)) for file in values):
+            end = self._first_complete.setdefault(folder, now) + SETTLE
+        if now < end:
+            self._schedule(min(SETTLE, end - now))
+        return now >= end
+
+    def _write(self, folder: Path, values: Values) -> None:
+        before = self._before.get(folder, {})
+        try:
+            for file in values.keys() - before.keys():
+                before[file] = restoring(file, _path(folder, file).read_text().strip())
+            self._keep(folder, before)
+            for file, text in (before | values).items():
+                _path(folder, file).write_text(text)
+        except OSError as error:
+            if folder.parent.exists():  # otherwise the device has disconnected
+                _log.warning("cannot set the lights: %s", error)
+        self._keep(folder, {file: before[file] for file in values.keys() & before.keys()})
+
+    def _keep(self, folder: Path, before: Values) -> None:
+        self._before = {k: v for k, v in (self._before | {folder: before}).items() if v}
+        record = {"before": {str(k): v for k, v in self._before.items()}, **_formats.MARKER}
+        self._store.keep_data(_KEPT, json.dumps(record).encode())
+
+
+def _path(folder: Path, file: str) -> Path:
+    for path in folder.glob(file):
+        return path
+    raise FileNotFoundError(f"the driver has no {folder / file}")
+
+
+def _read_kept(data: bytes) -> dict[Path, Values]:
+    try:
+        record = _formats.members(json.loads(data or "{}"), _KEPT)
+        return {
+            Path(folder): {
+                file: checks.text(text, _KEPT, 64)
+                for file, text in checks.members(values, _KEPT).items()
+            }
+            for folder, values in checks.members(record.get("before", {}), _KEPT).items()
+        }
+    except ValueError as error:
+        _log.warning("cannot restore the lights of the earlier relay: %s", error)
+        return {}

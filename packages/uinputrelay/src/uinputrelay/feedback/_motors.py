@@ -1,0 +1,88 @@
+"""Drive the motors of a device, through a second descriptor of its input node.
+
+A grab does not prevent that. No other process gets this descriptor, so the kernel erases the effect
+and stops the motors when the relay ends (drivers/input/ff-core.c, input_ff_flush).
+"""
+
+from __future__ import annotations
+
+import logging
+from math import inf
+
+import evdev
+from evdev import ff
+from inputid import codes
+
+from ..inputs._discovery import InputNode
+from ..inputs._source import check_identity
+from ..kernel import _ioctls
+from ._effects import OFF, Strengths
+
+_log = logging.getLogger(__name__)
+
+PACE = 0.02  # s between two writes
+# s. The effect ends unless it is played again, so that the motors also stop if the relay hangs.
+LENGTH, REPEAT = 2.0, 1.0
+RETRY = 1.0  # s
+
+
+class Motors:
+    """The motors of one input node, which is opened at the first call of ``follow``."""
+
+    def __init__(self, node: InputNode) -> None:
+        self.node = node
+        self._device: evdev.InputDevice[str] | None = None
+        self._effect = ff.Effect(codes.FF_RUMBLE, ff_replay=ff.Replay(int(LENGTH * 1000)))
+        self._strengths = OFF
+        self._written = self._failed = -inf
+
+    def follow(self, strengths: Strengths, now: float) -> float:
+        """Write these strengths if that is due. Return when to call again with the same ones."""
+        if now < self._failed + RETRY:
+            return self._failed + RETRY
+        try:
+            self._device = device = self._device or self._open()
+            if now >= self._due(strengths):
+                self._write(device, strengths)
+                self._written = now
+        # python-evdev has several classes of errors, and the caller has to go on answering.
+        except Exception as error:
+            if self._failed == -inf:
+                _log.warning("cannot rumble with %s: %s; retrying", self.node.path, error)
+            self._failed = now
+            self.close()
+            return now + RETRY
+        return self._due(strengths)
+
+    def _due(self, strengths: Strengths) -> float:
+        if strengths != self._strengths:
+            return self._written + PACE
+        return inf if strengths == OFF else self._written + REPEAT
+
+    def _open(self) -> evdev.InputDevice[str]:
+        device: evdev.InputDevice[str] = evdev.InputDevice(self.node.path)
+        try:
+            check_identity(device.fd, self.node.path, self.node.identity)
+            _ioctls.set_mask(device.fd, frozenset())
+        except BaseException:
+            device.close()
+            raise
+        self._effect.id, self._strengths = -1, OFF
+        return device
+
+    def _write(self, device: evdev.InputDevice[str], strengths: Strengths) -> None:
+        """An update alone would also restart the effect, but with the kernel's next tick.
+
+        A stop before that tick would leave the motors running (ff-memless.c, ml_ff_playback).
+        """
+        if strengths != OFF:
+            self._effect.u.ff_rumble_effect = ff.Rumble(*strengths)
+            self._effect.id = device.upload_effect(self._effect)
+        device.write(codes.EV_FF, self._effect.id, int(strengths != OFF))
+        self._strengths = strengths
+
+    def close(self) -> None:
+        """Stop the motors."""
+        device, self._device = self._device, None
+        if device is not None:
+            device.close()

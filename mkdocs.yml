@@ -37,6 +37,7 @@ nav:
       - From the box to a pod that prints buttons: docs/first-controller.md
       - Share a controller, or decide who gets it: docs/sharing.md
       - Which controllers work: docs/controllers.md
+      - Games, media players and browsers: docs/programs.md
       - Keyboards and remotes: docs/keyboards.md
       - Speakers and headphones: docs/media-bus.md
       - Troubleshooting: docs/troubleshooting.md

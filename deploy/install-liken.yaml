@@ -246,9 +246,9 @@ spec:
       - deviceclasses
   validations:
   - expression: variables.parameters.all(p, p.all(k, k in ['apiVersion', 'kind', 'inputs',
-      'axes']))
+      'axes', 'discovery', 'feedback', 'lights']))
     message: 'parameters of bluetooth.liken.sh: unknown field; accepted: apiVersion,
-      axes, inputs, kind'
+      axes, discovery, feedback, inputs, kind, lights'
   - expression: variables.parameters.all(p, !has(p.apiVersion) || p.apiVersion ==
       'bluetooth.liken.sh/v1alpha1')
     message: 'parameters of bluetooth.liken.sh: apiVersion must be bluetooth.liken.sh/v1alpha1'
@@ -284,6 +284,26 @@ spec:
       && m[k][f] >= 0 && m[k][f] <= 2147483647 && double(int(m[k][f])) == double(m[k][f]))))
     message: 'parameters of bluetooth.liken.sh: fuzz and flat must be whole numbers
       from 0 to 2147483647'
+  - expression: variables.parameters.all(p, !has(p.discovery) || type(p.discovery)
+      == list && p.discovery.all(w, w in ['joydev', 'names', 'udev']))
+    message: 'parameters of bluetooth.liken.sh: discovery must be a list; accepted:
+      joydev, names, udev'
+  - expression: variables.parameters.all(p, !has(p.feedback) || type(p.feedback) ==
+      list && p.feedback.all(w, w in ['rumble']))
+    message: 'parameters of bluetooth.liken.sh: feedback must be a list; accepted:
+      rumble'
+  - expression: variables.parameters.all(p, !has(p.lights) || type(p.lights) == map
+      && p.lights.all(k, k in ['player', 'color']))
+    message: 'parameters of bluetooth.liken.sh: lights must be an object with player,
+      color, both or neither'
+  - expression: variables.lightMaps.all(m, !has(m.player) || m.player in [1, 2, 3,
+      4])
+    message: 'parameters of bluetooth.liken.sh: lights.player must be a whole number
+      from 1 to 4'
+  - expression: variables.lightMaps.all(m, !has(m.color) || type(m.color) == string
+      && m.color.matches('^#[0-9a-fA-F]{6}$'))
+    message: 'parameters of bluetooth.liken.sh: lights.color must be like "#ff0040",
+      in quotes'
   variables:
   - expression: '[''accelerometer'', ''joystick'', ''key'', ''keyboard'', ''mouse'',
       ''pointingstick'', ''switch'', ''tablet'', ''tablet_pad'', ''touchpad'', ''touchscreen'']'
@@ -314,6 +334,9 @@ spec:
   - expression: variables.parameters.filter(p, has(p.axes) && type(p.axes) == map).map(p,
       p.axes)
     name: axisMaps
+  - expression: variables.parameters.filter(p, has(p.lights) && type(p.lights) ==
+      map).map(p, p.lights)
+    name: lightMaps
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

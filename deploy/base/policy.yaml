@@ -59,11 +59,16 @@ spec:
     - name: axisMaps
       expression: >-
         variables.parameters.filter(p, has(p.axes) && type(p.axes) == map).map(p, p.axes)
+    - name: lightMaps
+      expression: >-
+        variables.parameters.filter(p, has(p.lights) && type(p.lights) == map).map(p, p.lights)
   validations:
     - expression: >-
-        variables.parameters.all(p, p.all(k, k in ['apiVersion', 'kind', 'inputs', 'axes']))
+        variables.parameters.all(p, p.all(k, k in ['apiVersion', 'kind', 'inputs', 'axes',
+        'discovery', 'feedback', 'lights']))
       message: >-
-        parameters of bluetooth.liken.sh: unknown field; accepted: apiVersion, axes, inputs, kind
+        parameters of bluetooth.liken.sh: unknown field; accepted: apiVersion, axes, discovery,
+        feedback, inputs, kind, lights
     - expression: >-
         variables.parameters.all(p, !has(p.apiVersion) ||
         p.apiVersion == 'bluetooth.liken.sh/v1alpha1')
@@ -110,6 +115,27 @@ spec:
         m[k][f] >= 0 && m[k][f] <= 2147483647 && double(int(m[k][f])) == double(m[k][f]))))
       message: >-
         parameters of bluetooth.liken.sh: fuzz and flat must be whole numbers from 0 to 2147483647
+    - expression: >-
+        variables.parameters.all(p, !has(p.discovery) || type(p.discovery) == list &&
+        p.discovery.all(w, w in ['joydev', 'names', 'udev']))
+      message: >-
+        parameters of bluetooth.liken.sh: discovery must be a list; accepted: joydev, names, udev
+    - expression: >-
+        variables.parameters.all(p, !has(p.feedback) || type(p.feedback) == list &&
+        p.feedback.all(w, w in ['rumble']))
+      message: "parameters of bluetooth.liken.sh: feedback must be a list; accepted: rumble"
+    - expression: >-
+        variables.parameters.all(p, !has(p.lights) || type(p.lights) == map &&
+        p.lights.all(k, k in ['player', 'color']))
+      message: >-
+        parameters of bluetooth.liken.sh: lights must be an object with player, color, both or
+        neither
+    - expression: variables.lightMaps.all(m, !has(m.player) || m.player in [1, 2, 3, 4])
+      message: "parameters of bluetooth.liken.sh: lights.player must be a whole number from 1 to 4"
+    - expression: >-
+        variables.lightMaps.all(m, !has(m.color) || type(m.color) == string &&
+        m.color.matches('^#[0-9a-fA-F]{6}$'))
+      message: 'parameters of bluetooth.liken.sh: lights.color must be like "#ff0040", in quotes'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

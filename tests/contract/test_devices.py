@@ -257,6 +257,8 @@ async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact
         "joystick": True,
         "accelerometer": True,
         "touchpad": True,
+        "rumble": True,
+        "lights": True,
     }
     of_remote = {
         "address": remote.address,

@@ -25,7 +25,9 @@ CLASSES = (
     "accelerometer, joystick, key, keyboard, mouse, pointingstick, switch, tablet, tablet_pad, "
     "touchpad, touchscreen"
 )
-UNKNOWN_FIELD = "unknown field; accepted: apiVersion, axes, inputs, kind"
+UNKNOWN_FIELD = (
+    "unknown field; accepted: apiVersion, axes, discovery, feedback, inputs, kind, lights"
+)
 API_VERSION = "apiVersion must be bluetooth.liken.sh/v1alpha1"
 KIND = "kind must be ControllerParameters"
 EMPTY = "inputs must list at least one class; remove inputs to receive all events; "
@@ -38,6 +40,11 @@ MT_SLOT = (
 UNKNOWN_AXIS = "axes has an unknown axis; accepted: ABS_X, ABS_Y, ABS_Z, ABS_RX"
 AXIS = "an axis must have fuzz, flat or both, and no other field"
 AMOUNT = "fuzz and flat must be whole numbers from 0 to 2147483647"
+DISCOVERY = "discovery must be a list; accepted: joydev, names, udev"
+FEEDBACK = "feedback must be a list; accepted: rumble"
+LIGHTS = "lights must be an object with player, color, both or neither"
+PLAYER = "lights.player must be a whole number from 1 to 4"
+COLOR = 'lights.color must be like "#ff0040", in quotes'
 
 CASES: dict[str, tuple[Object, str | None]] = {
     "no parameters": ({}, None),
@@ -88,6 +95,30 @@ CASES: dict[str, tuple[Object, str | None]] = {
     "an amount that is true": ({"axes": {"ABS_X": {"fuzz": True}}}, AMOUNT),
     "an amount that is null": ({"axes": {"ABS_X": {"fuzz": None}}}, AMOUNT),
     "an amount beyond 32 bits": ({"axes": {"ABS_X": {"fuzz": 2147483648}}}, AMOUNT),
+    "everything for a game": (
+        {
+            "discovery": ["udev", "names", "joydev"],
+            "feedback": ["rumble"],
+            "lights": {"player": 4, "color": "#Ff0040"},
+        },
+        None,
+    ),
+    "no default of the class": ({"discovery": [], "feedback": [], "lights": {}}, None),
+    "a player written with a point": ({"lights": {"player": 2.0}}, None),
+    "an unknown way to discover": ({"discovery": ["udev", "hidraw"]}, DISCOVERY),
+    "a way to discover without its list": ({"discovery": "udev"}, DISCOVERY),
+    "ways to discover that are null": ({"discovery": None}, DISCOVERY),
+    "unknown feedback": ({"feedback": ["Rumble"]}, FEEDBACK),
+    "feedback as an object": ({"feedback": {"rumble": True}}, FEEDBACK),
+    "lights as a list": ({"lights": ["player"]}, LIGHTS),
+    "lights with another field": ({"lights": {"colour": "#ff0040"}}, LIGHTS),
+    "player zero": ({"lights": {"player": 0}}, PLAYER),
+    "a fifth player": ({"lights": {"player": 5}}, PLAYER),
+    "a player that is true": ({"lights": {"player": True}}, PLAYER),
+    "a player that is a string": ({"lights": {"player": "2"}}, PLAYER),
+    "a colour that YAML took for a comment": ({"lights": {"color": None}}, COLOR),
+    "a colour with three digits": ({"lights": {"color": "#f04"}}, COLOR),
+    "a colour with a line break": ({"lights": {"color": "#ff0040\n"}}, COLOR),
 }
 
 

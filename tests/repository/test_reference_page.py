@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import json
 import re
+from dataclasses import fields
 from pathlib import Path
 
 import bluezclient
 import inputid
-from bluetooth_operator.claims.parameters import Parameters
+from bluetooth_operator.claims.parameters import DISCOVERY, FEEDBACK, Parameters
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.plan import devices
 from bluetooth_operator.world import World
@@ -47,7 +48,7 @@ def attributes() -> set[str]:
         address_type="public", uuids=uuids,
     )  # fmt: skip
     found = devices._description_attributes(description)
-    return {"address", "connected", *found, *inputid.CLASSES}
+    return {"address", "connected", *found, *inputid.CLASSES, "rumble", "lights"}
 
 
 def test_the_page_lists_every_attribute_and_no_other() -> None:
@@ -80,7 +81,8 @@ def test_the_page_lists_every_parameter_with_its_values() -> None:
     values = {
         tuple(sorted(words(name))): words(value) for name, value in rows("Parameters of a claim")
     }
-    assert set().union(*values) == {"inputs", "axes", "apiVersion", "kind"}
+    assert set().union(*values) == {f.metadata.get("json", f.name) for f in fields(Parameters)}
+    assert (values["discovery",], values["feedback",]) == (DISCOVERY, FEEDBACK)
     assert values["inputs",] - {"[joystick]"} == set(inputid.CLASSES)
     assert {"fuzz", "flat"} <= values["axes",]
     assert {Parameters().api_version, Parameters().kind} <= values["apiVersion", "kind"]

@@ -15,8 +15,9 @@ from unittest import mock
 from bluetooth_operator import names
 from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.bonds.ledger_file import LedgerFile
+from bluetooth_operator.claims.delivery import device_nodes
 from bluetooth_operator.claims.parameters import Parameters
-from bluetooth_operator.claims.prepared import device_nodes, prepared_controllers, record
+from bluetooth_operator.claims.prepared import prepared_controllers, record
 from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.form import RawObject, render

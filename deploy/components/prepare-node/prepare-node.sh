@@ -8,9 +8,9 @@ set -eu
 printf '%s\n' uhid uinput >/etc/modules-load.d/bluetooth.liken.sh.conf
 modprobe -a uhid uinput
 
-# A controller whose driver is loaded late first gets other input nodes, which would evict its pod. Not every
-# kernel has these drivers.
-for driver in hid-microsoft hid-nintendo hid-playstation hid-sony hid-wiimote; do
+# A controller whose driver is loaded late first gets other input nodes, which would evict its pod. joydev makes
+# the nodes jsN. Not every kernel has these modules.
+for driver in hid-microsoft hid-nintendo hid-playstation hid-sony hid-wiimote joydev; do
     if modprobe -q "$driver"; then
         echo "$driver" >>/etc/modules-load.d/bluetooth.liken.sh.conf
     fi

@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import names
+from bluetooth_operator.claims.delivery import device_nodes
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import (
     PreparedController,
-    device_nodes,
     prepared_controllers,
     record,
 )

@@ -12,6 +12,7 @@ import pytest
 from bluetooth_operator import names
 from bluetooth_operator.act.actor import Actor
 from bluetooth_operator.act.blocking import HID_OVER_GATT
+from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.kinds.adapter import AdapterStatus
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
@@ -255,6 +256,32 @@ async def test_a_prepared_claim_gets_the_present_mirrors_and_keeps_its_parameter
     cdi = json.loads(store.path(claim.ref.uid).read_text())
     nodes = cdi["devices"][0]["containerEdits"]["deviceNodes"]
     assert [node["path"] for node in nodes] == ["/dev/input/event9", "/dev/input/event10"]
+
+
+async def test_the_entries_names_and_joystick_of_a_claim_follow_its_new_nodes(
+    actor: Actor, store: Store, build: Any
+) -> None:
+    actor._cdi = store.directory
+    asked = Parameters(discovery=frozenset({"udev", "names", "joydev"}))
+    claim = build.prepared_claim("c1", asked, [build.mirror(number=7)])
+    recorded = {**claim.devices[0].annotations, "folder": "pad", "joysticks": '[[13, 0, "f", ""]]'}
+    store.write(claim.ref, [replace(claim.devices[0], annotations=recorded)])
+    (claimed,) = prepared_controllers(store.prepared())
+    await actor.execute(UpdateClaimNodes(claimed, (build.mirror(number=9, joystick=3),)))
+    (device,) = store.read("c1").devices
+    assert [
+        (node.path.removeprefix("/dev/input/"), node.minor) for node in device.device_nodes
+    ] == [
+        ("event9", 73),
+        ("js3", 3),
+        ("by-request/pad/joystick", 73),
+    ]
+    assert [mount.container_path.rpartition("/")[2] for mount in device.mounts] == [
+        "c13:73",
+        "c13:3",
+    ]
+    (updated,) = prepared_controllers(store.prepared())
+    assert ([node.minor for node in updated.joysticks], updated.folder) == ([0, 3], "pad")
 
 
 async def test_a_claim_that_was_released_meanwhile_is_not_written_again(

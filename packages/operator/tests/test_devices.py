@@ -38,6 +38,7 @@ def test_a_connected_pad_has_attributes_from_bluetoothd_and_its_input_nodes(buil
                 "minorClass": "gamepad",
                 "input": True,
                 "joystick": True,
+                "lights": True,
             },
         ),
         Device(
@@ -99,6 +100,7 @@ def test_a_pad_stays_listed_by_its_stored_bond_when_its_radio_is_unplugged(build
         "minorClass": "gamepad",
         "input": True,
         "joystick": True,
+        "lights": True,
     }
     assert pad.taints == (DISCONNECTED, NO_NODE)
     assert bus.taints == (Taint("bluetooth.liken.sh/disconnected", "NoSchedule"),)

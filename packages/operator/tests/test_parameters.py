@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.claims.parameters import AxisFilter, Parameters
+from bluetooth_operator.claims.parameters import AxisFilter, Lights, Parameters
 from draplugin.parameters import ParameterError, combine
 
 ACCEPTED: dict[str, tuple[list[Any], Parameters]] = {
@@ -32,6 +32,21 @@ ACCEPTED: dict[str, tuple[list[Any], Parameters]] = {
         [{"axes": {"ABS_RX": {"fuzz": 4, "flat": 8}}}],
         Parameters(None, {"ABS_RX": AxisFilter(4, 8)}),
     ),
+    "discovery, rumble and lights": (
+        [{"discovery": ["udev"], "feedback": ["rumble"], "lights": {"color": "#FF0040"}}],
+        Parameters(
+            discovery=frozenset({"udev"}),
+            feedback=frozenset({"rumble"}),
+            lights=Lights(color="#FF0040"),
+        ),
+    ),
+    "empty values switch the defaults of the class off": (
+        [
+            {"discovery": ["udev"], "feedback": ["rumble"], "lights": {"player": 1}},
+            {"discovery": [], "feedback": [], "lights": {}},
+        ],
+        Parameters(),
+    ),
     "zero is a number": (
         [{"axes": {"ABS_X": {"fuzz": 0}}}],
         Parameters(None, {"ABS_X": AxisFilter(0)}),
@@ -53,13 +68,20 @@ REFUSED: dict[str, tuple[Any, str]] = {
     "a string": ("joystick", "must be an object"),
     "an unknown key": (
         {"input": ["key"]},
-        "input: unknown field; accepted: apiVersion, axes, inputs, kind",
+        "input: unknown field; accepted: apiVersion, axes, discovery, feedback, inputs, kind, lights",
     ),
     "another version": (
         {"apiVersion": "bluetooth.liken.sh/v2"},
         "accepted: bluetooth.liken.sh/v1alpha1",
     ),
     "another kind": ({"kind": "Gamepad"}, "accepted: ControllerParameters"),
+    "an unknown way to discover": (
+        {"discovery": ["hidraw"]},
+        "discovery has the unknown word 'hidraw'; accepted: joydev, names, udev",
+    ),
+    "unknown feedback": ({"feedback": ["leds"]}, "unknown word 'leds'; accepted: rumble"),
+    "a fifth player": ({"lights": {"player": 5}}, "lights: player must be a whole number from 1"),
+    "the name of a colour": ({"lights": {"color": "red"}}, 'lights: color must be like "#ff0040"'),
     "no class at all": ({"inputs": []}, "must name at least one class"),
     "null for classes": ({"inputs": None}, "inputs: must be a list, not null"),
     "a string for classes": ({"inputs": "key"}, "inputs: must be a list, not a string"),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import io
+import re
 import sys
 from collections.abc import Sequence
 from typing import Any
@@ -22,6 +23,7 @@ exit status:
   3    the device was not paired or unpaired, or doctor has found a problem
   130  Ctrl-C
 """
+DISCOVERY = ("udev", "names", "joydev")
 SHOWN = {
     "--namespace": "the namespace of the request and the claim",
     "--context": "the cluster and user, from the kubeconfig",
@@ -73,6 +75,7 @@ def parser() -> argparse.ArgumentParser:
     claim.add_argument("device", metavar="DEVICE", help="its address or name")
     claim.add_argument("--name", default="", help="the name of the claim")
     claim.add_argument("--template", action="store_true", help="print a ResourceClaimTemplate")
+    _add_parameter_options(claim)
     add("doctor", "Find out why something does not work", formats=("json", "yaml"))
     return top
 
@@ -87,6 +90,45 @@ def _seconds(text: str) -> int:
     if not text.isdecimal() or not SHORTEST <= int(text) <= LONGEST:
         raise argparse.ArgumentTypeError(f"{text} is no number from {SHORTEST} to {LONGEST}")
     return int(text)
+
+
+def _discovery(text: str) -> list[str]:
+    words = text.split(",")
+    if not set(words) <= set(DISCOVERY):
+        raise argparse.ArgumentTypeError(f"{text} is no list of {', '.join(DISCOVERY)}")
+    return words
+
+
+def _color(text: str) -> str:
+    """The sign # is optional, because it starts a comment in a shell."""
+    if not re.fullmatch("#?[0-9a-fA-F]{6}", text):
+        raise argparse.ArgumentTypeError(f"{text} is no colour such as ff0040")
+    return f"#{text.removeprefix('#')}"
+
+
+def _add_parameter_options(command: argparse.ArgumentParser) -> None:
+    command.add_argument(
+        "--discovery",
+        type=_discovery,
+        action="extend",
+        default=[],
+        metavar=",".join(DISCOVERY),
+        help="let programs find the device with udev, by the name of the request, or as jsN",
+    )
+    command.add_argument("--rumble", action="store_true", help="let the pod move the motors")
+    command.add_argument(
+        "--player", choices=("1", "2", "3", "4"), help="the number that the player LEDs show"
+    )
+    command.add_argument("--color", type=_color, metavar="RRGGBB", help="that of the light bar")
+
+
+def _parameters(options: argparse.Namespace) -> dict[str, object]:
+    lights = {"player": int(options.player or 0), "color": options.color}
+    return {
+        "discovery": [word for word in DISCOVERY if word in options.discovery],
+        "feedback": ["rumble"] if options.rumble else [],
+        "lights": {name: value for name, value in lights.items() if value},
+    }
 
 
 def _add_pair_options(command: argparse.ArgumentParser) -> None:
@@ -159,7 +201,7 @@ def run(options: argparse.Namespace) -> int:
             from .claims import print_claim
 
             wanted = (options.device, options.name, options.template, options.output)
-            return print_claim(kubectl, terminal, *wanted)
+            return print_claim(kubectl, terminal, *wanted, _parameters(options))
         case _:
             from .doctor import doctor
 

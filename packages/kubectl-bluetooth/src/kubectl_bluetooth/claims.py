@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 
 from .kubectl import Kubectl, KubectlError, Object
 from .objects import GROUP, Peripheral
@@ -18,15 +19,22 @@ _REQUEST = "controller"
 
 
 def claim(
-    peripheral: Peripheral, name: str = "", template: bool = False, namespace: str = ""
+    peripheral: Peripheral,
+    name: str = "",
+    template: bool = False,
+    namespace: str = "",
+    more: Mapping[str, object] | None = None,
 ) -> Object:
-    """Return the claim. The pod keeps the device while it is off, and receives all its classes."""
-    config = {
-        "requests": [_REQUEST],
-        "opaque": {"driver": GROUP, "parameters": {"inputs": list(peripheral.inputs)}},
-    }
+    """Return the claim. The pod keeps the device while it is off, and receives all its classes.
+
+    `more` has further parameters. Empty ones are left out, as the classes are until the device has
+    connected once.
+    """
+    given = {"inputs": list(peripheral.inputs), **(more or {})}
+    parameters = {key: value for key, value in given.items() if value}
+    config = {"requests": [_REQUEST], "opaque": {"driver": GROUP, "parameters": parameters}}
     devices: Object = {"requests": [{"name": _REQUEST, "exactly": _exactly(peripheral)}]}
-    if peripheral.inputs:  # not known before the device has connected once
+    if parameters:
         devices["config"] = [config]
     spec: Object = {"devices": devices}
     metadata = {"name": name or _name(peripheral)}
@@ -75,11 +83,17 @@ def to_text(manifest: Object) -> str:
 
 
 def print_claim(
-    kubectl: Kubectl, terminal: Terminal, device: str, name: str, template: bool, output: str
+    kubectl: Kubectl,
+    terminal: Terminal,
+    device: str,
+    name: str,
+    template: bool,
+    output: str,
+    more: Mapping[str, object] | None = None,
 ) -> int:
     """Print a claim for a paired device. Returns the exit status."""
     terminal.wait()
-    manifest = claim(find(kubectl, device), name, template, kubectl.namespace)
+    manifest = claim(find(kubectl, device), name, template, kubectl.namespace, more)
     if output and output != "yaml":
         terminal.ready()
         write(manifest, output)

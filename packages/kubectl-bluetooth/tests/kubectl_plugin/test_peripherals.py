@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 import yaml
-from kubectl_bluetooth import problem
-from kubectl_bluetooth.claims import claim, print_claim
+from kubectl_bluetooth import __main__, problem
+from kubectl_bluetooth.claims import claim, print_claim, to_text
 from kubectl_bluetooth.kubectl import Event, KubectlError, Object
 from kubectl_bluetooth.objects import Peripheral
 from kubectl_bluetooth.peripherals import find, list_peripherals, watch_peripherals
@@ -161,3 +161,22 @@ def test_an_unreachable_cluster_is_no_missing_device(terminal: Terminal) -> None
     cluster = RecordedKubectl({"get peripherals": KubectlError("connection refused")})
     with pytest.raises(KubectlError, match="connection refused"):
         find(cluster, PAD)
+
+
+def test_the_options_of_claim_become_its_parameters() -> None:
+    words = "claim pad --discovery names,udev --discovery udev --rumble --player 2 --color FF0040"
+    more = __main__._parameters(__main__.parser().parse_args(words.split()))
+    text = to_text(claim(Peripheral.parse(changed(inputs=())), more=more))
+    (config,) = yaml.safe_load(text)["spec"]["devices"]["config"]
+    assert config["opaque"]["parameters"] == {
+        "discovery": ["udev", "names"],
+        "feedback": ["rumble"],
+        "lights": {"player": 2, "color": "#FF0040"},
+    }
+
+
+@pytest.mark.parametrize("option", ["--discovery=hidraw", "--player=5", "--color=red"])
+def test_invalid_parameters_are_refused_before_the_cluster_is_asked(option: str) -> None:
+    with pytest.raises(SystemExit) as caught:
+        __main__.main(["claim", "pad", option])
+    assert caught.value.code == problem.USAGE

@@ -24,6 +24,7 @@ from uinputrelay.health import Health
 
 from . import names, readiness
 from .act.actor import Actor
+from .act.event_recorder import EventRecorder
 from .act.executor import Executor
 from .act.kubelet import ControllerHandler
 from .act.node_events import NodeEvents
@@ -125,15 +126,14 @@ async def run(config: Config) -> None:
             slices.relist()
 
         # The plugin is started last, because its handler reads `sources`, which is created below.
-        handler = ControllerHandler(observe, wakeup)
+        handler = ControllerHandler(observe, wakeup, config.cdi, EventRecorder(api).warn)
         plugin = _plugin(config, api, store, PluginRecorder(measurements.recorder, wakeup), handler)
         presence = Presence(
             api, config.namespace, config.node, lambda: _radios(bluez.state), wakeup, relist
         )
         storage = BondStorage(config.bluetooth, bluez)
-        actor = Actor(
-            api, bluez, plugin.update_claim, storage, presence.leadership, config.namespace, keyring
-        )
+        services = (api, bluez, plugin.update_claim, storage, presence.leadership)
+        actor = Actor(*services, config.namespace, keyring, config.cdi)
         reconciler = Reconciler(
             executor=Executor(measurements.executing(actor.execute), wakeup, relist),
             windows=Windows(bluez, agent, Tickets(api, storage.ledger, observe, relist), wakeup),
@@ -159,6 +159,7 @@ async def run(config: Config) -> None:
             is_connected=lambda: presence.is_connected,
             failures=reconciler.executor.failures,
             awaited=handler.awaited,
+            awaiting_rumble=handler.awaiting_rumble,
             objects=objects,
             bonds=BondFiles(config.bluetooth, lambda: bluez.state, wakeup),
             claims=store,

@@ -123,6 +123,7 @@ class World:
     all others. `storage_problem` says why that disk cannot be written. `windows` are the pairing
     windows by the UID of their request. `claimed_buses` are the radios whose media buses are in a
     prepared claim, and `awaited` the names of the devices that the kubelet has asked for in vain.
+    `awaiting_rumble` are the controllers of claims with rumble that are being prepared.
     `corrupt_files` are the CDI files that cannot be parsed, so that their devices are unknown.
     `operators` are the nodes with a running operator, and the radios of each; None unless this
     operator is the leader. `taints_kept`: the API server keeps device taints.
@@ -150,6 +151,7 @@ class World:
     is_connected: bool = True
     failures: Mapping[str, str] = field(default_factory=dict)
     awaited: frozenset[str] = frozenset()
+    awaiting_rumble: frozenset[Address] = frozenset()
     prepared: tuple[PreparedController, ...] = ()
     claimed_buses: frozenset[Address] = frozenset()
     corrupt_files: tuple[str, ...] = ()

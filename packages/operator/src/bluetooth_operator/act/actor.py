@@ -6,15 +6,18 @@ import logging
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from functools import partial
+from pathlib import Path
 from typing import cast
 
 from bluezclient import Client
 from draplugin import Prepared
-from draplugin.kube import CRDS, NAMESPACES, RESOURCECLAIMS, Api, NotFound
+from draplugin.driver.cdi import DEFAULT_DIRECTORY
+from draplugin.kube import CRDS, NAMESPACES, Api, NotFound
 
 from ..bonds.encryption import NO_KEYS, Keyring
 from ..bonds.identity import stored_identity
-from ..claims.prepared import ADDRESS, device_nodes, record
+from ..claims.delivery import delivery
+from ..claims.prepared import ADDRESS, discovery_record, record
 from ..kinds.form import RawObject
 from ..kinds.metadata import parse_metadata
 from ..kinds.resources import ADAPTERS, PERIPHERALS
@@ -29,13 +32,13 @@ from ..plan.actions import (
     Witness,
     log_keys,
 )
-from ..plan.events import Event
 from ..world import Uninstall
 from .api_calls import ApiCalls
 from .bluez_calls import call_bluez
-from .event_recorder import EventRecorder, regarding
+from .event_recorder import EventRecorder
 from .leadership import Leadership
 from .storage import BondStorage
+from .udev_entries import deliver
 
 _log = logging.getLogger(__name__)
 
@@ -57,10 +60,11 @@ class Actor:
         leadership: Leadership,
         namespace: str,
         keyring: Keyring = NO_KEYS,
+        cdi: Path = DEFAULT_DIRECTORY,
     ) -> None:
         self._api, self._bluez, self._namespace = api, bluez, namespace
         self._update_claim, self._storage, self._leadership = update_claim, storage, leadership
-        self._keyring = keyring
+        self._keyring, self._cdi = keyring, cdi
         self._events = EventRecorder(api)
         self._calls = ApiCalls(api, namespace, keyring, self._events)
         self.uninstall = Uninstall()
@@ -103,20 +107,18 @@ class Actor:
 
     async def _update_claim_nodes(self, action: UpdateClaimNodes) -> None:
         claimed, mirrors = action.claimed, action.mirrors
+        given = delivery(mirrors, claimed.parameters, action.device, claimed.folder)
+        annotations = {
+            **record(claimed.address, claimed.parameters, mirrors, claimed.nodes),
+            **discovery_record(given, mirrors, claimed.folder, claimed.joysticks),
+        }
 
         def change(device: Prepared) -> Prepared:
             if device.annotations.get(ADDRESS) != claimed.address.colons:
                 return device
-            return replace(
-                device,
-                device_nodes=device_nodes(mirrors),
-                annotations=record(claimed.address, claimed.parameters, mirrors, claimed.nodes),
-            )
+            return deliver(replace(device, annotations=annotations), given, self._cdi)
 
         if not await self._update_claim(claimed.claim.uid, change):
             return
-        about = regarding(
-            RESOURCECLAIMS, claimed.claim.name, claimed.claim.namespace, claimed.claim.uid
-        )
         note = f"{action.why} The pod has the old ones and is evicted."
-        await self._events.record(about, [Event("NodeMoved", note, warning=True)])
+        await self._events.warn(claimed.claim, "NodeMoved", note)

@@ -9,7 +9,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable, Mapping
 
-from draplugin.kube import Api, Resource
+from draplugin import ClaimRef
+from draplugin.kube import RESOURCECLAIMS, Api, Resource
 
 from ..plan.events import Event
 from .pace import Pace
@@ -44,6 +45,11 @@ class EventRecorder:
             if self._may_record(about["uid"], event.reason):
                 kind = "Warning" if event.warning else "Normal"
                 await self._api.event(about, reason=event.reason, note=event.note, type=kind)
+
+    async def warn(self, claim: ClaimRef, reason: str, note: str) -> None:
+        """Create a warning about a claim."""
+        about = regarding(RESOURCECLAIMS, claim.name, claim.namespace, claim.uid)
+        await self.record(about, [Event(reason, note, warning=True)])
 
     def _may_record(self, uid: str, reason: str) -> bool:
         now = asyncio.get_running_loop().time()

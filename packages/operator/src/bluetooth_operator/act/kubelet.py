@@ -7,90 +7,175 @@ is derived from these files.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import NamedTuple
 
-from bluezclient import Address, AddressError, DeviceDescription
+from bluezclient import Address, AddressError
 from draplugin import Allocation, Claim, ClaimRef, Mount, Prepared, Refused
+from draplugin.driver.cdi import DEFAULT_DIRECTORY
 from draplugin.parameters import parameters_for
 
 from .. import names
-from ..bonds.ownership import controllers
 from ..claims.classes import input_classes
-from ..claims.parameters import Parameters
-from ..claims.prepared import device_nodes, record
+from ..claims.delivery import delivery
+from ..claims.parameters import RUMBLE, Parameters
+from ..claims.prepared import discovery_record, record
+from ..claims.requests import folder_of, parameters_of
+from ..claims.unmet import unmet
 from ..kinds.reasons import Reason
 from ..plan.blocking import is_untrusted
-from ..plan.devices import description_of, devices
+from ..plan.descriptions import description_at
+from ..plan.devices import devices
 from ..plan.input_ready import sends_nothing
 from ..plan.unpairing import is_being_unpaired
 from ..world import World
+from .udev_entries import deliver
 
 REPLACEMENT_TIMEOUT = 5.0  # seconds; it takes a fraction of one
 REPLACEMENT_INTERVAL = 0.05  # seconds
+RECORD_TIMEOUT = 60.0  # seconds; a claim that has no record by then has failed
+
+
+Warn = Callable[[ClaimRef, str, str], Awaitable[None]]
+
+
+class _Begun(NamedTuple):
+    """A claim that gets the present mirrors. The plugin writes its record only after `prepare`."""
+
+    since: float
+    rumble: Mapping[Address, bool]
 
 
 class ControllerHandler:
     """The driver's half of the kubelet plugin; `observe` returns the World at this instant.
 
-    Calls `changed` when `awaited` may have changed.
+    Calls `changed` when `awaited` or `awaiting_rumble` may have changed. `cdi` is the folder of the
+    CDI files, and `warn` creates an event with a reason and a note.
     """
 
     def __init__(
-        self, observe: Callable[[], World], changed: Callable[[], None] = lambda: None
+        self,
+        observe: Callable[[], World],
+        changed: Callable[[], None] = lambda: None,
+        cdi: Path = DEFAULT_DIRECTORY,
+        warn: Warn | None = None,
     ) -> None:
-        self._observe, self._changed = observe, changed
+        self._observe, self._changed, self._cdi, self._warn = observe, changed, cdi, warn
         self._refused: dict[str, frozenset[str]] = {}
+        self._begun: dict[str, _Begun] = {}
 
     def awaited(self) -> frozenset[str]:
         """The devices of refused claims. After a restart, the kubelet soon asks for them again."""
         return frozenset[str]().union(*self._refused.values())
 
+    def awaiting_rumble(self) -> frozenset[Address]:
+        """The controllers whose mirrors need force feedback, even if no record says so yet."""
+        wishes = (item for begun in self._begun.values() for item in begun.rumble.items())
+        return frozenset(address for address, rumble in wishes if rumble)
+
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
         """Return the devices of the claim, with the mirrors that exist now.
 
-        After the last claim on a controller has ended, the relay replaces its mirrors. This waits
-        until it has, so that no mirror was ever in another pod.
+        The relay replaces the mirrors of a controller after its last claim has ended, so that no
+        mirror was ever in another pod, and again for a claim with rumble. This waits for both.
         """
-        world = self._observe()
-        end = world.now + REPLACEMENT_TIMEOUT
-        while any(_is_used(world, allocation) for allocation in claim.allocations):
-            if world.now > end:
-                message = "The relay has not replaced the input nodes of the last claim yet."
-                raise Refused(message, Reason.RELAY_ERROR)
-            await asyncio.sleep(REPLACEMENT_INTERVAL)
-            world = self._observe()
         try:
-            prepared = [_prepare(world, claim, allocation) for allocation in claim.allocations]
+            world = await self._with_new_mirrors(claim)
+            prepared = [_prepare(world, claim, each, self._cdi) for each in claim.allocations]
         except Refused:
             self._refused[claim.uid] = frozenset(each.device for each in claim.allocations)
+            self._begun.pop(claim.uid, None)
             self._changed()
             raise
         self._refused.pop(claim.uid, None)
+        is_new = all(claimed.claim.uid != claim.uid for claimed in world.prepared)
+        if self._warn and is_new and (note := " ".join(_unmet(world, claim))):
+            await self._warn(claim.ref, "ParameterWithoutEffect", note)
         return prepared
 
     async def unprepare(self, ref: ClaimRef) -> None:
-        """Forget a refused claim. The plugin deletes the CDI file of a prepared one."""
+        """Forget a claim. The plugin deletes the CDI file of a prepared one."""
         self._refused.pop(ref.uid, None)
+        if self._begun.pop(ref.uid, None):
+            self._changed()
+
+    async def _with_new_mirrors(self, claim: Claim) -> World:
+        controllers = {_address(each): each for each in _controllers(claim)}
+        world = self._observe()
+        self._begun = {k: v for k, v in self._begun.items() if world.now < v.since + RECORD_TIMEOUT}
+        world = await self._until(
+            world,
+            lambda world: not any(self._is_used(world, claim, address) for address in controllers),
+            "The relay has not replaced the input nodes of the last claim yet.",
+        )
+        for allocation in controllers.values():
+            _refuse_unusable(world, claim, allocation)
+        wishes = {
+            address: RUMBLE in parameters_of(claim, allocation).feedback
+            for address, allocation in controllers.items()
+        }
+        self._begun[claim.uid] = _Begun(world.now, wishes)
+        if any(wishes.values()):
+            self._changed()
+        return await self._until(
+            world,
+            lambda world: not any(_changes_rumble(world, *wish) for wish in wishes.items()),
+            "The relay has not replaced the input nodes for rumble yet.",
+        )
+
+    async def _until(self, world: World, is_done: Callable[[World], bool], refusal: str) -> World:
+        end = world.now + REPLACEMENT_TIMEOUT
+        while not is_done(world):
+            if world.now > end:
+                raise Refused(refusal, Reason.RELAY_ERROR)
+            await asyncio.sleep(REPLACEMENT_INTERVAL)
+            world = self._observe()
+        return world
+
+    def _is_used(self, world: World, claim: Claim, address: Address) -> bool:
+        """Whether the mirrors belong to claims that have ended, or to one without a record yet."""
+        recorded = {claimed.claim.uid for claimed in world.claims_on(address)}
+        begun = {uid for uid, each in self._begun.items() if address in each.rumble}
+        is_released = not recorded and any(node.reserved for node in world.mirrors(address))
+        return is_released or bool(begun - recorded - {claim.uid})
 
 
-def _is_used(world: World, allocation: Allocation) -> bool:
-    """Whether the mirrors of a controller still are those of claims that have ended."""
-    try:
-        address = Address(allocation.device)
-    except AddressError:
-        return False
-    return not world.claims_on(address) and any(node.reserved for node in world.mirrors(address))
+def _changes_rumble(world: World, address: Address, rumble: bool) -> bool:
+    """Whether the relay is about to replace a mirror. It never replaces those of another claim."""
+    mirrors = () if world.claims_on(address) else world.mirrors(address)
+    return any(mirror.can_rumble and mirror.rumble != rumble for mirror in mirrors)
 
 
-def _prepare(world: World, claim: Claim, allocation: Allocation) -> Prepared:
+def _controllers(claim: Claim) -> list[Allocation]:
+    return [each for each in claim.allocations if not each.device.endswith(names.MEDIA_SUFFIX)]
+
+
+def _unmet(world: World, claim: Claim) -> Iterator[str]:
+    for allocation in _controllers(claim):
+        address, asked = _address(allocation), parameters_for(claim, allocation, Parameters)
+        facts = world.mirrors(address), description_at(world, address)
+        yield from unmet(address, asked, *facts, admin_access=bool(allocation.admin_access))
+
+
+def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> Prepared:
     if allocation.device.endswith(names.MEDIA_SUFFIX):
         return _media_bus(world, allocation)
-    return _controller(world, claim, allocation)
+    _refuse_unusable(world, claim, allocation)
+    address, parameters = _address(allocation), parameters_of(claim, allocation)
+    mirrors, folder = world.mirrors(address), folder_of(claim, allocation)
+    given = delivery(mirrors, parameters, description_at(world, address), folder)
+    device = Prepared(
+        device=allocation.device,
+        pool=allocation.pool,
+        requests=(allocation.request,),
+        annotations=record(address, parameters, mirrors) | discovery_record(given, mirrors, folder),
+    )
+    return deliver(device, given, cdi)
 
 
-def _controller(world: World, claim: Claim, allocation: Allocation) -> Prepared:
-    address = _address(allocation)
-    parameters = parameters_for(claim, allocation, Parameters)
+def _refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
+    address, parameters = _address(allocation), parameters_of(claim, allocation)
     mirrors = world.mirrors(address)
     if is_being_unpaired(world, address):
         message = f"Controller {address} is being unpaired. Claim another controller."
@@ -110,13 +195,6 @@ def _controller(world: World, claim: Claim, allocation: Allocation) -> Prepared:
     _refuse_silent(world, address, parameters)
     if not world.taints_kept:
         _refuse_untolerated(world, allocation)
-    return Prepared(
-        device=allocation.device,
-        pool=allocation.pool,
-        requests=(allocation.request,),
-        device_nodes=device_nodes(mirrors),
-        annotations=record(address, parameters, mirrors),
-    )
 
 
 def _address(allocation: Allocation) -> Address:
@@ -137,10 +215,7 @@ def _refuse_silent(world: World, address: Address, parameters: Parameters) -> No
             " again.",
             Reason.NO_EVENTS,
         )
-    known = (description_of(each) for each in controllers(world) if each.address == address)
-    present = input_classes(
-        (mirror.snapshot for mirror in mirrors), next(known, DeviceDescription())
-    )
+    present = input_classes((each.snapshot for each in mirrors), description_at(world, address))
     if parameters.inputs is not None and parameters.inputs.isdisjoint(present):
         wanted = ", ".join(sorted(parameters.inputs))
         raise Refused(

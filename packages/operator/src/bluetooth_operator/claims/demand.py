@@ -7,11 +7,11 @@ from collections.abc import Iterable, Mapping
 import inputid
 from bluezclient import DeviceDescription
 from inputid.codes import EV_KEY, EV_MSC
-from uinputrelay import Axis, ReservedNumber, Snapshot, largest
+from uinputrelay import Axis, Lights, ReservedNumber, Snapshot, largest
 from uinputrelay.model import MAX_RESERVED
 
 from .classes import node_classes
-from .parameters import AXES, Parameters
+from .parameters import AXES, RUMBLE, Parameters
 from .prepared import PreparedController
 
 MSC_SCAN = 4  # linux/input-event-codes.h
@@ -54,14 +54,27 @@ def axes(all_parameters: Iterable[Parameters]) -> Mapping[int, Axis]:
     )
 
 
-def reserved_numbers(controllers: Iterable[PreparedController]) -> tuple[ReservedNumber, ...]:
-    """The device numbers of prepared claims, which the relay gives to no other mirror.
+def rumble(all_parameters: Iterable[Parameters]) -> bool:
+    """Whether a claim asks for rumble."""
+    return any(RUMBLE in parameters.feedback for parameters in all_parameters)
+
+
+def lights(all_parameters: Iterable[Parameters]) -> Lights:
+    """The lights of the one claim that can have any: that without admin access."""
+    asked = (Lights(each.lights.player, each.lights.color) for each in all_parameters)
+    return next((each for each in asked if each != Lights()), Lights())
+
+
+def reserved_numbers(
+    controllers: Iterable[PreparedController], *, joysticks: bool = False
+) -> tuple[ReservedNumber, ...]:
+    """The numbers of the event nodes or jsN of prepared claims, which no other mirror gets.
 
     The list is cut at the number that the relay accepts. That is several for each pod of a node.
     """
     numbers = {
         ReservedNumber(node.major, node.minor, controller.address.colons, node.fingerprint)
         for controller in controllers
-        for node in controller.nodes
+        for node in (controller.joysticks if joysticks else controller.nodes)
     }
     return tuple(sorted(numbers))[:MAX_RESERVED]

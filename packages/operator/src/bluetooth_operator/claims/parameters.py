@@ -8,14 +8,20 @@ claim that is older than the policy is refused here.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from typing import Final, Literal
 
 import inputid
+import uinputrelay
+from uinputrelay.lights import PLAYERS
 
 KIND: Final = "ControllerParameters"
 # struct input_absinfo holds fuzz and flat as signed 32-bit numbers.
 MAX_AMOUNT = 2**31 - 1
+
+UDEV, NAMES, JOYDEV, RUMBLE = "udev", "names", "joydev", "rumble"
+DISCOVERY = frozenset({UDEV, NAMES, JOYDEV})
+FEEDBACK = frozenset({RUMBLE})
 
 # The kernel does not change the number of contacts that a device has reserved, so ABS_MT_SLOT is
 # left out.
@@ -40,6 +46,26 @@ class AxisFilter:
 
 
 @dataclass(frozen=True, slots=True)
+class Lights:
+    """The number that the player LEDs show, and the colour of the light bar; None keeps it."""
+
+    player: int | None = None
+    color: str | None = None
+
+    def __post_init__(self) -> None:
+        if self.player is not None and not 1 <= self.player <= PLAYERS:
+            raise ValueError(f"player must be a whole number from 1 to {PLAYERS}")
+        try:
+            uinputrelay.Lights(color=self.color)
+        except uinputrelay.InvalidValueError:
+            raise ValueError('color must be like "#ff0040", in quotes') from None
+
+    def to_json(self) -> dict[str, object]:
+        """The fields that are set."""
+        return {name: value for name, value in asdict(self).items() if value is not None}
+
+
+@dataclass(frozen=True, slots=True)
 class Parameters:
     """The parameters of one claim for one controller.
 
@@ -52,6 +78,9 @@ class Parameters:
         default="bluetooth.liken.sh/v1alpha1", metadata={"json": "apiVersion"}
     )
     kind: Literal["ControllerParameters"] = KIND
+    discovery: frozenset[str] = frozenset()
+    feedback: frozenset[str] = frozenset()
+    lights: Lights = Lights()
 
     def __post_init__(self) -> None:
         accepted = f"accepted: {', '.join(sorted(inputid.CLASSES))}"
@@ -71,6 +100,8 @@ class Parameters:
                 f"axes has the unknown axis {name!r}; accepted: the ABS_* names of"
                 " linux/input-event-codes.h, such as ABS_X, ABS_RX, ABS_HAT0X"
             )
+        _check_words("discovery", self.discovery, DISCOVERY)
+        _check_words("feedback", self.feedback, FEEDBACK)
 
     def to_json(self) -> dict[str, object]:
         """The form in which the parameters are recorded with the prepared claim."""
@@ -78,7 +109,17 @@ class Parameters:
             name: {k: v for k, v in (("fuzz", axis.fuzz), ("flat", axis.flat)) if v is not None}
             for name, axis in self.axes.items()
         }
-        return {
-            **({} if self.inputs is None else {"inputs": sorted(self.inputs)}),
-            **({"axes": axes} if axes else {}),
+        members = {
+            "inputs": sorted(self.inputs or ()),
+            "axes": axes,
+            "discovery": sorted(self.discovery),
+            "feedback": sorted(self.feedback),
+            "lights": self.lights.to_json(),
         }
+        return {name: value for name, value in members.items() if value}
+
+
+def _check_words(parameter: str, words: frozenset[str], accepted: frozenset[str]) -> None:
+    for word in sorted(words - accepted):
+        listed = ", ".join(sorted(accepted))
+        raise ValueError(f"{parameter} has the unknown word {word!r}; accepted: {listed}")

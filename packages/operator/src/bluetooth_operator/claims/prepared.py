@@ -16,21 +16,22 @@ from dataclasses import astuple, dataclass, replace
 from functools import lru_cache
 
 from bluezclient import Address, AddressError
-from draplugin import ClaimRef, DeviceNode, Prepared, PreparedClaim
+from draplugin import ClaimRef, Prepared, PreparedClaim
 from draplugin.parameters import ParameterError, decode
 from uinputrelay import NodeState
 
 from .. import names
 from ..kinds.formats import FORMAT, format_problem
+from .delivery import JOYSTICK_PATH, Delivery
 from .parameters import Parameters
 
 ADDRESS = "address"
 PARAMETERS = "parameters"
 NODES = "nodes"
+# Only for claims with `discovery`. An earlier release ignores them.
+FOLDER, JOYSTICKS = "folder", "joysticks"
 _FORMAT, _DEMAND = "format", "demand"
 
-# A container's user need not be in the host's input group.
-NODE_MODE = 0o666
 # linux/kdev_t.h: a device number has 12 bits for the major and 20 for the minor number.
 _MAX_MAJOR, _MAX_MINOR = (1 << 12) - 1, (1 << 20) - 1
 _MAX_TEXT = 64
@@ -56,6 +57,7 @@ class PreparedController:
 
     `nodes` are all nodes that its containers may have, since the claim was prepared. `numbers` are
     the device numbers that the next container gets. `problem` says why the record cannot be read.
+    `joysticks` are like `nodes`, for jsN. `folder` is its name in /dev/input/by-request.
     """
 
     claim: ClaimRef
@@ -64,6 +66,8 @@ class PreparedController:
     nodes: tuple[DeliveredNode, ...]
     numbers: frozenset[tuple[int, int]] = frozenset()
     problem: str = ""
+    joysticks: tuple[DeliveredNode, ...] = ()
+    folder: str = ""
 
     def moved(self, mirrors: Iterable[NodeState]) -> bool:
         """Whether a container may have a node that is no longer one of the controller's mirrors.
@@ -112,21 +116,18 @@ def record(
     }
 
 
-def device_nodes(mirrors: Iterable[NodeState]) -> tuple[DeviceNode, ...]:
-    """The nodes for the container, with permission to read and write but not to create (mknod)."""
-    return tuple(
-        DeviceNode(
-            path=node.path,
-            host_path=node.path,
-            type="c",
-            major=node.major,
-            minor=node.minor,
-            permissions="rw",
-            file_mode=NODE_MODE,
-        )
-        for node in mirrors
-        if node.path is not None
-    )
+def discovery_record(
+    delivery: Delivery,
+    mirrors: Iterable[NodeState],
+    folder: str,
+    earlier: Iterable[DeliveredNode] = (),
+) -> dict[str, str]:
+    """The annotations for what `discovery` adds. `earlier` are nodes jsN, as in `record`."""
+    minors = {node.minor for node in delivery.device_nodes if node.path.startswith(JOYSTICK_PATH)}
+    given = (replace(delivered(m), minor=m.joystick or 0) for m in mirrors if m.joystick in minors)
+    nodes = [astuple(node) for node in dict.fromkeys((*earlier, *given))]
+    members = {FOLDER: folder, JOYSTICKS: json.dumps(nodes) if nodes else ""}
+    return {name: text for name, text in members.items() if text}
 
 
 def prepared_controllers(claims: Iterable[PreparedClaim]) -> Iterator[PreparedController]:
@@ -152,16 +153,27 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
         address = Address(device.device)
     except AddressError:
         return None
-    numbers = frozenset((node.major or 0, node.minor or 0) for node in device.device_nodes)
+    numbers = _numbers(device, joysticks=False)
     try:
         parameters, nodes = _record(device.annotations)
+        joysticks = _nodes(device.annotations.get(JOYSTICKS, "[]"))
     except (ValueError, RecursionError, ParameterError) as error:
-        # No mirror has this fingerprint, so the numbers go to none until the claim has ended.
-        unknown = tuple(
-            DeliveredNode(*number, "") for number in sorted(numbers) if _is_number(*number)
+        nodes, joysticks = _unknown(numbers), _unknown(_numbers(device, joysticks=True))
+        return PreparedController(
+            claim, address, Parameters(), nodes, numbers, str(error), joysticks
         )
-        return PreparedController(claim, address, Parameters(), unknown, numbers, str(error))
-    return PreparedController(claim, address, parameters, nodes, numbers)
+    folder = device.annotations.get(FOLDER, "")
+    return PreparedController(claim, address, parameters, nodes, numbers, "", joysticks, folder)
+
+
+def _numbers(device: Prepared, *, joysticks: bool) -> frozenset[tuple[int, int]]:
+    nodes = (n for n in device.device_nodes if n.path.startswith(JOYSTICK_PATH) == joysticks)
+    return frozenset((node.major or 0, node.minor or 0) for node in nodes)
+
+
+def _unknown(numbers: Iterable[tuple[int, int]]) -> tuple[DeliveredNode, ...]:
+    """No mirror has this fingerprint, so the numbers go to none until the claim has ended."""
+    return tuple(DeliveredNode(*number, "") for number in sorted(numbers) if _is_number(*number))
 
 
 def _record(annotations: Mapping[str, str]) -> tuple[Parameters, tuple[DeliveredNode, ...]]:

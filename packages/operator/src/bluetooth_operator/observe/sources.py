@@ -41,6 +41,7 @@ class Sources:
     bonds: BondFiles
     claims: Store
     bond_key: str = ""
+    awaiting_rumble: Callable[[], frozenset[Address]] = frozenset
     privacy: Callable[[], Privacy] = Privacy
     clock: Clock = field(default_factory=Clock)
     missing_nodes: MissingNodes = field(default_factory=MissingNodes)
@@ -77,6 +78,7 @@ class Sources:
             is_connected=self.is_connected(),
             failures=self.failures(),
             awaited=self.awaited(),
+            awaiting_rumble=self.awaiting_rumble(),
             prepared=tuple(prepared_controllers(claims)),
             claimed_buses=frozenset(prepared_buses(claims)),
             corrupt_files=tuple(map(str, self.claims.corrupt_files().values())),

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from bluezclient import Address
+from bluezclient import Address, DeviceDescription
 from draplugin.kube import SECRETS, Resource
 from uinputrelay import NodeState
 
@@ -234,6 +234,7 @@ class UpdateClaimNodes:
     claimed: PreparedController
     mirrors: tuple[NodeState, ...]
     why: str = ""
+    device: DeviceDescription = field(default_factory=DeviceDescription, compare=False)
 
     @property
     def target(self) -> str:

@@ -14,6 +14,7 @@ from uinputrelay import NodeState
 from ..claims.prepared import PreparedController
 from ..world import World
 from .actions import UpdateClaimNodes
+from .descriptions import description_at
 
 
 def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
@@ -21,7 +22,8 @@ def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
     for claimed in world.prepared:
         mirrors = world.mirrors(claimed.address)
         if claimed.outdated(mirrors):
-            yield UpdateClaimNodes(claimed, mirrors, _why_moved([claimed], mirrors))
+            device = description_at(world, claimed.address)
+            yield UpdateClaimNodes(claimed, mirrors, _why_moved([claimed], mirrors), device)
 
 
 def reason_to_evict(world: World, address: Address) -> str:

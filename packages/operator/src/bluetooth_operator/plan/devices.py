@@ -8,11 +8,12 @@ that reads an absent attribute fails visibly, one that reads an empty value sile
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from bluezclient import Address, DeviceDescription, classify
 from draplugin import AttributeValue, Device, Taint, cut_string
-from uinputrelay import Snapshot
+from uinputrelay import Snapshot, can_rumble
+from uinputrelay.lights import shown_by
 from uinputrelay.model import MAX_NODES
 
 from .. import names
@@ -22,6 +23,7 @@ from ..kinds.metadata import parse_address
 from ..world import World
 from .blocking import is_untrusted
 from .claim_nodes import reason_to_evict
+from .descriptions import description_of
 from .unpairing import is_being_unpaired
 
 # The names of the class of device's service bits 16 to 23, which are published.
@@ -120,27 +122,24 @@ def is_connected(world: World, controller: Controller) -> bool:
     return controller.adapter in world.radios() and device is not None and device.connected
 
 
-def description_of(controller: Controller) -> DeviceDescription:
-    """The name, type and services of the controller, from bluetoothd or from its stored bond."""
-    if controller.device is not None:
-        return DeviceDescription.from_device(controller.device)
-    if controller.stored is not None:
-        return DeviceDescription.from_bond(controller.stored.files.get("info", b""))
-    return DeviceDescription()
-
-
 def _controller(world: World, controller: Controller) -> Device:
     attributes: dict[str, AttributeValue] = {
         "address": controller.address.colons,
         "connected": is_connected(world, controller),
         **_description_attributes(description_of(controller)),
         **dict.fromkeys(classes_of(world, controller), True),
+        **_feedback_attributes(snapshots_of(world, controller)),
     }
     return Device(
         name=controller.address.dashes,
         attributes=attributes,
         taints=tuple(_taints(world, controller)),
     )
+
+
+def _feedback_attributes(snapshots: Sequence[Snapshot]) -> dict[str, AttributeValue]:
+    known = {"rumble": any(map(can_rumble, snapshots)), "lights": any(map(shown_by, snapshots))}
+    return {name: True for name, is_offered in known.items() if is_offered}
 
 
 def _description_attributes(description: DeviceDescription) -> dict[str, AttributeValue]:

@@ -11,7 +11,8 @@ from uinputrelay.model import MAX_NODES, MAX_PERIPHERALS
 from ..bonds.ownership import Controller, controllers
 from ..claims import demand
 from ..world import World, derived
-from .devices import description_of, snapshots_of
+from .descriptions import description_of
+from .devices import snapshots_of
 from .wake_press import is_awake
 
 
@@ -19,7 +20,11 @@ def desired_state(world: World) -> DesiredState:
     """The whole desired state; it includes controllers that are asleep or not claimed."""
     relayed = (each for each in controllers(world) if each.address in relayed_devices(world))
     peripherals = tuple(_peripheral(world, controller) for controller in relayed)
-    return DesiredState(peripherals, demand.reserved_numbers(world.prepared))
+    return DesiredState(
+        peripherals,
+        demand.reserved_numbers(world.prepared),
+        reserved_joysticks=demand.reserved_numbers(world.prepared, joysticks=True),
+    )
 
 
 @derived
@@ -45,6 +50,8 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         awake=is_awake(world, controller),
         exclusive=peripheral is None or not peripheral.spec.shared_with_node,
         last_disconnection=_last_disconnection(world, controller),
+        rumble=demand.rumble(parameters) or controller.address in world.awaiting_rumble,
+        lights=demand.lights(parameters),
     )
 
 

@@ -1,0 +1,57 @@
+"""What a claim asks for and does not get. Its pod starts anyway: a class has to fit every pad."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from bluezclient import Address, DeviceDescription
+from uinputrelay import NodeState, can_rumble
+from uinputrelay.lights import shown_by
+
+from .delivery import joysticks
+from .parameters import JOYDEV, RUMBLE, Lights, Parameters
+
+
+def unmet(
+    address: Address,
+    asked: Parameters,
+    mirrors: Sequence[NodeState],
+    device: DeviceDescription,
+    *,
+    admin_access: bool = False,
+) -> Iterator[str]:
+    """One sentence for each parameter that has no effect on this controller, with its remedy."""
+    if JOYDEV in asked.discovery:
+        yield from _joydev(address, joysticks(mirrors, device))
+    if admin_access:
+        if asked.feedback or asked.lights != Lights():
+            yield f"A claim with adminAccess gets no rumble or lights of controller {address}."
+        return
+    if RUMBLE in asked.feedback and not any(mirror.rumble for mirror in mirrors):
+        yield _without_rumble(address, mirrors)
+    shown = {name for mirror in mirrors for name in shown_by(mirror.snapshot)}
+    if lacking := [name for name in asked.lights.to_json() if name not in shown]:
+        yield f"Controller {address} has no lights for {' and '.join(lacking)}."
+
+
+def _joydev(address: Address, mirrors: Sequence[NodeState]) -> Iterator[str]:
+    if not mirrors:
+        yield f"Controller {address} is no joystick, so it has no node for joydev."
+    elif any(mirror.joystick is None for mirror in mirrors):
+        yield (
+            f'Controller {address} has no node for joydev. Run "modprobe joydev" on its node, and'
+            " start the pod again."
+        )
+
+
+def _without_rumble(address: Address, mirrors: Sequence[NodeState]) -> str:
+    if not any(can_rumble(mirror.snapshot) for mirror in mirrors):
+        return f"Controller {address} cannot rumble."
+    if not any(mirror.can_rumble for mirror in mirrors):
+        return (
+            f"The relay has no rumble for controller {address}. Update it, and start the pod again."
+        )
+    return (
+        f"Controller {address} does not rumble, because a claim with adminAccess had it first. End"
+        " that claim's pod, and start this one again."
+    )

@@ -12,9 +12,11 @@ resources:
   - deployment/claimtemplate.yaml
   - deployment/deployment.yaml
   - game/claim.yaml
+  - game/deviceclass.yaml
   - game/pod.yaml
   - gamepad/deviceclass.yaml
   - kiosk/claim.yaml
+  - kiosk/deviceclass.yaml
   - kiosk/pod.yaml
   - pairing/pairingrequest.yaml
   - rooms/deviceclasses.yaml

@@ -40,16 +40,18 @@ def run(
     logs: Path,
     environment: Mapping[str, str] | None = None,
     folders: Mapping[str, Path] | None = None,
+    names: Mapping[str, str] | None = None,
 ) -> Iterator[Daemon]:
     """Run the container with the environment of the sample's pod and these device nodes.
 
     `environment` replaces variables of the pod. `folders` are mounted read-only: path in the
-    container -> folder of this machine.
+    container -> folder of this machine. `names` are further paths for nodes: path -> node.
     """
     subprocess.run(["runc", "spec", "--bundle", logs], check=True)
     config = json.loads((logs / "config.json").read_text())
     _configure(config, sample, command, logs, environment or {})
-    _add_devices(config["linux"], [_device(node) for node in nodes])
+    named = [_device(node) | {"path": path} for path, node in (names or {}).items()]
+    _add_devices(config["linux"], [*map(_device, nodes), *named])
     config["mounts"] += [_mount(path, folder) for path, folder in (folders or {}).items()]
     (logs / "config.json").write_text(json.dumps(config))
     container = Daemon(sample, [*TERMINAL, "runc", "run", "--bundle", str(logs), sample], logs)

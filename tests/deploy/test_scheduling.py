@@ -124,7 +124,7 @@ def test_one_pod_gets_two_gamepads(scheduling: Scheduling) -> None:
     address = "A0:AB:51:33:B7:13"
     second = device("a0-ab-51-33-b7-13", address=address, input=True, joystick=True)
     scheduling.publish(remote(), pad())
-    scheduling.apply_samples("gamepad", "two-players")
+    scheduling.apply_samples("game/deviceclass.yaml", "two-players")
     assert not scheduling.is_scheduled("two-players")
     scheduling.publish(remote(), pad(), second)
     scheduling.wait_until_scheduled("two-players")

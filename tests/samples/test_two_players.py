@@ -84,9 +84,12 @@ async def test_player_1_has_the_gamepad_with_the_lower_address(
         async with Bluetoothctl("hci1") as second_radio:
             await pair(second_radio, first, INPUT_NODES)
             mirrors = await forward_events(relay, logs)
-            with sample.run("two-players", command, mirrors, logs) as game:
+            gamepads = enumerate(mirrors[::INPUT_NODES], start=1)
+            names = {f"/dev/input/by-request/gamepads-{n}/joystick": path for n, path in gamepads}
+            with sample.run("two-players", command, mirrors, logs, names=names) as game:
                 await log_has(game, "player 2: ")
                 await first.tap("BTN_SOUTH")
                 await log_has(game, "player 1: button a")
                 await second.tap("BTN_EAST")
                 await log_has(game, "player 2: button b")
+                assert "player 3" not in game.output()

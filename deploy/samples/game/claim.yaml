@@ -9,7 +9,7 @@ spec:
       requests:
         - name: gamepads
           exactly:
-            deviceClassName: gamepad
+            deviceClassName: game
             # For a game with more players, increase this number.
             count: 1
             # The pod also starts and keeps running while the gamepad is off.

@@ -14,12 +14,6 @@ spec:
     - name: game
       image: localhost/mrboom:1
       env:
-        # Containers have no udev, so SDL has to look for gamepads in /dev/input itself.
-        - name: SDL_JOYSTICK_DISABLE_UDEV
-          value: "1"
-        # SDL must not look for gamepads in /dev/hidraw*, which the container does not have.
-        - name: SDL_JOYSTICK_HIDAPI
-          value: "0"
         - name: SDL_AUDIODRIVER
           value: dummy
         - name: HOME

@@ -9,11 +9,7 @@ spec:
       requests:
         - name: remote
           exactly:
-            deviceClassName: bluetooth-input
-            selectors:
-              - cel:
-                  # Any device with keys: a remote or a keyboard.
-                  expression: has(device.attributes["bluetooth.liken.sh"].key)
+            deviceClassName: kiosk
             # The pod also starts and keeps running while the remote is off.
             tolerations:
               - key: bluetooth.liken.sh/disconnected

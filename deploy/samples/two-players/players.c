@@ -1,4 +1,4 @@
-/* Prints the gamepad of each player, and the buttons that the player presses. */
+/* Prints the gamepad of each player, and the buttons that the player presses. Each press rumbles. */
 #include <SDL3/SDL.h>
 #include <stdio.h>
 
@@ -22,6 +22,7 @@ int main(void)
             printf("player %d: button %s\n",
                    SDL_GetGamepadPlayerIndexForID(event.gbutton.which) + 1,
                    SDL_GetGamepadStringForButton(event.gbutton.button));
+            SDL_RumbleGamepad(SDL_GetGamepadFromID(event.gbutton.which), 0xFFFF, 0xFFFF, 200);
         } else if (event.type == SDL_EVENT_QUIT) { /* SIGTERM or SIGINT */
             break;
         }

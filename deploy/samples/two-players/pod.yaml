@@ -14,12 +14,9 @@ spec:
     - name: game
       image: localhost/two-players:1
       env:
-        # Containers have no udev, so SDL has to look for gamepads in /dev/input itself.
-        - name: SDL_JOYSTICK_DISABLE_UDEV
-          value: "1"
-        # SDL must not look for gamepads in /dev/hidraw*, which the container does not have.
-        - name: SDL_JOYSTICK_HIDAPI
-          value: "0"
+        # SDL numbers the players in this order. Its documentation says commas, but it needs colons.
+        - name: SDL_JOYSTICK_DEVICE
+          value: /dev/input/by-request/gamepads-1/joystick:/dev/input/by-request/gamepads-2/joystick
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true

@@ -1,0 +1,18 @@
+# Gamepads for games, emulators and browsers, with rumble. docs/programs.md explains the parameters.
+apiVersion: resource.k8s.io/v1
+kind: DeviceClass
+metadata:
+  name: game
+spec:
+  selectors:
+    - cel:
+        expression: |
+          device.driver == "bluetooth.liken.sh" &&
+          has(device.attributes["bluetooth.liken.sh"].joystick)
+  config:
+    - opaque:
+        driver: bluetooth.liken.sh
+        parameters:
+          inputs: [joystick]
+          discovery: [udev, names, joydev]
+          feedback: [rumble]

@@ -1,0 +1,16 @@
+# Remotes and keyboards for desktops, browsers and media players. docs/programs.md explains the parameters.
+apiVersion: resource.k8s.io/v1
+kind: DeviceClass
+metadata:
+  name: kiosk
+spec:
+  selectors:
+    - cel:
+        expression: |
+          device.driver == "bluetooth.liken.sh" &&
+          has(device.attributes["bluetooth.liken.sh"].key)
+  config:
+    - opaque:
+        driver: bluetooth.liken.sh
+        parameters:
+          discovery: [udev, names]

@@ -19,6 +19,7 @@ from harness.cluster import build, images, node, store
 from harness.cluster.api import Api
 from harness.cluster.kubectl import Kubectl
 from harness.cluster.node import Folders, Node
+from harness.containers import program_images
 from harness.vm import IN_GUEST
 from harness.vm.disk import Disk
 from harness.vm.hooks import GuestPreparation
@@ -45,7 +46,11 @@ def image_disk(tree: Path, more: Sequence[Path] = ()) -> Disk:
 
 
 def prepare_guest(
-    control_plane: ControlPlane, tree: Path, results: str, earlier_release: Path | None = None
+    control_plane: ControlPlane,
+    tree: Path,
+    results: str,
+    earlier_release: Path | None = None,
+    more_images: Sequence[Path] = (),
 ) -> GuestPreparation:
     """Prepare the credentials, programs and images for a guest that will be a node.
 
@@ -58,10 +63,10 @@ def prepare_guest(
         node.BINARIES: control_plane.binaries,
         node.AUDIT: control_plane.audit,
     }
-    archives = []
+    archives = list(more_images)
     if earlier_release:
         folders[str(EARLIER_FOLDER)] = earlier_release
-        archives = sorted(earlier_release.glob("*.tar"))
+        archives += sorted(earlier_release.glob("*.tar"))
     disk = image_disk(tree, archives)
     return GuestPreparation({"CLUSTER_LOGS": f"{results}/node"}, folders, (disk,))
 
@@ -80,10 +85,13 @@ def pytest_lab_prepare(
     """Host: start the control plane and prepare the guest, if a test needs a node."""
     if not any(item.get_closest_marker("cluster") for item in items):
         return None
+    fixtures = {name for item in items for name in getattr(item, "fixturenames", ())}
     release = None
-    if any("earlier_release" in getattr(item, "fixturenames", ()) for item in items):
+    if "earlier_release" in fixtures:
         release = earlier.release(os.environ.get(EARLIER_RELEASE) or earlier.newest_release())
-    return prepare_guest(shared_control_plane(config), tree, results, release)
+    stages = (stage for name, stage in program_images.STAGES.items() if name in fixtures)
+    more_images = [program_images.archive(stage) for stage in stages]
+    return prepare_guest(shared_control_plane(config), tree, results, release, more_images)
 
 
 def shared_control_plane(config: pytest.Config) -> ControlPlane:
@@ -126,6 +134,18 @@ def node_in_guest() -> Iterator[Node]:
 def earlier_release() -> Path:
     """The folder in the guest with the manifests of an earlier release, whose images the node has."""
     return EARLIER_FOLDER
+
+
+@pytest.fixture(scope="session")
+def programs_image() -> str:
+    """The image with libinput, cage, Xorg, RetroArch and SDL, which the node then has."""
+    return program_images.reference(program_images.STAGES["programs_image"])
+
+
+@pytest.fixture(scope="session")
+def large_programs_image() -> str:
+    """The image that also has Kodi and Chromium."""
+    return program_images.reference(program_images.STAGES["large_programs_image"])
 
 
 @pytest.fixture(name="node")

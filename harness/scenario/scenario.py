@@ -443,6 +443,10 @@ class Scenario:
         """Delete the pod and the claim; wait until no CDI file is left."""
         await self.api.delete(PODS, name, self.namespace)
         await self.wait_until_gone("the pod is deleted", PODS, name, self.namespace)
+        await self.end_claim()
+
+    async def end_claim(self) -> None:
+        """Delete the claim, whose pod is gone; wait until no CDI file is left."""
         await self.api.delete(RESOURCECLAIMS, "pad", self.namespace)
         await self.wait_until_gone("the claim is deleted", RESOURCECLAIMS, "pad", self.namespace)
 

@@ -15,8 +15,9 @@ from pathlib import Path
 import pytest
 from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.names import FORMAT_ANNOTATION, KEY_LABEL
-from draplugin.kube import SECRETS, Object
+from draplugin.kube import PODS, SECRETS, Object
 
+from harness.bluetooth import inputs
 from harness.bluetooth.radio import Dongle
 from harness.cluster.node import Node
 from harness.scenario.installation import (
@@ -28,7 +29,7 @@ from harness.scenario.installation import (
     install,
     uninstall,
 )
-from harness.scenario.scenario import KEYS, Scenario
+from harness.scenario.scenario import KEYS, PHYS_PREFIX, Scenario
 from harness.scenario.steps import button_down, same_descriptors, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
@@ -139,3 +140,26 @@ async def test_each_release_continues_with_the_claim_and_the_secret_that_the_oth
         await asyncio.to_thread(install, node_in_guest, *earlier)
         await turn_on(gamepad)
         await gamepad.press()
+
+
+async def test_a_rollback_to_a_relay_without_rumble_ends_the_mirror_and_evicts_its_pod(
+    gamepad: Scenario, node_in_guest: Node, earlier: tuple[Path, Path], updated: tuple[Path, Path]
+) -> None:
+    """That relay would never answer an upload, and so block the game."""
+
+    async def with_force_feedback() -> list[str]:
+        mirrors = (node for node in inputs.nodes() if node.phys.startswith(PHYS_PREFIX))
+        files = (Path("/sys/class/input", m.path.name, "device/capabilities/ff") for m in mirrors)
+        return [str(file) for file in files if file.read_text().strip() != "0"]
+
+    await asyncio.to_thread(install, node_in_guest, *updated)
+    await turn_on(gamepad)
+    await gamepad.start_pod({"feedback": ["rumble"]})
+    assert len(await with_force_feedback()) == 1
+    await asyncio.to_thread(install, node_in_guest, *earlier)
+    await gamepad.wait_until_gone("the pod is evicted", PODS, "player", gamepad.namespace)
+    await gamepad.end_claim()
+    assert await with_force_feedback() == []
+    await turn_on(gamepad)
+    await gamepad.start_pod()
+    await gamepad.press()

@@ -1,0 +1,130 @@
+"""Games rumble and gamepads show their lights, over the air and through the kernel's drivers."""
+
+import asyncio
+import json
+
+import pytest
+from draplugin.kube import RESOURCECLAIMS
+
+from harness.scenario.installation import RELAY
+from harness.scenario.models import on_stage
+from harness.scenario.programs import (
+    STILL,
+    STRONG,
+    feel_rumble,
+    start_program,
+    wait_for_line,
+    wait_until_shown,
+)
+from harness.scenario.steps import attributes, identity
+from harness.scenario.system import NAMESPACE
+
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.asyncio(loop_scope="module"),
+    pytest.mark.timeout(900),
+]
+LONG = pytest.mark.long("feedback")
+EVERYTHING = {"feedback": ["rumble"], "lights": {"player": 2, "color": "#ff0040"}}
+# The lights with these parameters, and those of the driver for the only gamepad.
+LIGHTS = {
+    "dualsense": ({"leds": (2, 4), "color": "#ff0040"}, {"leds": (3,), "color": "#000080"}),
+    "dualshock": ({"color": "#ff0040"}, {"color": "#000040"}),
+    "switch-pro": ({"leds": (1, 2)}, {"leds": (1,)}),
+}
+WITHOUT_EFFECT = {
+    "xbox-series": "has no lights for player and color.",
+    "xbox-one-s": "has no lights for player and color.",
+    "switch-pro": "has no lights for color.",
+}
+
+
+def sdl(version):
+    return ["python3", "/start/sdl.py", str(version)]
+
+
+def notes(node, scenario):
+    selector = "--field-selector=reason=ParameterWithoutEffect"
+    events = json.loads(node.kubectl("get", "events", "-n", scenario.namespace, selector, "-ojson"))
+    return [item["message"] for item in events["items"] if scenario.address in item["message"]]
+
+
+@pytest.mark.parametrize(
+    ("name", "version"),
+    [
+        ("dualsense", 3),
+        pytest.param("dualsense", 2, marks=LONG),
+        pytest.param("dualshock", 2, marks=LONG),
+        pytest.param("xbox-series", 3, marks=LONG),
+        pytest.param("xbox-one-s", 2, marks=LONG),
+        pytest.param("switch-pro", 3, marks=LONG),
+    ],
+)
+async def test_rumble_and_lights_last_over_a_sleep_a_killed_relay_and_an_update(
+    stage, product, node_in_guest, programs_image, name, version
+):
+    lights, of_the_driver = LIGHTS.get(name, ({}, {}))
+    async with on_stage(stage, name) as pad:
+        await pad.pair()
+        offered = attributes(await pad.wait_until_published())
+        assert (offered["rumble"], offered.get("lights", False)) == (True, bool(lights))
+        await start_program(pad, programs_image, sdl(version), EVERYTHING)
+        await wait_for_line(pad, "found 1 gamepads")
+        before = await identity(pad)
+
+        async def sleep():
+            await pad.sleep()
+            await pad.wake()
+
+        async def kill():
+            await product.kill_process(RELAY, "relay", "uinputrelay")
+
+        async def update():
+            (old,) = await product.pods(RELAY)
+            restart = ("rollout", "restart", f"daemonset/{RELAY}", "-n", NAMESPACE)
+            await asyncio.to_thread(node_in_guest.kubectl, *restart)
+            await product.wait_until_replaced(RELAY, old)
+
+        for disturb in (sleep, kill, update):
+            await feel_rumble(pad)
+            await wait_until_shown(pad, **lights)
+            await disturb()
+        await feel_rumble(pad)
+        assert await identity(pad) == before
+
+        await pad.controller.press(pad.model.button)
+        await wait_until_shown(pad, motors=STRONG, **lights)
+        await pad.end_pod()
+        await wait_until_shown(pad, motors=STILL, **of_the_driver)
+        lack = WITHOUT_EFFECT.get(name)
+        expected = [f"Controller {pad.address} {lack}"] if lack else []
+        assert await asyncio.to_thread(notes, node_in_guest, pad) == expected
+
+
+@LONG
+async def test_two_gamepads_keep_their_players_and_lights_over_a_sleep(stage, programs_image):
+    """The emulated radio connects one at a time. Player 2 has the lower event numbers."""
+    asked = {"discovery": ["names"], "feedback": ["rumble"]}
+    folders = (f"/dev/input/by-request/{name}/joystick" for name in ("controller", "second"))
+    async with on_stage(stage, "dualsense") as second, on_stage(stage, "dualsense") as first:
+        for pad in (second, first):
+            await pad.pair(pad.name)
+            await pad.wait_until_stored()
+            await pad.sleep()
+        claim = second.claim_manifest({**asked, "lights": {"player": 2}}, "second")
+        claim["spec"]["devices"]["requests"][0]["name"] = "second"
+        del claim["spec"]["devices"]["config"][0]["requests"]
+        await first.api.create(RESOURCECLAIMS, claim)
+        await start_program(
+            *(first, programs_image, sdl(3), {**asked, "lights": {"player": 3}}),
+            more_claims=["second"],
+            environment={"SDL_JOYSTICK_DEVICE": ":".join(folders)},
+        )
+        await wait_for_line(first, "found 2 gamepads")
+        for pad, leds in [(first, (1, 3, 5)), (second, (2, 4))] * 2:
+            await pad.wake()
+            await wait_until_shown(pad, leds=leds)
+            await feel_rumble(pad)
+            await pad.sleep()
+        presses = [line.split()[0] for line in first.output() if line.endswith("BTN_SOUTH 1")]
+        assert presses == ["player1", "player1", "player2", "player2"] * 2

@@ -1,0 +1,109 @@
+"""Debian's unmodified programs find exactly the claimed devices, in unprivileged pods.
+
+The node also has a keyboard, a power button, and the mirrors of another paired device.
+"""
+
+import re
+
+import pytest
+from draplugin.kube import RESOURCECLAIMS
+
+from harness.scenario.programs import event_nodes, start_program, wait_for_line
+
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.asyncio(loop_scope="module"),
+    pytest.mark.timeout(900),
+]
+UDEV = {"discovery": ["udev"]}
+# Program -> a line that follows its search, a line with a node that it has found, and a press.
+KEYBOARD_USERS = {
+    "libinput": ("^listed", r"^Kernel: +/dev/input/(event\d+)", r"KEY_ENTER \(28\) pressed"),
+    "cage": (
+        "wl_keyboard. enter|no input devices",
+        r"(event\d+) .*is tagged by udev",
+        "sym: Return",
+    ),
+    "xorg": ("^listed", r'Device Node.*"/dev/input/(event\d+)"', "detail: 36"),
+}
+
+
+def found(scenario, pattern):
+    return {match[1] for line in scenario.output() if (match := re.search(pattern, line))}
+
+
+@pytest.fixture
+def both(sleeping_gamepad, remote):
+    """The remote is connected, and the gamepad has mirrors too."""
+    return remote
+
+
+@pytest.mark.parametrize("program", KEYBOARD_USERS)
+async def test_with_udev_a_program_finds_only_the_remote_and_gets_its_key(
+    both, programs_image, program
+):
+    searched, node, pressed = KEYBOARD_USERS[program]
+    await start_program(both, programs_image, program, UDEV)
+    await wait_for_line(both, searched)
+    assert found(both, node) == event_nodes(both) != set()
+    await wait_for_line(both, pressed, while_tapping=True)
+
+
+@pytest.mark.parametrize("program", KEYBOARD_USERS)
+async def test_without_udev_it_finds_nothing(both, programs_image, program):
+    searched, node, _ = KEYBOARD_USERS[program]
+    await start_program(both, programs_image, program)
+    await wait_for_line(both, searched)
+    assert found(both, node) == set()
+
+
+async def test_the_entries_and_names_of_two_claims_in_one_container_add_up(
+    both, the_gamepad, programs_image
+):
+    asked = {"discovery": ["udev", "names", "joydev"]}
+    claim = the_gamepad.claim_manifest(asked, "second")
+    claim["spec"]["devices"]["requests"][0]["name"] = "player1"
+    del claim["spec"]["devices"]["config"][0]["requests"]
+    await both.api.create(RESOURCECLAIMS, claim)
+    script = "ls /run/udev/data; find /dev/input -type c -printf '%P\\n'; echo listed; sleep 600"
+    await start_program(both, programs_image, ["sh", "-c", script], asked, more_claims=["second"])
+    await wait_for_line(both, "^listed")
+    assert found(both, "^by-request/(.*)") == {
+        *("controller/key", "controller/keyboard", "controller/mouse"),
+        *("player1/joystick", "player1/accelerometer", "player1/touchpad"),
+    }
+    events, (joystick,) = found(both, r"^event(\d+)"), found(both, r"^js(\d+)")
+    assert len(events) == 4
+    assert found(both, r"^c13:(\d+)") == {joystick, *(str(64 + int(n)) for n in events)}
+
+
+async def test_with_udev_retroarch_finds_only_the_gamepad_and_gets_its_button(
+    gamepad, programs_image
+):
+    await start_program(gamepad, programs_image, "retroarch", UDEV)
+    await wait_for_line(gamepad, "Pad #0")
+    await wait_for_line(gamepad, "ended with 0", while_tapping=True)
+    (pad,) = found(gamepad, r"Pad #\d+ \(/dev/input/(event\d+)\)")
+    assert pad in event_nodes(gamepad)
+
+
+async def test_without_udev_retroarch_does_not_start(gamepad, programs_image):
+    await start_program(gamepad, programs_image, "retroarch")
+    await wait_for_line(gamepad, "ended with 1")
+    assert found(gamepad, r"(Pad #\d+)") == set()
+
+
+@pytest.mark.long("programs")
+async def test_with_udev_and_joydev_a_page_in_chromium_gets_a_button(gamepad, large_programs_image):
+    asked = {"discovery": ["udev", "joydev"]}
+    await start_program(gamepad, large_programs_image, "chromium", asked)
+    await wait_for_line(gamepad, re.escape("gamepads: []"))
+    await wait_for_line(gamepad, re.escape('[["standard",true]]'), while_tapping=True)
+
+
+@pytest.mark.long("programs")
+async def test_with_joydev_kodi_gets_a_button(gamepad, large_programs_image):
+    await start_program(gamepad, large_programs_image, "kodi", {"discovery": ["joydev"]})
+    await wait_for_line(gamepad, 'Initialized joystick 0: "DualSense Wireless Controller"')
+    await wait_for_line(gamepad, r'BUTTON \[ 0 \] on "DualSense.*" pressed', while_tapping=True)
+    assert found(gamepad, r"Initialized joystick (\d+)") == {"0"}

@@ -48,7 +48,9 @@ def start_game():
 
 
 def _rumbling(nodes, address=ADDRESS):
-    listed = desired(*(node.snapshot for node in nodes), address=address)
+    """The gamepad's own node comes first, in whichever order udev has announced the three."""
+    snapshots = sorted((node.snapshot for node in nodes), key=lambda snapshot: snapshot.name)
+    listed = desired(*snapshots, address=address)
     return replace(listed, exclusive=True, rumble=True)
 
 

@@ -119,7 +119,7 @@ def dualsense(
     from hidtools.device.sony_gamepad import PS5ControllerBluetooth
 
     device = PS5ControllerBluetooth()
-    device.output_report = lambda data, size, _: on_output(bytes(data[:size]))
+    device._output_report = lambda data, size, _: on_output(bytes(data[:size]))
     return Hid(device, uniq, adapter, claims)
 
 

@@ -208,7 +208,7 @@ def test_invalid_codes_values_and_effects_change_nothing(pad, game):
     number = game.upload(HALF)
     game.play(number)
     pad.wait_for_motors(50)
-    for code, value in ((5, 1), (5000, 1), (codes.FF_GAIN, 70000), (codes.FF_GAIN, -1)):
+    for code, value in ((5, 1), (5000, 1), (codes.FF_GAIN, 70000), (number, -1)):
         game.play(code, value)
     custom = ff.Effect(codes.FF_PERIODIC, -1)
     custom.u.ff_periodic_effect.waveform = codes.FF_CUSTOM
@@ -217,7 +217,7 @@ def test_invalid_codes_values_and_effects_change_nothing(pad, game):
     assert [game.upload(FULL) for _ in range(15)] == list(range(1, 16))
     with pytest.raises(OSError, match=os.strerror(errno.ENOSPC)):
         game.upload(FULL)
-    game.play(number, -1)
+    game.play(number, 0)
     pad.wait_for_motors(0)
     assert pad.history == [(50, 0), (0, 0)]
 

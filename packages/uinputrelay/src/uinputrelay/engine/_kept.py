@@ -35,7 +35,7 @@ _DESIRED = "desired state"
 _MIRROR = "mirror "
 _PLACEHOLDER = "placeholder "
 _INPUT = "input "
-_EFFECTS = "effects of "
+_EFFECTS, _READER = "effects of ", "reader of "
 _SNAPSHOT, _WITH_RUMBLE = "snapshot", "snapshot_with_rumble"
 
 
@@ -76,7 +76,10 @@ class KeptMirrors:
             **_formats.MARKER,
         }
         self._keep(name, mirror, json.dumps(record).encode())
-        return self._serve(name, mirror.owner) if rumble else None
+        if not rumble:
+            return None
+        self._keep_reader(name, mirror)
+        return self._serve(name, mirror.owner)
 
     def keep_placeholder(self, placeholder: Mirror, label: str = "") -> None:
         """Keep a placeholder until it is destroyed. Its phys ends with the label or its minor."""
@@ -91,9 +94,18 @@ class KeptMirrors:
         self._store.keep(f"{_EFFECTS}{name}", table)
         return Rumble(owner, table)
 
+    def _keep_reader(self, name: str, mirror: Mirror) -> None:
+        """Keep this relay's descriptor of the mirror's evdev node, so that it is not the last one.
+
+        Closing that would wait for an upload (drivers/input/evdev.c, evdev_release), which waits
+        for the next relay, which waits for the end of this one.
+        """
+        self._store.forget(f"{_READER}{name}")
+        self._store.keep(f"{_READER}{name}", mirror.reader)
+
     def _forget(self, name: str) -> None:
-        self._store.forget(name)
-        self._store.forget(f"{_EFFECTS}{name}")
+        for part in ("", _EFFECTS, _READER):
+            self._store.forget(f"{part}{name}")
 
     def _keep(self, name: str, device: Mirror, record: bytes = b"") -> None:
         self._store.keep(name, device.owner, record)
@@ -114,10 +126,13 @@ class KeptMirrors:
             phys = f"{self._prefix}/{mirror_id.address}/{index}"
             mirror = self._restore(name, kept.fd, mirror_spec(snapshot), phys)
             if mirror is not None:
+                if rumble is not None:
+                    self._keep_reader(name, mirror)
                 yield KeptMirror(mirror_id, index, snapshot, mirror, rumble)
             elif rumble is not None:
                 rumble.stop()
-        for name in self._store.names(_EFFECTS):  # a relay without rumble has run in between
+        # These are left if a relay without rumble has run in between.
+        for name in (*self._store.names(_EFFECTS), *self._store.names(_READER)):
             self._store.forget(name)
 
     def restore_placeholders(self) -> Iterator[Mirror]:

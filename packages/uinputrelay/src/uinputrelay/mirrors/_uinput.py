@@ -64,6 +64,11 @@ class Mirror:
         return self.owner
 
     @property
+    def reader(self) -> int:
+        """The descriptor with which the state is read. Raises OSError."""
+        return self._query_node()
+
+    @property
     def joystick(self) -> int | None:
         """The minor of its node jsN, which a device with axes has once joydev is loaded."""
         if self._joystick is None:

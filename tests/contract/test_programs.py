@@ -45,7 +45,7 @@ async def test_with_udev_a_program_finds_only_the_remote_and_gets_its_key(
     searched, node, pressed = KEYBOARD_USERS[program]
     await start_program(both, programs_image, program, UDEV)
     await wait_for_line(both, searched)
-    assert found(both, node) in ({"Remote"}, event_nodes(both))
+    assert found(both, node) in ({"Remote Keyboard"}, event_nodes(both))
     await wait_for_line(both, pressed, while_tapping=True)
 
 
@@ -69,7 +69,7 @@ async def test_the_entries_and_names_of_two_claims_in_one_container_add_up(
     await start_program(both, programs_image, ["sh", "-c", script], asked, more_claims=["second"])
     await wait_for_line(both, "^listed")
     assert found(both, "^by-request/(.*)") == {
-        *("controller/key", "controller/keyboard", "controller/mouse"),
+        *("controller/key", "controller/mouse"),
         *("player1/joystick", "player1/accelerometer", "player1/touchpad"),
     }
     events, (joystick,) = found(both, r"^event(\d+)"), found(both, r"^js(\d+)")

@@ -15,9 +15,28 @@ def recipe(name: str) -> str:
     return (build.RECIPES / name / "Containerfile").read_text()
 
 
+def stages(name: str) -> list[str]:
+    """The instructions of each stage, without comments."""
+    text = re.sub("^#.*\n", "", recipe(name), flags=re.MULTILINE)
+    return [stage.strip() for stage in re.split("^FROM ", text, flags=re.MULTILINE)[1:]]
+
+
 def test_the_images_with_python_share_the_stage_that_installs_it() -> None:
-    stages = {re.split("^FROM ", recipe(name), flags=re.MULTILINE)[1] for name in PYTHON_IMAGES}
-    assert len(stages) == 1
+    assert len({stages(name)[1] for name in PYTHON_IMAGES}) == 1
+
+
+def test_every_stage_starts_from_the_same_upgraded_base() -> None:
+    (first,) = {stages(name)[0] for name in build.names()}
+    assert "apt-get dist-upgrade" in first
+    assert not [
+        stage for name in build.names() for stage in stages(name)[1:] if "/" in stage.split()[0]
+    ]
+
+
+@pytest.mark.parametrize("name", build.names())
+def test_the_last_step_of_a_build_starts_the_program(name: str) -> None:
+    *_, last, _entry_point = stages(name)[-1].replace("\\\n", "").splitlines()
+    assert re.match("RUN .*--version", last)
 
 
 @pytest.mark.parametrize("name", build.names())

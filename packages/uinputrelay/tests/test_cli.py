@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import json
 import platform
 import socket
@@ -152,3 +153,10 @@ def test_a_socket_in_a_missing_folder_is_named(
     path = tmp_path / "missing" / "relay.sock"
     assert main(["serve", "--socket", str(path)]) == 1
     assert capsys.readouterr().err == f"uinputrelay: {path}: No such file or directory\n"
+
+
+@pytest.mark.parametrize("arguments", [["mirror", "/dev/null"], ["serve", "--socket", "unused"]])
+def test_a_32_bit_system_is_refused(arguments, monkeypatch, capsys):
+    monkeypatch.setattr("ctypes.c_long", ctypes.c_int32)
+    assert main(arguments) == 1
+    assert "32-bit system" in capsys.readouterr().err

@@ -26,6 +26,7 @@ from .health import DIRECTORY
 from .inputs._discovery import Discovery, InputNode
 from .inputs._ownership import Selection
 from .inputs._source import snapshot_of
+from .kernel._ioctls import require_64_bits
 from .mirrors._spec import can_rumble
 from .model import (
     INPUT_MAJOR,
@@ -52,6 +53,8 @@ def main(arguments: list[str] | None = None, store: DescriptorStore | None = Non
         format="%(levelname)s %(message)s",
     )
     try:
+        if options.run is not _status:
+            require_64_bits()  # before a running relay is replaced
         result: int = options.run(options)
     except TimeoutError:
         print("uinputrelay: the relay does not respond", file=sys.stderr)

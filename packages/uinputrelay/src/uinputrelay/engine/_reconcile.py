@@ -29,6 +29,7 @@ from ..inputs._ownership import Select, select_by_address
 from ..inputs._release import disconnected
 from ..inputs._snapshots import InputSnapshots
 from ..inputs._source import Source, WrongDeviceError
+from ..kernel._ioctls import require_64_bits
 from ..lights import led_values
 from ..mirrors._udevrule import UdevRule
 from ..mirrors._uinput import UINPUT, Mirror
@@ -74,6 +75,7 @@ class Engine:
         store: DescriptorStore | None = None,
         udev_rule: UdevRule | None = None,
     ) -> None:
+        require_64_bits()
         self._select = select
         self._mirror_unlisted = mirror_unlisted
         self._on_change = on_change

@@ -74,6 +74,12 @@ _GNAME, _GPHYS, _GUNIQ, _GPROP, _GMTSLOTS, _GKEY, _GSW, _GBIT = 6, 7, 8, 9, 10, 
 _GABS, _SABS = 0x40, 0xC0
 
 
+def require_64_bits() -> None:
+    """Raise OSError in a 32-bit process, for which the kernel has another struct input_event."""
+    if ctypes.sizeof(ctypes.c_long) != 8:
+        raise OSError("this is a 32-bit system, on which events would be garbled; use 64 bits")
+
+
 def encode(events: Iterable[tuple[int, int, int]]) -> bytes:
     """Pack (type, code, value) triples as input_event bytes; the kernel sets the time."""
     return b"".join(EVENT.pack(0, 0, *event) for event in events)

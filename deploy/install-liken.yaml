@@ -159,6 +159,9 @@ spec:
   - expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
     name: is-the-operator
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups:
       - ""
@@ -170,6 +173,7 @@ spec:
       - DELETE
       resources:
       - secrets
+      scope: '*'
   validations:
   - expression: '[oldObject, object].all(s, s == null || s.metadata.name.matches(''^bluetooth-(bond|identity)-''))'
     message: the operator can only write Secrets whose names start with bluetooth-bond-
@@ -187,6 +191,9 @@ spec:
   - expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
     name: is-the-operator
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups:
       - resource.k8s.io
@@ -198,6 +205,7 @@ spec:
       - DELETE
       resources:
       - resourceslices
+      scope: '*'
   validations:
   - expression: variables.node != ''
     message: the token of this request has no node name; use the token of the operator's
@@ -232,6 +240,9 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups:
       - resource.k8s.io
@@ -244,6 +255,7 @@ spec:
       - resourceclaims
       - resourceclaimtemplates
       - deviceclasses
+      scope: '*'
   validations:
   - expression: variables.parameters.all(p, p.all(k, k in ['apiVersion', 'kind', 'inputs',
       'axes', 'discovery', 'feedback', 'lights']))
@@ -398,7 +410,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        image: bluetooth-operator:0.2.0
+        image: docker.io/library/bluetooth-operator:0.2.0
         livenessProbe:
           exec:
             command:
@@ -463,7 +475,7 @@ spec:
           name: health
       - command:
         - media-bus
-        image: bluetooth-bluetoothd:0.2.0
+        image: docker.io/library/bluetooth-bluetoothd:0.2.0
         name: media-bus
         readinessProbe:
           exec:
@@ -504,7 +516,7 @@ spec:
         - wait-for
         - /var/lib/bluetooth/restored
         - start-bluetoothd
-        image: bluetooth-bluetoothd:0.2.0
+        image: docker.io/library/bluetooth-bluetoothd:0.2.0
         livenessProbe:
           exec:
             command:
@@ -671,7 +683,7 @@ spec:
         - bluetooth.liken.sh
         - --udev-rule
         - /run/udev/rules.d/72-bluetooth.liken.sh.rules
-        image: uinputrelay:0.2.0
+        image: docker.io/library/uinputrelay:0.2.0
         livenessProbe:
           exec:
             command:

@@ -5,6 +5,7 @@ python -m tools.render_manifests      # writes deploy/install.yaml and the other
 
 from __future__ import annotations
 
+import re
 import subprocess
 from pathlib import Path
 
@@ -25,7 +26,12 @@ def render(kubectl: Path | str, folder: str) -> str:
     """Return the objects of a folder below deploy/ as YAML, with a comment that names the folder."""
     command = [str(kubectl), "kustomize", str(DEPLOY / folder)]
     done = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True)
-    return HEADER.format(folder=folder) + done.stdout
+    return HEADER.format(folder=folder) + with_complete_names(done.stdout)
+
+
+def with_complete_names(manifests: str) -> str:
+    """CRI-O refuses short names of images. The sources keep them, because overlays select by them."""
+    return re.sub(r"( image: )([^/\s]+)$", r"\1docker.io/library/\2", manifests, flags=re.MULTILINE)
 
 
 def main() -> None:

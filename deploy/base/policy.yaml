@@ -3,6 +3,8 @@
 # The operator checks the same rules when it prepares a claim. With this policy a user already gets the
 # error from kubectl apply. tests/deploy checks that the lists of classes and axes match those of the
 # operator.
+#
+# All policies here state the server's defaults in matchConstraints. Otherwise each apply would report a change.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -10,12 +12,16 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       # All versions, because the policy could be bypassed through a missing one.
       - apiGroups: [resource.k8s.io]
         apiVersions: ["*"]
         operations: [CREATE, UPDATE]
         resources: [resourceclaims, resourceclaimtemplates, deviceclasses]
+        scope: "*"
   variables:
     # udev's ID_INPUT_* properties in lower case (systemd, src/udev/udev-builtin-input_id.c).
     - name: classes
@@ -161,11 +167,15 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       - apiGroups: [resource.k8s.io]
         apiVersions: ["*"]
         operations: [CREATE, UPDATE, DELETE]
         resources: [resourceslices]
+        scope: "*"
   matchConditions:
     - name: is-the-operator
       expression: >-
@@ -224,11 +234,15 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       - apiGroups: [""]
         apiVersions: ["*"]
         operations: [CREATE, UPDATE, DELETE]
         resources: [secrets]
+        scope: "*"
   matchConditions:
     - name: is-the-operator
       expression: >-

@@ -83,6 +83,13 @@ def test_the_policies_compile_without_warnings(deployed: ControlPlane) -> None:
         assert warnings == []
 
 
+def test_a_second_apply_without_server_side_reports_no_change(deployed: ControlPlane) -> None:
+    """Argo CD compares in the same way, and would show the policies as OutOfSync."""
+    command = ("apply", "-f", str(DEPLOY / "base/policy.yaml"))
+    deployed.kubectl(*command)
+    assert {line.split()[-1] for line in deployed.kubectl(*command).splitlines()} == {"unchanged"}
+
+
 def test_applying_again_changes_nothing(deployed: ControlPlane) -> None:
     def versions() -> dict[str, object]:
         kinds = "crd,validatingadmissionpolicies,clusterroles,deviceclasses"

@@ -295,6 +295,7 @@ def test_a_file_changed_by_another_process_is_read_again(store: cdi.Store) -> No
         ("containerd://1.7.24", "set enable_cdi = true"),
         ("containerd://2.0.0", ""),
         ("cri-o://1.30.0", ""),
+        ("docker://28.3.0", "cri-dockerd"),
         ("None", ""),
     ],
 )

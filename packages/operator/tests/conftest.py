@@ -138,6 +138,7 @@ def adapter_object(**status: Any) -> Object:
         "name": RADIO.dashes,
         "generation": 1,
         "finalizers": [names.ADAPTER_FINALIZER],
+        "annotations": dict(names.KEEP_ANNOTATIONS),
     }
     return {"metadata": metadata, "spec": {}, "status": {"node": "node-1", **status}}
 
@@ -149,6 +150,7 @@ def peripheral_object(deleting: bool = False, **spec: Any) -> Object:
         "generation": 1,
         "labels": {names.ADAPTER_LABEL: RADIO.dashes},
         "finalizers": [names.PERIPHERAL_FINALIZER],
+        "annotations": dict(names.KEEP_ANNOTATIONS),
     }
     if deleting:
         metadata["deletionTimestamp"] = "2027-01-15T08:00:00Z"

@@ -91,7 +91,16 @@ API_CALLS: dict[str, tuple[Action, tuple[str, str, Any]]] = {
         Adopt(PERIPHERALS, PAD.dashes, "f", {"a": "b"}),
         (
             "apply", "Peripheral",
-            {"metadata": {"name": PAD.dashes, "labels": {"a": "b"}, "finalizers": ["f"], **NEW}, "spec": {}},
+            {
+                "metadata": {
+                    "name": PAD.dashes, "labels": {"a": "b"}, "finalizers": ["f"], **NEW,
+                    "annotations": {
+                        "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+                        "kustomize.toolkit.fluxcd.io/prune": "disabled",
+                    },
+                },
+                "spec": {},
+            },
         ),
     ),
     "status of a cluster-wide object": (

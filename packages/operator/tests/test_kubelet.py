@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator.act.kubelet import ControllerHandler
+from bluetooth_operator.plan.claim_nodes import claim_nodes, reason_to_evict
 from draplugin import (
     Allocation,
     Claim,
@@ -106,9 +107,9 @@ REFUSALS: dict[str, tuple[dict[str, Any], Claim, str]] = {
     ),
     "an unknown device": ({}, claim("pad0"), "'pad0' is not a device of this driver"),
     "a radio of another node": ({}, claim("11-22-33-44-55-66-media"), "Node node-1 has no radio for '11-22-33-44-55-66-media'"),
-    "asleep, where the server drops taints": (
-        {"taints_kept": False, "connected": False}, claim(),
-        "tainted bluetooth.liken.sh/disconnected:NoExecute, which this claim does not tolerate",
+    "with an unreadable record, where the server drops taints": (
+        {"taints_kept": False, "corrupt_files": ("a.json",)}, claim(),
+        'tainted bluetooth.liken.sh/node-moved:NoExecute. Run "kubectl describe peripheral',
     ),
 }  # fmt: skip
 
@@ -128,7 +129,19 @@ async def test_refusals(build: Any, facts: dict[str, Any], claim: Claim, message
     assert message in str(refusal.value)
 
 
-async def test_a_claim_that_tolerates_the_dropped_taint_is_prepared(build: Any) -> None:
-    tolerant = claim(tolerations=(Toleration("bluetooth.liken.sh/disconnected", "Exists"),))
+async def test_a_sleeping_controller_is_prepared_where_taints_and_tolerations_are_dropped(
+    build: Any,
+) -> None:
     world = build.world(device=build.pad(connected=False), taints_kept=False)
-    assert (await prepared(world, tolerant)).device == PAD
+    assert (await prepared(world, claim())).device == PAD
+
+
+@pytest.mark.parametrize(
+    ("taints_kept", "advice"),
+    [(True, "have the old ones and are evicted"), (False, "Delete the pods with these claims")],
+)
+def test_a_pod_is_only_said_to_be_evicted_where_taints_exist(build: Any, taints_kept, advice):
+    moved = build.claim(nodes=[build.mirror(number=9)])
+    world = build.world(device=build.pad(), prepared=(moved,), taints_kept=taints_kept)
+    assert f"{advice}: games/claim-c1." in reason_to_evict(world, build.pad_address)
+    assert [action.is_evicted for action in claim_nodes(world)] == [taints_kept]

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
+from bluetooth_operator import names
 from bluetooth_operator.bonds.ownership import controllers
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.kinds.peripheral import PeripheralStatus
@@ -384,3 +385,14 @@ def test_a_connected_device_without_input_nodes_need_not_be_switched_on(build: A
     world = build.world(device=build.pad(), relay=build.observed())
     (ready,) = (known for known in status_of(world).conditions if known.type == "InputReady")
     assert "They appear a few seconds after the pairing." in ready.message
+
+
+@pytest.mark.parametrize(("value", "is_adopted"), [(None, False), ("Replace=true", True)])
+def test_a_peripheral_gets_the_annotations_against_pruning_unless_a_user_has_set_them(
+    build, value, is_adopted
+):
+    raw = build.peripheral_object()
+    raw["metadata"]["annotations"] = dict.fromkeys(names.KEEP_ANNOTATIONS, value) if value else {}
+    cluster = build.cluster(peripherals=[raw], bonds=[build.stored()])
+    actions = peripherals(build.world(device=build.pad(), cluster=cluster))
+    assert any(isinstance(action, Adopt) for action in actions) is not is_adopted

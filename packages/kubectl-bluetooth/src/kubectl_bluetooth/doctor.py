@@ -177,7 +177,8 @@ def device_taints(answer: str) -> Iterator[Finding]:
     else:
         text = (
             "The feature gate DRADeviceTaints is off, so pods are scheduled with devices that they"
-            " cannot use. Add this option to kube-apiserver, kube-controller-manager and"
+            " cannot use. Claims and templates have lost their tolerations, so create them again"
+            " after this change. Add this option to kube-apiserver, kube-controller-manager and"
             " kube-scheduler, and --runtime-config=resource.k8s.io/v1alpha3=true to the first:"
         )
         yield Finding("problem", text, "--feature-gates=DRADeviceTaints=true")
@@ -192,6 +193,24 @@ def kinds(answer: str) -> Iterator[Finding]:
         )
     else:
         yield Finding("ok", f"The kinds of {GROUP} are installed.")
+
+
+def runtimes(answer: str) -> Iterator[Finding]:
+    """Check that the container runtimes of the nodes with a radio give devices to pods (CDI)."""
+    for node in _items(answer):
+        runtime = node["status"]["nodeInfo"]["containerRuntimeVersion"]
+        text = f"Node {node['metadata']['name']} has the container runtime {runtime}."
+        if runtime.startswith("containerd://1.7"):
+            needs = "enable_cdi = true in its configuration, which k0s up to 1.35 does not set"
+            yield Finding("not visible here", f"{text} Pods get devices only with {needs}.")
+        elif runtime.startswith("docker://"):  # Mirantis/cri-dockerd, PR 522 and issue 558
+            needs = "CDI in Docker, and a cri-dockerd that is newer than November 2025"
+            yield Finding("not visible here", f"{text} Pods get devices only with {needs}.")
+        elif runtime.startswith("containerd://1."):
+            remedy = "It cannot give devices to pods. Install containerd 2."
+            yield Finding("problem", f"{text} {remedy}", "kubectl get nodes")
+        else:
+            yield Finding("ok", text)
 
 
 def daemonsets(answer: str) -> Iterator[Finding]:
@@ -286,6 +305,7 @@ CHECKS = (
     Check("Feature gates", device_taints, ("--raw=/metrics",)),
     Check("Kinds", kinds, (f"--raw=/apis/{GROUP}/v1alpha1",)),
     Check("DaemonSets", daemonsets, ("daemonsets", "--all-namespaces", _RADIO, _JSON)),
+    Check("Container runtimes", runtimes, ("nodes", f"--selector={GROUP}/radio=true", _JSON)),
     Check("Admission policies", policies, ("validatingadmissionpolicybindings", _JSON)),
     Check("DeviceClasses", device_classes, (CLASSES, _JSON)),
     Check("Adapters", adapters, (ADAPTERS, _JSON)),

@@ -20,7 +20,7 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
     pods = users(kubectl, [peripheral])
     if peripheral.claims:
         used_by = ", ".join(pods.get(claim, f"claim {claim}") for claim in peripheral.claims)
-        terminal.say(f"{peripheral.label} is in use by {used_by}. Unpairing evicts these pods.")
+        terminal.say(f"{peripheral.label} is in use by {used_by}. These pods have to end.")
         if not force and not _confirmed(terminal):
             terminal.say("Nothing was changed.")
             return UNFINISHED

@@ -39,6 +39,11 @@ def daemonsets(**status: int) -> dict[str, Any]:
     }
 
 
+def node_with(runtime: str) -> dict[str, Any]:
+    status = {"nodeInfo": {"containerRuntimeVersion": runtime}}
+    return {"items": [{"metadata": {"name": "desk"}, "status": status}]}
+
+
 def bindings(*names: str) -> dict[str, Any]:
     return {"items": [{"spec": {"policyName": f"{name}.bluetooth.liken.sh"}} for name in names]}
 
@@ -76,6 +81,11 @@ ANSWERS: dict[str, tuple[Callable[[str], Iterator[Finding]], Any, str]] = {
         daemonsets(updatedNumberScheduled=1),
         "kubectl rollout status",
     ),
+    "containerd 2": (doctor.runtimes, node_with("containerd://2.1.9-k3s1"), ""),
+    "CRI-O": (doctor.runtimes, node_with("cri-o://1.36.0"), ""),
+    "containerd 1.7, which may have CDI": (doctor.runtimes, node_with("containerd://1.7.28"), ""),
+    "containerd 1.6": (doctor.runtimes, node_with("containerd://1.6.20"), "kubectl get nodes"),
+    "cri-dockerd, which may have CDI": (doctor.runtimes, node_with("docker://28.3.0"), ""),
     "all policies": (doctor.policies, bindings("own-slices", "bond-secrets", "parameters"), ""),
     "a missing policy": (doctor.policies, bindings("own-slices"), "deploy/install.yaml"),
     "a DeviceClass": (doctor.device_classes, {"items": [CLASS]}, ""),

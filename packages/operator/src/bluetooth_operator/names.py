@@ -19,6 +19,13 @@ COMMON_ATTRIBUTES = ("address",)
 PERIPHERAL_FINALIZER = f"{GROUP}/unpair"
 ADAPTER_FINALIZER = f"{GROUP}/adapter-present"
 
+# Users commit Adapters and Peripherals for their specs. A tool that prunes one would unpair
+# devices.
+KEEP_ANNOTATIONS = {
+    "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+    "kustomize.toolkit.fluxcd.io/prune": "disabled",
+}
+
 ADAPTER_LABEL = f"{GROUP}/adapter"
 # On a bond Secret: the namespace and the UID of the PairingRequest for which the bond was made.
 NAMESPACE_LABEL = f"{GROUP}/namespace"

@@ -67,6 +67,11 @@ def runtime_problem(runtime: str) -> str:
     `runtime` is the node's `status.nodeInfo.containerRuntimeVersion`. containerd has CDI since 1.7,
     but switched off by default before 2.0 (`enable_cdi` in its docs/cri/config.md).
     """
+    if runtime.startswith("docker://"):
+        return (  # Mirantis/cri-dockerd, PR 522 and issue 558
+            f"{runtime} is used through cri-dockerd, which ignored CDI until November 2025; if pods"
+            " get no devices, update it, or install containerd 2"
+        )
     match = re.match(r"containerd://(\d+)\.(\d+)", runtime)
     if match is None or int(match[1]) >= 2:
         return ""

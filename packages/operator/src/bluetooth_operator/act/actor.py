@@ -120,5 +120,6 @@ class Actor:
 
         if not await self._update_claim(claimed.claim.uid, change):
             return
-        note = f"{action.why} The pod has the old ones and is evicted."
+        end = " and is evicted" if action.is_evicted else ". Delete it"
+        note = f"{action.why} The pod has the old ones{end}."
         await self._events.warn(claimed.claim, "NodeMoved", note)

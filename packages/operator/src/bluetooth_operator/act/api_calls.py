@@ -50,7 +50,8 @@ class ApiCalls:
             case Adopt(resource, name, finalizer, labels, over, witness):
                 await self.check(witness)
                 metadata = {"name": name, "labels": dict(labels), "finalizers": [finalizer]}
-                await api.apply(resource, {"metadata": metadata | precondition(over), "spec": {}})
+                metadata |= {"annotations": names.KEEP_ANNOTATIONS, **precondition(over)}
+                await api.apply(resource, {"metadata": metadata, "spec": {}})
             case WriteStatus():
                 await self._write_status(action)
             case RepairStatus(resource, known, members):

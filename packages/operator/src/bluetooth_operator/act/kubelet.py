@@ -229,13 +229,14 @@ def _refuse_untolerated(world: World, allocation: Allocation) -> None:
     """Refuse a device with a taint that the claim does not tolerate.
 
     The scheduler does that, unless the API server drops taints, as 1.33 to 1.35 do by default.
+    1.35 then drops tolerations too (kubernetes #132927), so a controller may always be asleep.
     """
     device = next((dev for dev in devices(world) if dev.name == allocation.device), None)
     for taint in device.taints if device else ():
-        if not allocation.tolerates(taint):
+        if taint.key != names.TAINT_DISCONNECTED and not allocation.tolerates(taint):
             raise Refused(
-                f"{allocation.device} is tainted {taint.key}:{taint.effect}, which this claim does"
-                " not tolerate. Switch the controller on, or add a toleration to the claim.",
+                f"{allocation.device} is tainted {taint.key}:{taint.effect}. Run"
+                f' "kubectl describe peripheral {allocation.device}" to see why.',
                 "TaintNotTolerated",
             )
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from bluezclient import Address, AddressError
 
+from .. import names
 from .form import MalformedObject, RawObject, renamed, section
 
 
@@ -66,6 +67,11 @@ class Metadata:
     def has_finalizer(self, finalizer: str) -> bool:
         """Whether the object has this finalizer."""
         return finalizer in (self.finalizers or ())
+
+    def is_adopted(self, finalizer: str) -> bool:
+        """Whether it has this finalizer, and the annotations against pruning with any value."""
+        is_kept = all(name in (self.annotations or {}) for name in names.KEEP_ANNOTATIONS)
+        return is_kept and self.has_finalizer(finalizer)
 
     def finalizers_without(self, finalizer: str) -> tuple[str, ...]:
         """The finalizers without this one."""

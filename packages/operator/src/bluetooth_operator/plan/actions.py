@@ -51,7 +51,7 @@ class Witness:
 
 @dataclass(frozen=True, slots=True)
 class Adopt:
-    """Apply the operator's labels and finalizer to the version `over`; None creates the object."""
+    """Apply the operator's metadata to the version `over`; None creates the object."""
 
     resource: Resource
     name: str
@@ -228,13 +228,15 @@ class CheckUninstall:
 class UpdateClaimNodes:
     """Write the controller's present mirrors into the CDI file of a prepared claim.
 
-    `why` says in a sentence why it has other ones; it becomes an event about the claim.
+    `why` says in a sentence why it has other ones; it becomes an event about the claim. The pod
+    `is_evicted` unless the API server drops taints.
     """
 
     claimed: PreparedController
     mirrors: tuple[NodeState, ...]
     why: str = ""
     device: DeviceDescription = field(default_factory=DeviceDescription, compare=False)
+    is_evicted: bool = True
 
     @property
     def target(self) -> str:

@@ -78,7 +78,7 @@ def finalizer(adapter: Adapter, radio: bluezclient.Adapter | None) -> Iterator[A
     present = metadata.has_finalizer(names.ADAPTER_FINALIZER)
     if metadata.deleting and present and radio is None:
         yield RemoveFinalizer(ADAPTERS, metadata, names.ADAPTER_FINALIZER)
-    elif not metadata.deleting and not present:
+    elif not metadata.deleting and not metadata.is_adopted(names.ADAPTER_FINALIZER):
         yield Adopt(ADAPTERS, metadata.name, names.ADAPTER_FINALIZER, over=metadata.version)
 
 

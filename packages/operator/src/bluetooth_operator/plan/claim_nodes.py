@@ -22,18 +22,20 @@ def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
     for claimed in world.prepared:
         mirrors = world.mirrors(claimed.address)
         if claimed.outdated(mirrors):
+            why = _why_moved([claimed], mirrors)
             device = description_at(world, claimed.address)
-            yield UpdateClaimNodes(claimed, mirrors, _why_moved([claimed], mirrors), device)
+            yield UpdateClaimNodes(claimed, mirrors, why, device, world.taints_kept)
 
 
 def reason_to_evict(world: World, address: Address) -> str:
     """Why pods with a claim on a controller have the taint node-moved; empty if none has it."""
     mirrors, on_it = world.mirrors(address), world.claims_on(address)
     if world.corrupt_files and not on_it:
+        end = "the pod is evicted" if world.taints_kept else "delete its pod"
         # That claim can have any controller that no other has. None is prepared meanwhile.
         return (
             f"{world.corrupt_files[0]} on node {world.node} cannot be read. If its claim has this"
-            " device, the pod is evicted. No other claim is prepared until that pod is gone."
+            f" device, {end}. No other claim is prepared until that pod is gone."
         )
     moved = [claimed for claimed in on_it if claimed.moved(mirrors)]
     if not moved:
@@ -41,9 +43,12 @@ def reason_to_evict(world: World, address: Address) -> str:
     claims = ", ".join(sorted(str(each.claim) for each in moved))
     if problem := next((claimed.problem for claimed in moved if claimed.problem), ""):
         why = f"The record of a claim cannot be read: {problem}."
-        return f"{why} Pods with these claims are evicted: {claims}."
-    why = _why_moved(moved, mirrors)
-    return f"{why} Pods with these claims have the old ones and are evicted: {claims}."
+        fate = "are evicted"
+    else:
+        why, fate = _why_moved(moved, mirrors), "have the old ones and are evicted"
+    if not world.taints_kept:
+        return f"{why} Delete the pods with these claims: {claims}."
+    return f"{why} Pods with these claims {fate}: {claims}."
 
 
 def _why_moved(moved: Sequence[PreparedController], mirrors: Sequence[NodeState]) -> str:

@@ -84,7 +84,7 @@ def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) 
 
 
 def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
-    if not peripheral.metadata.has_finalizer(names.PERIPHERAL_FINALIZER):
+    if not peripheral.metadata.is_adopted(names.PERIPHERAL_FINALIZER):
         yield from _adopt(world, controller, peripheral)
     if not is_starting(world, controller.adapter):
         conditions = _conditions(world, peripheral, controller)

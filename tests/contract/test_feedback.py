@@ -32,6 +32,9 @@ LIGHTS = {
     "dualshock": ({"color": "#ff0040"}, {"color": "#000040"}),
     "switch-pro": ({"leds": (1, 2)}, {"leds": (1,)}),
 }
+# hid-nintendo waits for up to 25 input reports before each output report, so the gamepad has to be
+# nearly as fast as a real one (drivers/hid/hid-nintendo.c, joycon_enforce_subcmd_rate).
+SETTINGS = {"switch-pro": {"stream_seconds": 0.02}}
 WITHOUT_EFFECT = {
     "xbox-series": "has no lights for player and color.",
     "xbox-one-s": "has no lights for player and color.",
@@ -43,10 +46,11 @@ def sdl(version):
     return ["python3", "/start/sdl.py", str(version)]
 
 
-def notes(node, scenario):
-    selector = "--field-selector=reason=ParameterWithoutEffect"
-    events = json.loads(node.kubectl("get", "events", "-n", scenario.namespace, selector, "-ojson"))
-    return [item["message"] for item in events["items"] if scenario.address in item["message"]]
+def notes(node, claim):
+    uid, namespace = claim["metadata"]["uid"], claim["metadata"]["namespace"]
+    selector = f"--field-selector=involvedObject.uid={uid},reason=ParameterWithoutEffect"
+    events = json.loads(node.kubectl("get", "events", "-n", namespace, selector, "-ojson"))
+    return [item["message"] for item in events["items"]]
 
 
 @pytest.mark.parametrize(
@@ -64,7 +68,7 @@ async def test_rumble_and_lights_last_over_a_sleep_a_killed_relay_and_an_update(
     stage, product, node_in_guest, programs_image, name, version
 ):
     lights, of_the_driver = LIGHTS.get(name, ({}, {}))
-    async with on_stage(stage, name) as pad:
+    async with on_stage(stage, name, **SETTINGS.get(name, {})) as pad:
         await pad.pair()
         offered = attributes(await pad.wait_until_published())
         assert (offered["rumble"], offered.get("lights", False)) == (True, bool(lights))
@@ -94,11 +98,12 @@ async def test_rumble_and_lights_last_over_a_sleep_a_killed_relay_and_an_update(
 
         await pad.controller.press(pad.model.button)
         await wait_until_shown(pad, motors=STRONG, **lights)
+        claim = await pad.api.get(RESOURCECLAIMS, "pad", pad.namespace)
         await pad.end_pod()
         await wait_until_shown(pad, motors=STILL, **of_the_driver)
         lack = WITHOUT_EFFECT.get(name)
         expected = [f"Controller {pad.address} {lack}"] if lack else []
-        assert await asyncio.to_thread(notes, node_in_guest, pad) == expected
+        assert await asyncio.to_thread(notes, node_in_guest, claim) == expected
 
 
 @LONG

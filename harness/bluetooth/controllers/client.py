@@ -400,7 +400,8 @@ class Modelled(Controller):
     """The model with this name in `MODELS`. `press` knows only the model's `button`.
 
     `address` is the identity address. settings: `waits="always"`, as for `DualSense`;
-    `short_name`, which an LE device advertises in place of its name.
+    `short_name`, which an LE device advertises in place of its name; `stream_seconds` between the
+    reports of a gamepad that repeats its state.
     """
 
     def __init__(self, logs: Path, name: str, **settings: Any) -> None:

@@ -82,7 +82,7 @@ class ClassicModelPeer(ClassicHidPeer):
 
     async def _stream(self) -> None:
         while True:
-            await asyncio.sleep(STREAM_SECONDS)
+            await asyncio.sleep(self.settings.get("stream_seconds", STREAM_SECONDS))
             with contextlib.suppress(Exception):  # the host has closed the channel
                 self.report()
 

@@ -101,7 +101,9 @@ def _switch(used: Iterable[int], left: Field) -> tuple[Report]:
     full_battery = Field(8, 0x80)
     controls = (flags(24, used), left, left, _SWITCH_AXIS, _SWITCH_AXIS)
     # Only the last of the three samples of the motion sensor changes.
-    return (Report(0x30, (Field(8), full_battery, *controls, Field(200), *[_SENSOR] * 6)),)
+    motion = (Field(192), *[_SENSOR] * 6)
+    vibrator = Field(8, 0x0B)  # the driver repeats rumble only if this is not 0
+    return (Report(0x30, (Field(8), full_battery, *controls, vibrator, *motion)),)
 
 
 SWITCH_PRO = _switch((0, 1, 2, 3, *range(6, 14), *range(16, 20), 22, 23), _SWITCH_AXIS)

@@ -203,9 +203,6 @@ def docs(session: nox.Session) -> None:
     build = ("build", "--site-dir", str(site))
     run(session, "mkdocs", *(session.posargs or build), "--strict", MANUAL_SOURCE=str(source))
     if not session.posargs:
-        # For readers who have only the website: docs/install.md links to it.
-        archive = ("archive", "--prefix=bluetooth.liken.sh/", f"--output={site}/source.tar.gz")
-        session.run("git", *archive, "HEAD", external=True)
         session.log(f"The first page is {site}/index.html")
 
 

@@ -19,7 +19,7 @@ spec:
           annotations:
             summary: >-
               Prometheus cannot read the metrics of the Bluetooth operator on node {{ $labels.node }}.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothoperatordown
+            runbook: docs/alerts.md#bluetoothoperatordown
         - alert: BluetoothNodeProblem
           expr: bluetooth_node_problem == 1
           for: 10m
@@ -28,7 +28,7 @@ spec:
           annotations:
             summary: >-
               Node {{ $labels.node }} has no usable Bluetooth radio: {{ $labels.reason }}.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothnodeproblem
+            runbook: docs/alerts.md#bluetoothnodeproblem
         - alert: BluetoothRelayDown
           expr: bluetooth_relay_up == 0
           for: 5m
@@ -37,7 +37,7 @@ spec:
           annotations:
             summary: >-
               The relay on node {{ $labels.node }} does not answer. Pods there receive no input.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothrelaydown
+            runbook: docs/alerts.md#bluetoothrelaydown
         - alert: BluetoothDriverNotRegistered
           expr: draplugin_registered{driver="bluetooth.liken.sh"} == 0
           for: 10m
@@ -46,7 +46,7 @@ spec:
           annotations:
             summary: >-
               The kubelet on node {{ $labels.node }} has not registered the driver. New pods with controllers do not start there.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothdrivernotregistered
+            runbook: docs/alerts.md#bluetoothdrivernotregistered
         - alert: BluetoothDevicesNotPublished
           expr: increase(draplugin_publish_failures_total{driver="bluetooth.liken.sh"}[15m]) > 5
           for: 5m
@@ -55,7 +55,7 @@ spec:
           annotations:
             summary: >-
               The operator on node {{ $labels.node }} cannot write its ResourceSlice: {{ $labels.cause }}.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothdevicesnotpublished
+            runbook: docs/alerts.md#bluetoothdevicesnotpublished
         - alert: BluetoothTaintsDropped
           expr: bluetooth_device_taints_supported == 0
           for: 15m
@@ -64,7 +64,7 @@ spec:
           annotations:
             summary: >-
               The API server drops the taints of devices, so pods are scheduled with controllers that they cannot use.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothtaintsdropped
+            runbook: docs/alerts.md#bluetoothtaintsdropped
         - alert: BluetoothClaimRefused
           expr: increase(draplugin_claim_requests_total{driver="bluetooth.liken.sh", operation="prepare", result="error"}[5m]) > 0
           for: 10m
@@ -73,7 +73,7 @@ spec:
           annotations:
             summary: >-
               Node {{ $labels.node }} keeps refusing a claim, so its pod does not start.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothclaimrefused
+            runbook: docs/alerts.md#bluetoothclaimrefused
         - alert: BluetoothActionsFailing
           # A conflict is normal, unless the action never succeeds.
           expr: >-
@@ -86,7 +86,7 @@ spec:
           annotations:
             summary: >-
               The action {{ $labels.action }} keeps failing on node {{ $labels.node }}.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothactionsfailing
+            runbook: docs/alerts.md#bluetoothactionsfailing
         - alert: BluetoothPassesFailing
           expr: increase(bluetooth_pass_failures_total[15m]) > 0
           for: 5m
@@ -95,7 +95,7 @@ spec:
           annotations:
             summary: >-
               The operator on node {{ $labels.node }} has an internal error and no longer applies changes.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothpassesfailing
+            runbook: docs/alerts.md#bluetoothpassesfailing
         - alert: BluetoothBondUnusable
           expr: bluetooth_peripherals{condition=~"Bonded|BondStored", status="False", reason!="SavingBond"} > 0
           for: 10m
@@ -104,7 +104,7 @@ spec:
           annotations:
             summary: >-
               {{ $value }} controllers of node {{ $labels.node }} have a problem with their keys: {{ $labels.reason }}.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothbondunusable
+            runbook: docs/alerts.md#bluetoothbondunusable
         - alert: BluetoothInputNodeFailed
           expr: bluetooth_peripheral_failed_input_nodes > 0
           for: 5m
@@ -113,7 +113,7 @@ spec:
           annotations:
             summary: >-
               Pods do not receive all input of controller {{ $labels.peripheral }} on node {{ $labels.node }}.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothinputnodefailed
+            runbook: docs/alerts.md#bluetoothinputnodefailed
         - alert: BluetoothControllerFlapping
           expr: max_over_time(bluetooth_peripheral_flapping[5m]) == 1
           for: 10m
@@ -122,7 +122,7 @@ spec:
           annotations:
             summary: >-
               Controller {{ $labels.peripheral }} keeps losing its connection to node {{ $labels.node }}.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothcontrollerflapping
+            runbook: docs/alerts.md#bluetoothcontrollerflapping
         - alert: BluetoothEventsLost
           expr: increase(bluetooth_peripheral_event_losses_total[10m]) > 5
           for: 5m
@@ -131,7 +131,7 @@ spec:
           annotations:
             summary: >-
               Node {{ $labels.node }} is too busy to read all input of controller {{ $labels.peripheral }}.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetootheventslost
+            runbook: docs/alerts.md#bluetootheventslost
         - alert: BluetoothBatteryLow
           expr: bluetooth_peripheral_battery_ratio < 0.15
           for: 5m
@@ -140,4 +140,4 @@ spec:
           annotations:
             summary: >-
               The battery of controller {{ $labels.peripheral }} is at {{ $value | humanizePercentage }}.
-            runbook_url: https://bluetooth.liken.sh/docs/alerts/#bluetoothbatterylow
+            runbook: docs/alerts.md#bluetoothbatterylow

@@ -126,7 +126,7 @@ def test_every_alert_has_a_section_in_the_manual_and_links_to_it() -> None:
     sections = re.findall(r"^## (\w+)$", (DOCS / "alerts.md").read_text(), re.MULTILINE)
     assert sections == list(ALERTS)
     for name, rule in ALERTS.items():
-        assert rule["annotations"]["runbook_url"].endswith(f"/docs/alerts/#{name.lower()}")
+        assert rule["annotations"]["runbook"] == f"docs/alerts.md#{name.lower()}"
 
 
 def test_the_port_of_the_metrics_is_the_one_that_prometheus_reads() -> None:

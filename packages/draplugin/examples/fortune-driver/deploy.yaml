@@ -40,10 +40,8 @@ spec:
       tolerations: [{operator: Exists}]
       containers:
         - name: driver
-          image: python:3.13-slim
-          command: [sh, -c, "pip install --quiet --target /tmp/lib draplugin && exec python /driver/fortune_driver.py"]
+          image: localhost/fortune-driver:1
           env:
-            - {name: PYTHONPATH, value: /tmp/lib}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
           securityContext:
@@ -52,14 +50,10 @@ spec:
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}
           volumeMounts:
-            - {name: driver, mountPath: /driver, readOnly: true}
-            - {name: tmp, mountPath: /tmp}
             - {name: plugins, mountPath: /var/lib/kubelet/plugins}
             - {name: registry, mountPath: /var/lib/kubelet/plugins_registry}
             - {name: cdi, mountPath: /var/run/cdi}
       volumes:
-        - {name: driver, configMap: {name: fortune-driver}}
-        - {name: tmp, emptyDir: {}}
         - {name: plugins, hostPath: {path: /var/lib/kubelet/plugins, type: DirectoryOrCreate}}
         - {name: registry, hostPath: {path: /var/lib/kubelet/plugins_registry, type: Directory}}
         - {name: cdi, hostPath: {path: /var/run/cdi, type: DirectoryOrCreate}}

@@ -5,7 +5,7 @@
 
 `compile_stored` compiles as the scheduler does, `compile_new` as the API server does for a new
 object, with more limits. The functions `matches()`, `find()` and `findAll()` need google-re2, which
-`pip install draplugin[cel]` installs; without it they raise `UnavailableError`.
+the extra `draplugin[cel]` installs; without it they raise `UnavailableError`.
 """
 
 from .environment import COST_LIMIT, LENGTH_LIMIT, NEWEST, OLDEST, Version, parse_version

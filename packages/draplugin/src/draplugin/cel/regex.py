@@ -22,7 +22,7 @@ def compile_pattern(pattern: str) -> Any:
     try:
         import re2
     except ImportError:
-        needed = "pip install 'draplugin[cel]'"
+        needed = "the extra draplugin[cel], which is the package google-re2"
         text = f"matches(), find() and findAll() in a selector need {needed}"
         raise UnavailableError(text) from None
     options = re2.Options()

@@ -34,6 +34,7 @@ nav:
   - What it is: README.md
   - Use it:
       - Install, update and uninstall: docs/install.md
+      - Install with Helm: docs/helm.md
       - From the box to a pod that prints buttons: docs/first-controller.md
       - Share a controller, or decide who gets it: docs/sharing.md
       - Which controllers work: docs/controllers.md

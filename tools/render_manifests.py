@@ -1,6 +1,6 @@
 """Generate the manifests that users install with `kubectl apply -f`, from the kustomize folders.
 
-python -m tools.render_manifests      # writes deploy/install.yaml and the others
+python -m tools.render_manifests      # writes deploy/install.yaml and the others, and the files of the chart
 """
 
 from __future__ import annotations
@@ -15,6 +15,17 @@ SOURCES = {
     "crds.yaml": "crds",
     "install.yaml": "base",
     "install-liken.yaml": "overlays/liken",
+}
+CHART = DEPLOY.parent / "charts/bluetooth-operator"
+# File of the chart -> what it is a copy of. Flux and Windows would lose symbolic links.
+COPIES = {
+    **{name: name for name in SOURCES},
+    "deviceclass.yaml": "samples/bluetooth-input/deviceclass.yaml",
+    "encrypted-keys.yaml": "components/encrypted-keys/operator.yaml",
+    "prepare-node.yaml": "components/prepare-node/operator.yaml",
+    "prepare-node.sh": "components/prepare-node/prepare-node.sh",
+    "metrics.yaml": "monitoring/operator.yaml",
+    **{name: f"monitoring/{name}" for name in ("alerts.yaml", "podmonitor.yaml", "dashboard.json")},
 }
 HEADER = """\
 # Generated from deploy/{folder} by ./dev nox -s manifests, so change the files there. Their comments say
@@ -38,6 +49,8 @@ def main() -> None:
     """Write all generated files."""
     for name, folder in SOURCES.items():
         (DEPLOY / name).write_text(render("kubectl", folder))
+    for name, source in COPIES.items():
+        (CHART / "files" / name).write_text((DEPLOY / source).read_text())
 
 
 if __name__ == "__main__":

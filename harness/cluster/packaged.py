@@ -6,7 +6,6 @@ so only the demo uses it.
 
 from __future__ import annotations
 
-import asyncio
 import shutil
 import subprocess
 from collections.abc import Iterable
@@ -14,9 +13,9 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from harness.cluster.release import UnavailableError
+from tools import conda
 
 RELEASE = "1.34"
-_CHANNEL = "conda-forge"
 _PACKAGES = ("kubernetes-server", "kubernetes-node", "kubernetes-client")
 
 
@@ -40,16 +39,7 @@ def _unpack_etcd(work: Path) -> None:
 
 
 def _unpack_kubernetes(work: Path) -> None:
-    import rattler  # the guest does not have it
-
-    async def install() -> None:
-        gateway = rattler.Gateway(cache_dir=work / "index")
-        specs = [f"{package} {RELEASE}.*" for package in _PACKAGES]
-        system = rattler.VirtualPackage.detect()
-        records = await rattler.solve([_CHANNEL], specs, gateway=gateway, virtual_packages=system)
-        await rattler.install(records, work / "usr", work / "packages", show_progress=False)
-
     try:
-        asyncio.run(install())
-    except Exception as error:  # the exceptions of rattler have no other common base
-        raise UnavailableError(f"cannot download Kubernetes from {_CHANNEL}: {error}") from error
+        conda.unpack([f"{package} {RELEASE}.*" for package in _PACKAGES], work)
+    except conda.CondaError as error:
+        raise UnavailableError(str(error)) from error

@@ -24,6 +24,7 @@ from tools.manifests import (
     SAMPLES,
     Manifest,
 )
+from tools.render_manifests import CHART, COPIES
 
 VARIANTS = pytest.mark.parametrize("variant", [INSTALL, INSTALL_LIKEN], ids=lambda path: path.stem)
 
@@ -351,3 +352,9 @@ def test_gitops_tools_do_not_delete_the_namespace_and_the_kinds() -> None:
             "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
             "kustomize.toolkit.fluxcd.io/prune": "disabled",
         }
+
+
+def test_the_files_of_the_chart_are_copies_of_the_manifests() -> None:
+    copies = {path.name: path.read_text() for path in (CHART / "files").iterdir()}
+    sources = {name: (DEPLOY / source).read_text() for name, source in COPIES.items()}
+    assert copies == sources, "run ./dev nox -s manifests"

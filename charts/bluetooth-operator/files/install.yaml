@@ -1,0 +1,755 @@
+# Generated from deploy/base by ./dev nox -s manifests, so change the files there. Their comments say
+# why each permission is necessary.
+apiVersion: v1
+automountServiceAccountToken: false
+kind: ServiceAccount
+metadata:
+  name: bluetooth-operator
+  namespace: bluetooth-system
+---
+apiVersion: v1
+automountServiceAccountToken: false
+kind: ServiceAccount
+metadata:
+  name: uinputrelay
+  namespace: bluetooth-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: bluetooth-operator
+  namespace: bluetooth-system
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - ""
+  resources:
+  - namespaces
+  verbs:
+  - get
+- apiGroups:
+  - coordination.k8s.io
+  resources:
+  - leases
+  verbs:
+  - get
+  - list
+  - create
+  - patch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: bluetooth-operator
+rules:
+- apiGroups:
+  - resource.k8s.io
+  resources:
+  - resourceslices
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - update
+  - delete
+- apiGroups:
+  - resource.k8s.io
+  resources:
+  - resourceclaims
+  - deviceclasses
+  verbs:
+  - get
+- apiGroups:
+  - ""
+  resources:
+  - nodes
+  verbs:
+  - get
+- apiGroups:
+  - bluetooth.liken.sh
+  resources:
+  - adapters
+  - peripherals
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+- apiGroups:
+  - bluetooth.liken.sh
+  resources:
+  - pairingrequests
+  verbs:
+  - get
+  - list
+  - watch
+  - delete
+- apiGroups:
+  - bluetooth.liken.sh
+  resources:
+  - adapters/status
+  - peripherals/status
+  - pairingrequests/status
+  verbs:
+  - patch
+- apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
+  - adapters.bluetooth.liken.sh
+  - peripherals.bluetooth.liken.sh
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - get
+- apiGroups:
+  - events.k8s.io
+  resources:
+  - events
+  verbs:
+  - get
+  - create
+  - patch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: bluetooth-operator
+  namespace: bluetooth-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: bluetooth-operator
+subjects:
+- kind: ServiceAccount
+  name: bluetooth-operator
+  namespace: bluetooth-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: bluetooth-operator
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: bluetooth-operator
+subjects:
+- kind: ServiceAccount
+  name: bluetooth-operator
+  namespace: bluetooth-system
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: bond-secrets.bluetooth.liken.sh
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
+    name: is-the-operator
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - secrets
+      scope: '*'
+  validations:
+  - expression: '[oldObject, object].all(s, s == null || s.metadata.name.matches(''^bluetooth-(bond|identity)-''))'
+    message: the operator can only write Secrets whose names start with bluetooth-bond-
+      or bluetooth-identity-
+  - expression: object == null || object.type == 'bluetooth.liken.sh/bond'
+    message: the operator can only write Secrets of the type bluetooth.liken.sh/bond
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: own-slices.bluetooth.liken.sh
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
+    name: is-the-operator
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - resource.k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - resourceslices
+      scope: '*'
+  validations:
+  - expression: variables.node != ''
+    message: the token of this request has no node name; use the token of the operator's
+      pod, and Kubernetes 1.32 or later
+  - expression: variables.slices.all(s, s.spec.?nodeName.orValue('') == variables.node)
+    message: the operator can only write the slices of its own node
+    messageExpression: '''the operator on node '' + variables.node + '' can only write
+      the slices of that node'''
+  - expression: variables.slices.all(s, s.spec.driver == 'bluetooth.liken.sh')
+    message: the operator can only write the slices of the driver bluetooth.liken.sh
+  - expression: object == null || object.spec.pool.name == variables.node
+    message: the pool of a slice must have the name of the node
+    messageExpression: '''the pool of the slices of node '' + variables.node + ''
+      must be '' + variables.node'
+  - expression: object == null || object.metadata.name.startsWith(variables.firstName)
+      && object.metadata.name.substring(size(variables.firstName)).matches('^(-[0-9]+)?$')
+    message: the name of a slice must be the name of the node followed by -bluetooth.liken.sh
+    messageExpression: '''the slices of node '' + variables.node + '' must be named
+      '' + variables.firstName + '', '' + variables.firstName + ''-2 and so on'''
+  variables:
+  - expression: request.userInfo.?extra[?'authentication.kubernetes.io/node-name'][?0].orValue('')
+    name: node
+  - expression: '[oldObject, object].filter(s, s != null)'
+    name: slices
+  - expression: variables.node + '-bluetooth.liken.sh'
+    name: firstName
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: parameters.bluetooth.liken.sh
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - resource.k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - resourceclaims
+      - resourceclaimtemplates
+      - deviceclasses
+      scope: '*'
+  validations:
+  - expression: variables.parameters.all(p, p.all(k, k in ['apiVersion', 'kind', 'inputs',
+      'axes', 'discovery', 'feedback', 'lights']))
+    message: 'parameters of bluetooth.liken.sh: unknown field; accepted: apiVersion,
+      axes, discovery, feedback, inputs, kind, lights'
+  - expression: variables.parameters.all(p, !has(p.apiVersion) || p.apiVersion ==
+      'bluetooth.liken.sh/v1alpha1')
+    message: 'parameters of bluetooth.liken.sh: apiVersion must be bluetooth.liken.sh/v1alpha1'
+  - expression: variables.parameters.all(p, !has(p.kind) || p.kind == 'ControllerParameters')
+    message: 'parameters of bluetooth.liken.sh: kind must be ControllerParameters'
+  - expression: variables.parameters.all(p, !has(p.inputs) || type(p.inputs) == list
+      && size(p.inputs) > 0)
+    message: 'parameters of bluetooth.liken.sh: inputs must list at least one class;
+      remove inputs to receive all events'
+    messageExpression: '''parameters of bluetooth.liken.sh: inputs must list at least
+      one class; remove inputs to '' + ''receive all events; accepted: '' + variables.classes.join('',
+      '')'
+  - expression: variables.inputLists.all(l, l.all(i, i in variables.classes))
+    message: 'parameters of bluetooth.liken.sh: inputs has an unknown class'
+    messageExpression: '''parameters of bluetooth.liken.sh: inputs has an unknown
+      class; accepted: '' + variables.classes.join('', '')'
+  - expression: variables.parameters.all(p, !has(p.axes) || type(p.axes) == map)
+    message: 'parameters of bluetooth.liken.sh: axes must be an object of axis names,
+      each with fuzz, flat or both'
+  - expression: variables.axisMaps.all(m, !('ABS_MT_SLOT' in m))
+    message: 'parameters of bluetooth.liken.sh: axes.ABS_MT_SLOT cannot be set, because
+      the kernel does not change the number of contacts that a device reserved'
+  - expression: variables.axisMaps.all(m, m.all(k, k == 'ABS_MT_SLOT' || k in variables.axisNames))
+    message: 'parameters of bluetooth.liken.sh: axes has an unknown axis'
+    messageExpression: '''parameters of bluetooth.liken.sh: axes has an unknown axis;
+      accepted: '' + variables.axisNames.join('', '')'
+  - expression: variables.axisMaps.all(m, m.all(k, type(m[k]) == map && size(m[k])
+      > 0 && m[k].all(f, f in ['fuzz', 'flat'])))
+    message: 'parameters of bluetooth.liken.sh: an axis must have fuzz, flat or both,
+      and no other field'
+  - expression: variables.axisMaps.all(m, m.all(k, type(m[k]) != map || m[k].all(f,
+      !(f in ['fuzz', 'flat']) || (type(m[k][f]) == int || type(m[k][f]) == double)
+      && m[k][f] >= 0 && m[k][f] <= 2147483647 && double(int(m[k][f])) == double(m[k][f]))))
+    message: 'parameters of bluetooth.liken.sh: fuzz and flat must be whole numbers
+      from 0 to 2147483647'
+  - expression: variables.parameters.all(p, !has(p.discovery) || type(p.discovery)
+      == list && p.discovery.all(w, w in ['joydev', 'names', 'udev']))
+    message: 'parameters of bluetooth.liken.sh: discovery must be a list; accepted:
+      joydev, names, udev'
+  - expression: variables.parameters.all(p, !has(p.feedback) || type(p.feedback) ==
+      list && p.feedback.all(w, w in ['rumble']))
+    message: 'parameters of bluetooth.liken.sh: feedback must be a list; accepted:
+      rumble'
+  - expression: variables.parameters.all(p, !has(p.lights) || type(p.lights) == map
+      && p.lights.all(k, k in ['player', 'color']))
+    message: 'parameters of bluetooth.liken.sh: lights must be an object with player,
+      color, both or neither'
+  - expression: variables.lightMaps.all(m, !has(m.player) || m.player in [1, 2, 3,
+      4])
+    message: 'parameters of bluetooth.liken.sh: lights.player must be a whole number
+      from 1 to 4'
+  - expression: variables.lightMaps.all(m, !has(m.color) || type(m.color) == string
+      && m.color.matches('^#[0-9a-fA-F]{6}$'))
+    message: 'parameters of bluetooth.liken.sh: lights.color must be like "#ff0040",
+      in quotes'
+  variables:
+  - expression: '[''accelerometer'', ''joystick'', ''key'', ''keyboard'', ''mouse'',
+      ''pointingstick'', ''switch'', ''tablet'', ''tablet_pad'', ''touchpad'', ''touchscreen'']'
+    name: classes
+  - expression: '[''ABS_X'', ''ABS_Y'', ''ABS_Z'', ''ABS_RX'', ''ABS_RY'', ''ABS_RZ'',
+      ''ABS_THROTTLE'', ''ABS_RUDDER'', ''ABS_WHEEL'', ''ABS_GAS'', ''ABS_BRAKE'',
+      ''ABS_HAT0X'', ''ABS_HAT0Y'', ''ABS_HAT1X'', ''ABS_HAT1Y'', ''ABS_HAT2X'', ''ABS_HAT2Y'',
+      ''ABS_HAT3X'', ''ABS_HAT3Y'', ''ABS_PRESSURE'', ''ABS_DISTANCE'', ''ABS_TILT_X'',
+      ''ABS_TILT_Y'', ''ABS_TOOL_WIDTH'', ''ABS_VOLUME'', ''ABS_PROFILE'', ''ABS_SND_PROFILE'',
+      ''ABS_MISC'', ''ABS_RESERVED'', ''ABS_MT_TOUCH_MAJOR'', ''ABS_MT_TOUCH_MINOR'',
+      ''ABS_MT_WIDTH_MAJOR'', ''ABS_MT_WIDTH_MINOR'', ''ABS_MT_ORIENTATION'', ''ABS_MT_POSITION_X'',
+      ''ABS_MT_POSITION_Y'', ''ABS_MT_TOOL_TYPE'', ''ABS_MT_BLOB_ID'', ''ABS_MT_TRACKING_ID'',
+      ''ABS_MT_PRESSURE'', ''ABS_MT_DISTANCE'', ''ABS_MT_TOOL_X'', ''ABS_MT_TOOL_Y'']'
+    name: axisNames
+  - expression: '[object, oldObject].map(o, o == null ? [] : request.resource.resource
+      == ''deviceclasses'' ? o.spec.?config.orValue([]) : request.resource.resource
+      == ''resourceclaims'' ? o.spec.?devices.?config.orValue([]) : o.spec.spec.?devices.?config.orValue([]))'
+    name: newAndOldConfigs
+  - expression: variables.newAndOldConfigs.map(configs, configs.filter(c, has(c.opaque)
+      && c.opaque.driver == 'bluetooth.liken.sh').map(c, c.opaque.parameters))
+    name: newAndOldParameters
+  - expression: 'variables.newAndOldParameters[0] == variables.newAndOldParameters[1]
+      ? [] : variables.newAndOldParameters[0]'
+    name: parameters
+  - expression: variables.parameters.filter(p, has(p.inputs) && type(p.inputs) ==
+      list).map(p, p.inputs)
+    name: inputLists
+  - expression: variables.parameters.filter(p, has(p.axes) && type(p.axes) == map).map(p,
+      p.axes)
+    name: axisMaps
+  - expression: variables.parameters.filter(p, has(p.lights) && type(p.lights) ==
+      map).map(p, p.lights)
+    name: lightMaps
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: bond-secrets.bluetooth.liken.sh
+spec:
+  policyName: bond-secrets.bluetooth.liken.sh
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: own-slices.bluetooth.liken.sh
+spec:
+  policyName: own-slices.bluetooth.liken.sh
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: parameters.bluetooth.liken.sh
+spec:
+  policyName: parameters.bluetooth.liken.sh
+  validationActions:
+  - Deny
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  labels:
+    app.kubernetes.io/name: bluetooth-operator
+    app.kubernetes.io/part-of: bluetooth.liken.sh
+  name: bluetooth-operator
+  namespace: bluetooth-system
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: bluetooth-operator
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: bluetooth-operator
+        app.kubernetes.io/part-of: bluetooth.liken.sh
+    spec:
+      automountServiceAccountToken: false
+      containers:
+      - command:
+        - bluetooth-operator
+        - run
+        - --restore
+        env:
+        - name: NODE_NAME
+          valueFrom:
+            fieldRef:
+              fieldPath: spec.nodeName
+        - name: POD_NAMESPACE
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.namespace
+        image: docker.io/library/bluetooth-operator:0.2.0
+        livenessProbe:
+          exec:
+            command:
+            - healthy
+            - alive
+            - "180"
+          failureThreshold: 3
+          periodSeconds: 60
+          timeoutSeconds: 10
+        name: operator
+        readinessProbe:
+          exec:
+            command:
+            - healthy
+            - ready
+          timeoutSeconds: 10
+        resources:
+          limits:
+            memory: 128Mi
+          requests:
+            cpu: 20m
+            memory: 64Mi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          privileged: false
+          readOnlyRootFilesystem: true
+          runAsGroup: 0
+          runAsUser: 0
+          seccompProfile:
+            type: RuntimeDefault
+        startupProbe:
+          exec:
+            command:
+            - healthy
+            - alive
+            - "180"
+          failureThreshold: 18
+          periodSeconds: 10
+          timeoutSeconds: 10
+        volumeMounts:
+        - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+          name: token
+          readOnly: true
+        - mountPath: /var/lib/bluetooth
+          name: bonds
+        - mountPath: /run/dbus
+          name: bus
+          readOnly: true
+        - mountPath: /run/bluetooth.liken.sh
+          name: relay
+          readOnly: true
+        - mountPath: /var/lib/kubelet/plugins/bluetooth.liken.sh
+          name: plugin
+        - mountPath: /var/lib/kubelet/plugins_registry
+          name: registry
+        - mountPath: /var/run/cdi
+          name: cdi
+        - mountPath: /run/health
+          name: health
+      - command:
+        - media-bus
+        image: docker.io/library/bluetooth-bluetoothd:0.2.0
+        name: media-bus
+        readinessProbe:
+          exec:
+            command:
+            - sh
+            - -c
+            - '[ ! -e /run/dbus/system_bus_socket ] || exec dbus-send --bus=unix:path=/var/run/bluetooth.liken.sh/dbus/system_bus_socket
+              --print-reply --reply-timeout=5000 --dest=org.freedesktop.DBus / org.freedesktop.DBus.GetId'
+          periodSeconds: 30
+          timeoutSeconds: 10
+        resources:
+          limits:
+            memory: 32Mi
+          requests:
+            cpu: 1m
+            memory: 8Mi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          privileged: false
+          readOnlyRootFilesystem: true
+          runAsGroup: 0
+          runAsUser: 0
+          seccompProfile:
+            type: RuntimeDefault
+        volumeMounts:
+        - mountPath: /run/dbus
+          name: bus
+        - mountPath: /var/run/bluetooth.liken.sh/dbus
+          name: media-bus
+      dnsPolicy: ClusterFirstWithHostNet
+      hostNetwork: true
+      hostUsers: true
+      initContainers:
+      - command:
+        - drop-privileges
+        - wait-for
+        - /var/lib/bluetooth/restored
+        - start-bluetoothd
+        image: docker.io/library/bluetooth-bluetoothd:0.2.0
+        livenessProbe:
+          exec:
+            command:
+            - sh
+            - -c
+            - '[ ! -e /var/lib/bluetooth/restored ] || exec dbus-send --system --print-reply
+              --reply-timeout=5000 --dest=org.bluez / org.freedesktop.DBus.Peer.Ping'
+          failureThreshold: 3
+          periodSeconds: 60
+          timeoutSeconds: 10
+        name: bluetoothd
+        readinessProbe:
+          exec:
+            command:
+            - dbus-send
+            - --system
+            - --print-reply
+            - --reply-timeout=5000
+            - --dest=org.bluez
+            - /
+            - org.freedesktop.DBus.Peer.Ping
+          periodSeconds: 30
+          timeoutSeconds: 10
+        resources:
+          limits:
+            memory: 64Mi
+          requests:
+            cpu: 10m
+            memory: 32Mi
+        restartPolicy: Always
+        securityContext:
+          privileged: true
+          readOnlyRootFilesystem: true
+          runAsGroup: 0
+          runAsUser: 0
+        volumeMounts:
+        - mountPath: /var/lib/bluetooth
+          name: bonds
+        - mountPath: /run/dbus
+          name: bus
+        - mountPath: /etc/bluetooth/user
+          name: settings
+          readOnly: true
+      nodeSelector:
+        bluetooth.liken.sh/radio: "true"
+        kubernetes.io/os: linux
+      priorityClassName: system-node-critical
+      securityContext:
+        appArmorProfile:
+          type: Unconfined
+      serviceAccountName: bluetooth-operator
+      tolerations:
+      - operator: Exists
+      volumes:
+      - name: token
+        projected:
+          defaultMode: 256
+          sources:
+          - serviceAccountToken:
+              expirationSeconds: 3600
+              path: token
+          - configMap:
+              items:
+              - key: ca.crt
+                path: ca.crt
+              name: kube-root-ca.crt
+          - downwardAPI:
+              items:
+              - fieldRef:
+                  fieldPath: metadata.namespace
+                path: namespace
+      - emptyDir:
+          medium: Memory
+          sizeLimit: 16Mi
+        name: bonds
+      - emptyDir:
+          medium: Memory
+          sizeLimit: 1Mi
+        name: bus
+      - configMap:
+          name: bluetoothd
+          optional: true
+        name: settings
+      - emptyDir:
+          medium: Memory
+          sizeLimit: 1Mi
+        name: health
+      - hostPath:
+          path: /var/run/bluetooth.liken.sh/dbus
+          type: DirectoryOrCreate
+        name: media-bus
+      - hostPath:
+          path: /run/bluetooth.liken.sh
+          type: DirectoryOrCreate
+        name: relay
+      - hostPath:
+          path: /var/lib/kubelet/plugins/bluetooth.liken.sh
+          type: DirectoryOrCreate
+        name: plugin
+      - hostPath:
+          path: /var/lib/kubelet/plugins_registry
+          type: DirectoryOrCreate
+        name: registry
+      - hostPath:
+          path: /var/run/cdi
+          type: DirectoryOrCreate
+        name: cdi
+  updateStrategy:
+    rollingUpdate:
+      maxSurge: 0
+      maxUnavailable: 1
+    type: RollingUpdate
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  labels:
+    app.kubernetes.io/name: uinputrelay
+    app.kubernetes.io/part-of: bluetooth.liken.sh
+  name: uinputrelay
+  namespace: bluetooth-system
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: uinputrelay
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: uinputrelay
+        app.kubernetes.io/part-of: bluetooth.liken.sh
+    spec:
+      automountServiceAccountToken: false
+      containers:
+      - command:
+        - uinputrelay
+        - serve
+        - --socket
+        - /run/bluetooth.liken.sh/relay.sock
+        - --handoff
+        - /run/uinputrelay/handoff.sock
+        - --phys-prefix
+        - bluetooth.liken.sh
+        - --udev-rule
+        - /run/udev/rules.d/72-bluetooth.liken.sh.rules
+        image: docker.io/library/uinputrelay:0.2.0
+        livenessProbe:
+          exec:
+            command:
+            - healthy
+            - alive
+            - "180"
+          failureThreshold: 3
+          periodSeconds: 60
+          timeoutSeconds: 10
+        name: relay
+        readinessProbe:
+          exec:
+            command:
+            - healthy
+            - ready
+          periodSeconds: 30
+          timeoutSeconds: 10
+        resources:
+          limits:
+            memory: 64Mi
+          requests:
+            cpu: 20m
+            memory: 32Mi
+        securityContext:
+          privileged: true
+          readOnlyRootFilesystem: true
+          runAsGroup: 0
+          runAsUser: 0
+        startupProbe:
+          exec:
+            command:
+            - healthy
+            - alive
+            - "180"
+          failureThreshold: 18
+          periodSeconds: 10
+          timeoutSeconds: 10
+        volumeMounts:
+        - mountPath: /dev
+          name: dev
+        - mountPath: /run/udev
+          name: udev
+          readOnly: true
+        - mountPath: /run/udev/rules.d
+          name: udev-rules
+        - mountPath: /run/bluetooth.liken.sh
+          name: socket
+        - mountPath: /run/uinputrelay
+          name: handoff
+        - mountPath: /run/health
+          name: health
+      hostNetwork: true
+      hostUsers: true
+      nodeSelector:
+        bluetooth.liken.sh/radio: "true"
+        kubernetes.io/os: linux
+      priorityClassName: system-node-critical
+      serviceAccountName: uinputrelay
+      tolerations:
+      - operator: Exists
+      volumes:
+      - hostPath:
+          path: /dev
+          type: Directory
+        name: dev
+      - hostPath:
+          path: /run/udev
+          type: DirectoryOrCreate
+        name: udev
+      - hostPath:
+          path: /run/udev/rules.d
+          type: DirectoryOrCreate
+        name: udev-rules
+      - hostPath:
+          path: /run/bluetooth.liken.sh
+          type: DirectoryOrCreate
+        name: socket
+      - hostPath:
+          path: /run/uinputrelay
+          type: DirectoryOrCreate
+        name: handoff
+      - emptyDir:
+          medium: Memory
+          sizeLimit: 1Mi
+        name: health
+  updateStrategy:
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
+    type: RollingUpdate

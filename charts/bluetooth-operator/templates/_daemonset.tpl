@@ -1,0 +1,82 @@
+{{/* Each of these changes the spec of a pod in place: .pod. The components of deploy/ do the same. */}}
+
+{{/* Adds what the DaemonSet .patch has. As in kustomize, it comes first in each list. */}}
+{{- define "bluetooth.add" -}}
+{{- $patch := (fromYaml .patch).spec.template.spec -}}
+{{- range $key := list "initContainers" "volumes" -}}
+{{- with get $patch $key }}{{ $_ := set $.pod $key (concat . (get $.pod $key)) }}{{ end -}}
+{{- end -}}
+{{- range $added := $patch.containers -}}
+{{- range $container := $.pod.containers -}}
+{{- if eq $container.name $added.name -}}
+{{- range $key, $items := omit $added "name" -}}
+{{- $_ := set $container $key (concat $items (get $container $key | default list)) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The kubelet's folders have the same paths in the container and on the node. */}}
+{{- define "bluetooth.kubeletRoot" -}}
+{{- $default := "/var/lib/kubelet" -}}
+{{- range $volume := .pod.volumes -}}
+{{- if has $volume.name (list "plugin" "registry") -}}
+{{- $_ := set $volume.hostPath "path" (replace $default $.root $volume.hostPath.path) -}}
+{{- end -}}
+{{- end -}}
+{{- range $container := .pod.containers -}}
+{{- if eq $container.name "operator" -}}
+{{- $_ := set $container "args" (list (print "--kubelet=" $.root)) -}}
+{{- range $mount := $container.volumeMounts -}}
+{{- $_ := set $mount "mountPath" (replace $default $.root $mount.mountPath) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "bluetooth.prepareNodeName" -}}
+prepare-node-{{ .Files.Get "files/prepare-node.sh" | sha256sum | trunc 10 }}
+{{- end -}}
+
+{{- define "bluetooth.operator" -}}
+{{- $files := .chart.Files -}}
+{{- $values := .chart.Values -}}
+{{- if $values.encryptedKeys -}}
+{{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/encrypted-keys.yaml")) -}}
+{{- end -}}
+{{- if $values.monitoring -}}
+{{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/metrics.yaml")) -}}
+{{- end -}}
+{{- if $values.prepareNode -}}
+{{- $image := (first .pod.initContainers).image -}}
+{{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/prepare-node.yaml")) -}}
+{{- $_ := set (first .pod.initContainers) "image" $image -}}
+{{- $_ := set (first .pod.volumes).configMap "name" (include "bluetooth.prepareNodeName" .chart) -}}
+{{- end -}}
+{{- if ne $values.kubeletRoot "/var/lib/kubelet" -}}
+{{- include "bluetooth.kubeletRoot" (dict "pod" .pod "root" $values.kubeletRoot) -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "bluetooth.everyPod" -}}
+{{- $values := .chart.Values -}}
+{{- $tag := $values.images.tag | default .chart.Chart.AppVersion -}}
+{{- range $container := concat (.pod.initContainers | default list) .pod.containers -}}
+{{- $name := $container.image | base | splitList ":" | first -}}
+{{- $_ := set $container "image" (printf "%s/%s:%s" $values.images.registry $name $tag) -}}
+{{- with get $values.resources $container.name -}}
+{{- $_ := mergeOverwrite $container.resources (deepCopy .) -}}
+{{- end -}}
+{{- end -}}
+{{- range $name := $values.images.pullSecrets -}}
+{{- $_ := set $.pod "imagePullSecrets" (append ($.pod.imagePullSecrets | default list) (dict "name" $name)) -}}
+{{- end -}}
+{{- if $values.labeledNodes }}{{ $_ := set .pod.nodeSelector "bluetooth.liken.sh/radio" "true" }}{{ end -}}
+{{- $_ := mergeOverwrite .pod.nodeSelector $values.nodeSelector -}}
+{{- $_ := set .pod "tolerations" $values.tolerations -}}
+{{- if $values.selinux -}}
+{{- $context := .pod.securityContext | default dict -}}
+{{- $_ := set .pod "securityContext" (set $context "seLinuxOptions" (dict "type" "spc_t")) -}}
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,24 @@
+{{- /* The objects are those of deploy/, of which ./dev nox -s manifests puts copies into files/. */ -}}
+{{- $names := list (ternary "install-liken" "install" .Values.liken) -}}
+{{- if .Values.crds }}{{ $names = append $names "crds" }}{{ end -}}
+{{- if .Values.deviceClass }}{{ $names = append $names "deviceclass" }}{{ end -}}
+{{- if .Values.monitoring }}{{ $names = concat $names (list "alerts" "podmonitor") }}{{ end -}}
+{{- range $name := $names -}}
+{{- $text := $.Files.Get (printf "files/%s.yaml" $name) -}}
+{{- $text = replace "namespace: bluetooth-system" (print "namespace: " (quote $.Release.Namespace)) $text -}}
+{{- range $document := splitList "\n---\n" $text -}}
+{{- $object := fromYaml (print $document "\n") -}}
+{{- if eq $object.kind "DaemonSet" -}}
+{{- $arguments := dict "chart" $ "pod" $object.spec.template.spec -}}
+{{- if eq $object.metadata.name "bluetooth-operator" }}{{ include "bluetooth.operator" $arguments }}{{ end -}}
+{{- include "bluetooth.everyPod" $arguments -}}
+{{- else if eq $object.kind "CustomResourceDefinition" -}}
+{{- $_ := set $object.metadata.annotations "helm.sh/resource-policy" "keep" -}}
+{{- end -}}
+{{- /* The namespace has the keys, so it must outlive every release. */ -}}
+{{- if ne $object.kind "Namespace" }}
+---
+{{ toYaml $object }}
+{{- end -}}
+{{- end -}}
+{{- end }}

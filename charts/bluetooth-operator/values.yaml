@@ -1,0 +1,40 @@
+images:
+  # Where the three images are. The default is the name of images that were built here and imported.
+  registry: docker.io/library
+  # The default is the version of the chart.
+  tag: ""
+  # Names of Secrets in the release's namespace.
+  pullSecrets: []
+
+# For a cluster with liken's DRA driver: the operator's pod claims the radios, and no node needs a label.
+liken: false
+# With liken, still run only on the nodes with the label bluetooth.liken.sh/radio=true.
+labeledNodes: false
+# Further labels that a node has to have.
+nodeSelector: {}
+# The default runs on every node with a radio, whatever its taints are.
+tolerations:
+  - operator: Exists
+
+# k0s: /var/lib/k0s/kubelet. MicroK8s: /var/snap/microk8s/common/var/lib/kubelet.
+kubeletRoot: /var/lib/kubelet
+# For nodes on which SELinux is enforcing. It is not tested yet.
+selinux: false
+# A privileged container loads the kernel modules and stops the node's own Bluetooth service.
+prepareNode: false
+# Encrypt the Secrets with a key file that each node needs first: docs/encryption.md.
+encryptedKeys: false
+# Metrics, alerts and a dashboard. This needs the CRDs of the Prometheus Operator.
+monitoring: false
+
+# The DeviceClass bluetooth-input, with which pods can claim any paired input device.
+deviceClass: true
+# The CRDs. Helm never deletes them, because that would delete all pairings.
+crds: true
+
+# Merged into the requests and limits of each container.
+resources:
+  bluetoothd: {}
+  operator: {}
+  media-bus: {}
+  relay: {}

@@ -1,0 +1,194 @@
+"""The Helm chart renders the objects that kustomize builds, and no release takes a key with it."""
+
+import json
+import os
+import re
+import subprocess
+from functools import reduce
+
+import pytest
+import yaml
+
+from harness.cluster import controlplane
+from tools import conda, manifests
+from tools.images import build
+from tools.manifests import CRDS, DEPLOY, INSTALL, SAMPLES
+from tools.render_manifests import CHART, with_complete_names
+
+from .conftest import APPLY
+
+pytestmark = pytest.mark.api
+
+NAMESPACE = "bluetooth-system"
+PAGE = (DEPLOY.parent / "docs/helm.md").read_text()
+
+
+def helm(*arguments, values=None, check=True):
+    command = [conda.helm(), *arguments, *(["--values=-"] if values is not None else [])]
+    done = subprocess.run(command, input=json.dumps(values), capture_output=True, text=True)
+    assert not (check and done.returncode), done.stderr
+    return done
+
+
+def rendered(values, namespace=NAMESPACE):
+    options = (f"--namespace={namespace}", "--kube-version=1.36.0")
+    return helm("template", "bluetooth", CHART, *options, values=values).stdout
+
+
+def comparable(text):
+    """The objects by kind and name, without hashes in names, and with mounts in a fixed order."""
+    objects = {}
+    for item in filter(None, yaml.safe_load_all(re.sub(r"(prepare-node)-\w{10}\b", r"\1", text))):
+        if item["kind"] == "DaemonSet":
+            pod = item["spec"]["template"]["spec"]
+            for container in manifests.containers(pod).values():
+                container["volumeMounts"].sort(key=lambda mount: mount["mountPath"])
+            pod["volumes"].sort(key=lambda volume: volume["name"])
+        objects[item["kind"], item["metadata"]["name"]] = item
+    return objects
+
+
+EVERYTHING = dict.fromkeys(("encryptedKeys", "monitoring", "prepareNode", "selinux"), True)
+
+
+@pytest.mark.parametrize(
+    ("values", "variant", "components"),
+    [
+        ({}, "base", []),
+        ({"liken": True}, "overlays/liken", []),
+        ({"liken": True, "labeledNodes": True}, "overlays/liken", ["labeled-nodes"]),
+        ({"kubeletRoot": "/var/lib/k0s/kubelet"}, "base", ["k0s"]),
+        ({"kubeletRoot": "/var/snap/microk8s/common/var/lib/kubelet"}, "base", ["microk8s"]),
+        ({"encryptedKeys": True}, "base", ["encrypted-keys"]),
+        ({"monitoring": True}, "base", ["../monitoring"]),
+        ({"prepareNode": True}, "base", ["prepare-node"]),
+        ({"selinux": True}, "base", ["selinux"]),
+        (
+            {**EVERYTHING, "liken": True},
+            "overlays/liken",
+            ["encrypted-keys", "../monitoring", "prepare-node", "selinux"],
+        ),
+    ],
+    ids=str,
+)
+def test_the_chart_renders_what_kustomize_builds(
+    control_plane, tmp_path, values, variant, components
+):
+    def relative(path):
+        return os.path.relpath(DEPLOY / path, tmp_path.resolve())
+
+    paths = [relative(f"components/{name}") for name in components]
+    content = {"resources": [relative(variant)], "components": paths}
+    (tmp_path / "kustomization.yaml").write_text(yaml.safe_dump(content))
+    built = with_complete_names(control_plane.kubectl("kustomize", str(tmp_path)))
+    assert comparable(rendered({**values, "crds": False, "deviceClass": False})) == comparable(
+        built
+    )
+
+
+def test_it_adds_the_crds_which_helm_keeps_and_the_class_but_no_namespace():
+    whole, bare = (comparable(rendered({"crds": on, "deviceClass": on})) for on in (True, False))
+    expected = comparable(
+        f"{CRDS.read_text()}---\n{(SAMPLES / 'bluetooth-input/deviceclass.yaml').read_text()}"
+    )
+    del expected["Namespace", NAMESPACE]
+    for (kind, _), item in expected.items():
+        if kind == "CustomResourceDefinition":
+            item["metadata"]["annotations"]["helm.sh/resource-policy"] = "keep"
+    assert whole == bare | expected
+
+
+def test_another_namespace_replaces_the_first_one_in_every_object():
+    assert f"namespace: {NAMESPACE}" not in rendered({**EVERYTHING, "liken": True}, "007")
+    assert (
+        comparable(rendered({}, "007"))["Role", "bluetooth-operator"]["metadata"]["namespace"]
+        == "007"
+    )
+
+
+# A value that no component has -> the example, and where it arrives in the relay's pod.
+OWN_VALUES = {
+    "images.registry": ("registry.example:5000/a", '"registry.example:5000/a/uinputrelay:'),
+    "images.tag": ("7", 'uinputrelay:7"'),
+    "images.pullSecrets": (["a", "b"], '"imagePullSecrets": [{"name": "a"}, {"name": "b"}]'),
+    "nodeSelector": ({"room": "true"}, '"kubernetes.io/os": "linux", "room": "true"'),
+    "tolerations": ([{"key": "a"}], '"tolerations": [{"key": "a"}]'),
+    "resources": ({"relay": {"limits": {"cpu": 1}}}, '"limits": {"cpu": 1, "memory": "64Mi"}'),
+}
+
+
+@pytest.mark.parametrize("name", OWN_VALUES)
+def test_a_value_arrives_in_the_pod(name):
+    value, expected = OWN_VALUES[name]
+    values = reduce(lambda inner, key: {key: inner}, reversed(name.split(".")), value)
+    assert expected in json.dumps(comparable(rendered(values))["DaemonSet", "uinputrelay"])
+
+
+def test_every_value_is_tested_and_documented():
+    defaults = yaml.safe_load((CHART / "values.yaml").read_text())
+    names = {*defaults, *(f"images.{name}" for name in defaults["images"])} - {"images"}
+    compared = {*EVERYTHING, "liken", "labeledNodes", "kubeletRoot", "crds", "deviceClass"}
+    assert names == compared | set(OWN_VALUES)
+    assert [name for name in names if f"`{name}`" not in PAGE] == []
+
+
+@pytest.mark.parametrize(
+    "values", [{"monitor": True}, {"liken": "yes"}, {"images": {"tag": 7}}, {"kubeletRoot": "k0s"}]
+)
+def test_unknown_and_invalid_values_are_refused(values):
+    done = helm("template", CHART, "--kube-version=1.36.0", values=values, check=False)
+    assert "don't meet the specifications of the schema" in done.stderr
+
+
+def test_the_chart_has_the_version_of_the_images_and_passes_helms_lint():
+    chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
+    assert chart["version"] == chart["appVersion"] == build.version()
+    helm("lint", "--strict", "--kube-version=1.36.0", CHART)
+
+
+@pytest.fixture
+def empty_cluster():
+    with controlplane.start() as running:
+        yield running
+
+
+def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
+    kubectl = empty_cluster.kubectl
+    where = (f"--kubeconfig={empty_cluster.kubeconfig}", f"--namespace={NAMESPACE}")
+    install = ("upgrade", "--install", "--force-conflicts", "bluetooth", CHART, *where)
+
+    def kept():
+        found = kubectl(
+            "get", "peripheral/a0-ab-51-33-b7-12", "secret/bond", "-n", NAMESPACE, "-ojson"
+        )
+        return [
+            (item["metadata"]["uid"], item["metadata"].get("deletionTimestamp"))
+            for item in json.loads(found)["items"]
+        ]
+
+    kubectl(*APPLY, "-f", str(CRDS), "-f", str(INSTALL))
+    kubectl("wait", "--for=condition=Established", "crd/peripherals.bluetooth.liken.sh")
+    kubectl("create", "secret", "generic", "bond", "-n", NAMESPACE)
+    pad = {"apiVersion": "bluetooth.liken.sh/v1alpha1", "kind": "Peripheral", "spec": {}}
+    kubectl(
+        "create", "-f", "-", stdin=json.dumps({**pad, "metadata": {"name": "a0-ab-51-33-b7-12"}})
+    )
+    before = kept()
+    # The API server refuses a request above the limit.
+    invalid = {"resources": {"relay": {"requests": {"memory": "1Gi"}}}}
+    steps = [
+        ((*install, "--take-ownership"), {}, True),
+        (install, {"prepareNode": True, "images": {"tag": "next"}}, True),
+        (("rollback", "bluetooth", *where), None, True),
+        ((*install, "--rollback-on-failure", "--cleanup-on-fail"), invalid, False),
+        (("uninstall", "bluetooth", *where), None, True),
+        ((*install, "--rollback-on-failure"), invalid, False),
+        (install, {}, True),
+        (install, {"crds": False}, True),
+        (("uninstall", "bluetooth", *where), None, True),
+    ]
+    for arguments, values, succeeds in steps:
+        done = helm(*arguments, values=values, check=succeeds)
+        assert succeeds or "less than or equal to memory limit" in done.stderr
+        assert kept() == before, arguments
+    assert kubectl("get", "daemonsets", "-n", NAMESPACE, "-oname") == ""

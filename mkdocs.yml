@@ -66,6 +66,7 @@ nav:
       - Metrics and a dashboard: docs/metrics.md
       - What to do about each alert: docs/alerts.md
       - Threat model: docs/threat-model.md
+      - Report a vulnerability: SECURITY.md
       - Kubernetes versions: docs/kubernetes-versions.md
       - Manifests: deploy/README.md
   - Reference:

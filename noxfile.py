@@ -339,10 +339,19 @@ def record_release(session: nox.Session) -> None:
     run(session, "python", "-m", "tools.compatibility", *session.posargs)
 
 
+@nox.session(default=False)
+def workflows(session: nox.Session) -> None:
+    """Check the files in .github with actionlint and zizmor."""
+    session.install("zizmor==1.32.0")
+    session.run("zizmor", "--offline", ".github")
+    run(session, "python", "-m", "tools.conda", "actionlint")
+
+
 @nox.session(venv_backend="none", default=False)
 def reference(session: nox.Session) -> None:
-    """Generate docs/reference from the CustomResourceDefinitions, and docs/controllers.md."""
+    """Generate docs/reference and schemas/ from the CRDs, and docs/controllers.md."""
     run(session, "python", "-m", "tools.reference")
+    run(session, "python", "-m", "tools.schemas")
     run(session, "python", "-m", "harness.bluetooth.controllers.page")
 
 

@@ -1,9 +1,14 @@
-"""Get programs from conda-forge, without installing them on the machine."""
+"""Get programs from conda-forge, without installing them on the machine.
+
+python -m tools.conda helm version      # runs one of PROGRAMS
+"""
 
 from __future__ import annotations
 
 import asyncio
+import os
 import shutil
+import sys
 from collections.abc import Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -11,6 +16,8 @@ from tempfile import TemporaryDirectory
 from tools import cache
 
 CHANNEL = "conda-forge"
+# Programs that need no other file of their packages.
+PROGRAMS = {"helm": "kubernetes-helm 4.*", "actionlint": "actionlint 1.*"}
 
 
 class CondaError(RuntimeError):
@@ -34,8 +41,9 @@ def unpack(specs: Sequence[str], work: Path) -> Path:
     return work / "usr/bin"
 
 
-def program(name: str, spec: str) -> Path:
-    """Return a program that needs no other file of its package; download it unless it is cached."""
+def program(name: str) -> Path:
+    """Return one of PROGRAMS; download it unless it is cached."""
+    spec = PROGRAMS[name]
 
     def download(folder: Path) -> None:
         with TemporaryDirectory(dir=folder) as work:
@@ -44,6 +52,5 @@ def program(name: str, spec: str) -> Path:
     return cache.entry(f"{name}-{cache.key(spec)}", download) / name
 
 
-def helm() -> Path:
-    """Return the program helm."""
-    return program("helm", "kubernetes-helm 4.*")
+if __name__ == "__main__":
+    os.execv(program(sys.argv[1]), sys.argv[1:])

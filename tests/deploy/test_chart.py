@@ -24,7 +24,7 @@ PAGE = (DEPLOY.parent / "docs/helm.md").read_text()
 
 
 def helm(*arguments, values=None, check=True):
-    command = [conda.helm(), *arguments, *(["--values=-"] if values is not None else [])]
+    command = [conda.program("helm"), *arguments, *(["--values=-"] if values is not None else [])]
     done = subprocess.run(command, input=json.dumps(values), capture_output=True, text=True)
     assert not (check and done.returncode), done.stderr
     return done

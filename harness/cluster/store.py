@@ -47,7 +47,7 @@ def _make(tree: Path, archives: Sequence[Path], folder: Path) -> None:
     content = folder / "content"
     root = content / FOLDER.removeprefix("/")
     root.mkdir(parents=True)
-    with _containerd(tree, root) as address:
+    with containerd(tree, root) as address:
         for archive in archives:
             _run(tree, "ctr", "-a", address, "-n", "k8s.io", "images", "import", "--local", archive)
     used = subprocess.run(["du", "-sm", content], capture_output=True, text=True, check=True)
@@ -57,7 +57,7 @@ def _make(tree: Path, archives: Sequence[Path], folder: Path) -> None:
 
 
 @contextlib.contextmanager
-def _containerd(tree: Path, root: Path) -> Iterator[str]:
+def containerd(tree: Path, root: Path) -> Iterator[str]:
     """Run a containerd that only stores images, and yield the address of its socket."""
     with tempfile.TemporaryDirectory(prefix="cluster-store-") as name:
         folder = Path(name)

@@ -39,7 +39,7 @@ def kubectl(monkeypatch: pytest.MonkeyPatch) -> Iterator[Kubectl]:
 
 
 def install(kubectl: Kubectl) -> None:
-    for command in commands("3. Label the nodes", "4. After"):
+    for command in commands("### With kubectl", "The last file"):
         kubectl(*command)
 
 

@@ -29,10 +29,3 @@ def test_the_objects_in_the_readme_are_accepted(deployed: ControlPlane, tmp_path
         "pairingrequest.bluetooth.liken.sh/pad",
     ]
     assert [line.split()[0] for line in created if line] == kinds
-
-
-def test_the_command_that_installs_the_operator_is_accepted(deployed: ControlPlane) -> None:
-    (paths,) = re.findall(r"^kubectl apply --server-side (.+)$", README.read_text(), re.MULTILINE)
-    absolute = paths.replace("deploy/", f"{README.parent}/deploy/").split()
-    lines = deployed.kubectl(*DRY_RUN, *absolute).splitlines()
-    assert any(line.startswith("deviceclass.resource.k8s.io/bluetooth-input") for line in lines)

@@ -16,6 +16,14 @@ for driver in hid-microsoft hid-nintendo hid-playstation hid-sony hid-wiimote jo
     fi
 done
 
+# Raspberry Pi OS blocks every radio that it does not know (rfkill.default_state=0). systemd restores this
+# setting at each boot, but a dongle that is plugged in later is blocked again.
+for switch in /sys/class/rfkill/*; do
+    if grep -qsx bluetooth "$switch/type"; then
+        echo 0 >"$switch/soft"
+    fi
+done
+
 # The node's own bluetoothd must not run, because two cannot share a radio. Disabling it is not enough: on a
 # Raspberry Pi the service bthelper@hci0 starts it at every boot.
 if command -v systemctl >/dev/null; then

@@ -143,14 +143,22 @@ def test_a_claim_whose_classes_were_all_changed_is_refused() -> None:
         with_class_requests(claim, {"pad": device_class(9)})
 
 
+def second_choice(*config: Any) -> dict[str, Any]:
+    obj = claim_object(ref(), config=config, request="a/remote")
+    options = [{"name": name, "deviceClassName": name} for name in ("pad", "remote")]
+    obj["spec"]["devices"]["requests"] = [{"name": "a", "firstAvailable": options}]
+    return obj
+
+
 @pytest.mark.parametrize(
     "obj",
     [
         claim_object(ref(), config=[opaque(1, source="FromClass")]),
+        second_choice(opaque(1, source="FromClass")),
         two_classes(opaque(1, DRIVER, "FromClass", "a")),
         two_classes(opaque(1)),
     ],
-    ids=["one class", "requests named", "no class block"],
+    ids=["one class", "one class chosen", "requests named", "no class block"],
 )
 def test_classes_are_read_only_if_parameters_are_ambiguous(obj: dict[str, Any]) -> None:
     assert ambiguous_classes(from_object(obj, DRIVER)) == frozenset()

@@ -173,8 +173,9 @@ class DeviceRequestAllocationResult:
     def tolerates(self, taint: DeviceTaint) -> bool:
         """Return whether the claim tolerates the taint.
 
-        A driver can call this in `prepare()`: eviction does not cover extended resources, nor API
-        servers that ignore taints. Against eviction, a toleration must name the effect.
+        A driver can call this in `prepare()`: eviction does not cover API servers that ignore
+        taints, nor extended resources before 1.37. Against eviction, a toleration must name the
+        effect.
         """
         return any(toleration.tolerates(taint) for toleration in self.tolerations)
 

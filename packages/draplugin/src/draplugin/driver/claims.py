@@ -78,11 +78,24 @@ def check(claim: Claim, uid: str, driver: str) -> None:
 def ambiguous_classes(claim: Claim) -> frozenset[str]:
     """Return the device classes that `with_class_requests` needs; often none.
 
-    They are needed if a claim with several classes has a block of a class without requests.
+    They are needed if a claim with several classes has a block of a class without requests. Since
+    1.37 a block for all requests names none either (kubernetes #139731); it has only one class.
     """
-    names = frozenset(claim.classes.values())
+    names = _used_classes(claim)
     unknown = any(c.source == "FromClass" and not c.requests for c in claim.configs)
     return names if unknown and len(names) > 1 else frozenset()
+
+
+def _used_classes(claim: Claim) -> frozenset[str]:
+    """The classes of the requests, without those of subrequests that the scheduler passed over."""
+    allocation = claim.resource_claim.status.allocation if claim.resource_claim else None
+    chosen = {result.request for result in allocation.devices.results} if allocation else set()
+    decided = {request.partition("/")[0] for request in chosen}
+    return frozenset(
+        name
+        for request, name in claim.classes.items()
+        if request in chosen or request.partition("/")[0] not in decided
+    )
 
 
 def with_class_requests(claim: Claim, classes: Mapping[str, Object]) -> Claim:
@@ -111,7 +124,7 @@ def _with_requests(
 def _changed_class(claim: Claim, classes: Mapping[str, DeviceClass]) -> str:
     unmatched = [
         name
-        for name in sorted(set(claim.classes.values()))
+        for name in sorted(_used_classes(claim))
         if name not in classes or not any(_contains(classes[name], c) for c in claim.configs)
     ]
     if len(unmatched) == 1:

@@ -43,7 +43,7 @@ PACKAGES: dict[str, tuple[str, ...]] = {
 }
 # Folder of a package -> the optional dependencies that its tests need.
 EXTRAS: dict[str, str] = {"draplugin": "[cel,metrics,testing]", "uinputrelay": "[rumble]"}
-# For packages/uinputrelay/hatch_build.py.
+# Makes packages/uinputrelay/hatch_build.py fail if it cannot compile.
 COMPILING = {"HATCH_BUILD_HOOK_ENABLE_CUSTOM": "true"}
 SHARED = ROOT / ".nox" / "shared"
 # pytest loads these plugins by name, so no code imports them.
@@ -322,12 +322,10 @@ def manifests(session: nox.Session) -> None:
 @nox.session(default=False)
 def release(session: nox.Session) -> None:
     """Check a release and print the commands that publish it; `-- --publish` runs them."""
-    session.install(*group("lint"), "pyyaml", "twine>=7,<8")
+    session.install(*group("lint"), "pyyaml", "twine>=7,<8", "auditwheel>=6,<7", "patchelf")
     run(session, "pytest", "-q", "-m", UNIT, "tests/repository", "tests/deploy", "tools")
     dist = Path(session.virtualenv.location) / "release"
-    for name in PACKAGES:
-        build = ("uv", "build", "--quiet", "--out-dir", str(dist), f"packages/{name}")
-        session.run(*build, external=True)
+    session.run("python", "-m", "tools.distributions", str(dist))
     session.run("twine", "check", "--strict", f"{dist}/*")
     folders = ("--archives", str(CACHE / "images"), "--dist", str(dist))
     session.run("python", "-m", "tools.release", *folders, *session.posargs)

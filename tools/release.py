@@ -80,8 +80,7 @@ def commands(archives: Path, dist: Path) -> Iterator[Command]:
         yield "git", "commit", "--all", "--message", f"Release {title}"
     for package, version in new.items():
         yield "git", "tag", f"{package}-{version}"
-    for package in versions():
-        yield "uv", "build", "--quiet", "--out-dir", str(dist), f"packages/{package}"
+    yield "python", "-m", "tools.distributions", str(dist)
     for architecture in MACHINES:
         yield "nox", "-s", "images", "--", "--platform", f"linux/{architecture}"
     yield "nox", "-s", "image-tests", "sbom"

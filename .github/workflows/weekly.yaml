@@ -41,6 +41,7 @@ jobs:
           - long settings
           - long programs
           - long feedback
+          - long installs
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:

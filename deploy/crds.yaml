@@ -335,7 +335,8 @@ spec:
                 default: 86400
                 description: The number of seconds after which a PairingRequest that
                   is Paired, Expired or Failed is deleted. The default is 86400 (one
-                  day). The Peripheral is not deleted.
+                  day). The Peripheral is not deleted. A request that Argo CD, Flux,
+                  Helm or k3s manages stays, because they would create it again.
                 format: int32
                 maximum: 2147483647
                 minimum: 0

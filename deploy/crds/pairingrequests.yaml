@@ -149,6 +149,8 @@ spec:
                   description: >-
                     The number of seconds after which a PairingRequest that is Paired, Expired or
                     Failed is deleted. The default is 86400 (one day). The Peripheral is not deleted.
+                    A request that Argo CD, Flux, Helm or k3s manages stays, because they would create
+                    it again.
             status:
               type: object
               description: The observed state of the request. Only the operator writes it.

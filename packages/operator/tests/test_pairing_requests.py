@@ -794,6 +794,21 @@ def test_a_finished_request_is_deleted_after_its_time_and_not_before(build: Any)
     ]
 
 
+@pytest.mark.parametrize(
+    ("member", "mark"),
+    [
+        ("annotations", "argocd.argoproj.io/tracking-id"),
+        ("labels", "kustomize.toolkit.fluxcd.io/name"),
+        ("annotations", "meta.helm.sh/release-name"),
+        ("annotations", "objectset.rio.cattle.io/id"),
+    ],
+)
+def test_a_finished_request_stays_if_a_tool_would_create_it_again(build, member, mark):
+    due = build.request_object(phase="Paired", finishedAt="2027-01-15T07:59:00Z")
+    due["metadata"][member] = {mark: "pads"}
+    assert list(pairing_requests(world_with(build, due))) == []
+
+
 def test_an_unchanged_status_is_not_written_again(build: Any) -> None:
     request = open_request(build)
     status = status_of(world_with(build, request, window={"seen": (SEEN,)}))

@@ -25,6 +25,14 @@ KEEP_ANNOTATIONS = {
     "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
     "kustomize.toolkit.fluxcd.io/prune": "disabled",
 }
+# The labels and annotations with which Argo CD, Flux, Helm, and k3s or Fleet mark their objects.
+SYNC_MARKS = (
+    "argocd.argoproj.io/tracking-id",
+    "argocd.argoproj.io/instance",
+    "kustomize.toolkit.fluxcd.io/name",
+    "meta.helm.sh/release-name",
+    "objectset.rio.cattle.io/id",
+)
 
 ADAPTER_LABEL = f"{GROUP}/adapter"
 # On a bond Secret: the namespace and the UID of the PairingRequest for which the bond was made.

@@ -60,6 +60,12 @@ class Metadata:
         """Whether the object was deleted; it exists until its last finalizer is removed."""
         return bool(self.deleted_at)
 
+    @property
+    def is_synced(self) -> bool:
+        """Whether a GitOps tool would create the object again after its deletion."""
+        marks = {*(self.labels or ()), *(self.annotations or ())}
+        return not marks.isdisjoint(names.SYNC_MARKS)
+
     def label(self, name: str) -> str:
         """The value of a label, empty if the object does not have it."""
         return (self.labels or {}).get(name, "")

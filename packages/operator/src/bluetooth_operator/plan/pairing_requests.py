@@ -117,6 +117,9 @@ def is_revoked(world: World, request: PairingRequest) -> bool:
 
 
 def _delete_at(request: PairingRequest) -> float | None:
+    # Created again, it would open a window with an approved address, and could replace that bond.
+    if request.metadata.is_synced:
+        return None
     finished_at = seconds(request.status.finished_at)
     return None if finished_at is None else finished_at + request.spec.ttl_seconds_after_finished
 

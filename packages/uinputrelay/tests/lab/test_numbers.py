@@ -195,7 +195,7 @@ def test_an_additional_node_that_appears_first_replaces_nothing(bench: Bench, pl
 
 def test_a_node_that_returns_is_no_longer_replaced(bench: Bench, plug: Plug) -> None:
     bench.apply(FIRST)
-    other_mode = plug(gamepad("Test Pad in another mode"))
+    other_mode = plug(gamepad("Pad in another mode"))
     bench.until(lambda _: bench.nodes()[0].replaced, "the replacement")
     other_mode.unplug()
     plug(PAD)

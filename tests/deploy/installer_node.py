@@ -106,10 +106,15 @@ class InstallerNode:
         lines = (self.folder / "calls").read_text().splitlines()
         return [line for line in lines if line.startswith(start)]
 
-    def pinned(self) -> set[str]:
+    def images(self) -> dict[str, list[str]]:
+        """The type, digest, size, platform and labels of each image, by its name."""
         listing = [*self.ctr, "-n", "k8s.io", "images", "list"]
-        lines = subprocess.check_output(listing, text=True).splitlines()
-        return {line.split()[0] for line in lines if "io.cri-containerd.pinned=pinned" in line}
+        rows = map(str.split, subprocess.check_output(listing, text=True).splitlines())
+        return {name: rest for name, *rest in rows}
+
+    def pinned(self) -> set[str]:
+        label = "io.cri-containerd.pinned=pinned"
+        return {name for name, row in self.images().items() if label in row[-1]}
 
     def running(self) -> set[str]:
         """The images in the DaemonSets."""

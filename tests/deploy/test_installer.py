@@ -136,8 +136,10 @@ def test_a_cluster_is_installed_once_its_other_nodes_have_the_images(node):
 
 def test_an_installation_from_other_manifests_is_replaced_only_on_request(node):
     node.succeed("./install")
+    installed, images = node.running(), node.images()
     node.kubectl(*APPLY)
     plain = node.running()
+    assert {images[name][1] for name in plain} == {images[name][1] for name in installed}
     assert "installed in another way" in node.run("./install").stderr
     assert node.running() == plain
     node.succeed("./install --replace")

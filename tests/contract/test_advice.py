@@ -43,7 +43,7 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
     radio = gamepad.adapter.replace("-", ":").upper()
     values = {
         **dict.fromkeys(("namespace", "facts.namespace"), NAMESPACE),
-        "device.dashes": gamepad.name,
+        **dict.fromkeys(("device.dashes", "allocation.device"), gamepad.name),
         "devices[0].adapter_address": radio,
         "devices[0].address": gamepad.address,
         "radio.address.dashes": gamepad.adapter,

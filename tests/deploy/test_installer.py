@@ -1,4 +1,4 @@
-"""`./install` with a real API server and containerd. installer_node.py says what is not real."""
+"""`./install` with a real API server and containerd. harness.scenario.installer says what is not real."""
 
 from __future__ import annotations
 
@@ -11,10 +11,9 @@ import pytest
 
 from harness.cluster import controlplane, store
 from harness.cluster.kubectl import Kubectl
+from harness.scenario.installer import BOOT_ID, NAME, ROOT, InstallerNode
 from harness.vm import root
 from tools.manifests import CRDS, INSTALL, INSTALL_PAGE
-
-from .installer_node import BOOT_ID, NAME, ROOT, InstallerNode
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 

@@ -85,6 +85,15 @@ def test_changed_source_replaces_the_pods_and_the_earlier_images_stay_for_a_roll
     assert node.pinned() == first | node.running()
 
 
+def test_a_tag_that_a_user_has_set_for_kustomize_keeps_its_image(node):
+    node.succeed("./install node --tag mine")
+    before = {name: node.images()[name][1] for name in node.pinned()}
+    node.succeed("sed -i 's/newTag: .*/newTag: mine/' deploy/components/images/kustomization.yaml")
+    node.succeed("./install node")
+    assert len(before) == 3
+    assert {name: node.images()[name][1] for name in before} == before
+
+
 def register(**info: str) -> Callable[[InstallerNode], object]:
     return lambda node: node.register(NAME, **{"bootID": BOOT_ID} | info)
 

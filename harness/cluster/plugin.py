@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from harness.cluster import build, images, node, store
+from harness.cluster import build, images, node, older, store
 from harness.cluster.api import Api
 from harness.cluster.kubectl import Kubectl
 from harness.cluster.node import Folders, Node
@@ -35,6 +35,7 @@ _TIMEOUTS = {"api": 300, "cluster": 600}
 # Variable with the tag or commit that the fixture `earlier_release` has instead of the newest release.
 EARLIER_RELEASE = "EARLIER_RELEASE"
 EARLIER_FOLDER = Path("/run/k8s/earlier")
+_WITHOUT_TAINTS = {"DRADeviceTaints": False, "DRADeviceTaintRules": False}
 _POLL = 0.05
 _ACCOUNT_TIMEOUT = 60.0
 _RUNNING = pytest.StashKey["ControlPlane"]()
@@ -71,11 +72,22 @@ def prepare_guest(
     return GuestPreparation({"CLUSTER_LOGS": f"{results}/node"}, folders, (disk,))
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Add the options that choose another cluster for the fixtures of this plugin."""
+    parser.addoption("--kubernetes", choices=older.RELEASES, help="use this older release")
+    parser.addoption("--without-device-taints", action="store_true", help="switch their gate off")
+
+
+def _binaries(config: pytest.Config) -> Path:
+    release = config.getoption("kubernetes")
+    return older.binaries(release) if release else build.binaries()
+
+
 def pytest_collection_finish(session: pytest.Session) -> None:
     """Get Kubernetes before the first test, whose timeout is too short for compiling it."""
     needed = any(item.get_closest_marker(name) for item in session.items for name in _TIMEOUTS)
     if needed and not IN_GUEST and not session.config.getoption("collectonly"):
-        build.binaries()
+        _binaries(session.config)
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -100,7 +112,8 @@ def shared_control_plane(config: pytest.Config) -> ControlPlane:
     from harness.cluster import controlplane
 
     if _RUNNING not in config.stash:
-        config.stash[_RUNNING] = controlplane.start()
+        gates = _WITHOUT_TAINTS if config.getoption("without_device_taints") else {}
+        config.stash[_RUNNING] = controlplane.start(binaries=_binaries(config), feature_gates=gates)
         config.add_cleanup(config.stash[_RUNNING].stop)
     return config.stash[_RUNNING]
 
@@ -169,11 +182,11 @@ def api(request: pytest.FixtureRequest) -> Iterator[Path]:
 
 
 @pytest.fixture
-def kubectl(api: Path) -> Kubectl:
+def kubectl(api: Path, pytestconfig: pytest.Config) -> Kubectl:
     """kubectl with admin rights, on the host or in the guest."""
     if IN_GUEST:
         return Kubectl(Folders.from_environment().binaries / "kubectl", api)
-    return Kubectl(build.binaries() / "kubectl", api)
+    return Kubectl(_binaries(pytestconfig) / "kubectl", api)
 
 
 @pytest.fixture

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
+import re
+
 import pytest
 import pytest_asyncio
 import yaml
@@ -27,6 +30,13 @@ pytestmark = [
 def claim() -> Object:
     """The claim that the plugin has printed at the last pairing."""
     return {}
+
+
+@pytest.fixture(scope="module")
+def has_taints(node_in_guest) -> bool:
+    """Whether the API server keeps the taints of devices; the shards of other clusters differ."""
+    metrics = node_in_guest.kubectl("get", "--raw", "/metrics")
+    return not re.search(r'name="DRADeviceTaints".*\} 0$', metrics, re.MULTILINE)
 
 
 @pytest_asyncio.fixture(loop_scope="module")
@@ -59,12 +69,23 @@ async def test_the_pod_reads_each_press_exactly_once_even_if_it_is_short(player:
 
 
 async def test_a_gamepad_that_sleeps_has_a_taint_and_its_button_is_released(
-    player: Scenario,
+    player: Scenario, has_taints: bool
 ) -> None:
     async with button_down(player, disconnects=True):
         device = await player.sleep()
-    assert taints(device) == {(f"{DOMAIN}/disconnected", "NoExecute")}
+    assert taints(device) == ({(f"{DOMAIN}/disconnected", "NoExecute")} if has_taints else set())
     await player.wake()
+
+
+@pytest.mark.long("without-taints")
+async def test_a_pod_starts_while_its_gamepad_sleeps_and_reads_it_later(
+    player, stage, claim
+) -> None:
+    await stage.without_pods()
+    await player.sleep()
+    await stage.playing(player, claim, player.pod_manifest(claim=claim["metadata"]["name"]))
+    await player.wake()
+    await player.press()
 
 
 async def test_a_gamepad_that_returns_under_other_event_numbers_changes_nothing_for_the_pod(
@@ -91,9 +112,13 @@ async def test_the_pod_plays_on_while_the_operator_is_killed(
 
 
 async def test_unpairing_evicts_the_pod_and_deletes_the_keys_and_the_device(
-    player: Scenario, plugin: Plugin
+    player: Scenario, plugin: Plugin, has_taints: bool
 ) -> None:
-    await plugin.unpair(player)
+    unpairing = asyncio.create_task(plugin.unpair(player))
+    if not has_taints:  # the user has to delete the pod
+        await player.controller.wait_connected(False)
+        await player.api.delete(PODS, "player", player.namespace)
+    await unpairing
     await player.wait_until_gone("the pod is evicted", PODS, "player", player.namespace)
     await player.wait_until_gone("the Peripheral is gone", PERIPHERALS, player.name)
     secret = f"bluetooth-bond-{player.name}"

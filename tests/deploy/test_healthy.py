@@ -48,6 +48,14 @@ def test_a_program_with_a_problem_is_alive_and_the_probe_prints_the_problem(
     assert probe("ready") == (1, "The radio is missing.")
 
 
+def test_a_probe_that_waits_ends_when_its_command_succeeds_or_prints_the_last_output(
+    probe: Probe, tmp_path: Path
+) -> None:
+    second_time = f"[ -e {tmp_path}/tried ] || {{ : >{tmp_path}/tried; exit 1; }}"
+    assert probe("within", "600", "sh", "-c", second_time) == (0, "")
+    assert probe("within", "0", "sh", "-c", "echo No bus. >&2; exit 3") == (1, "No bus.")
+
+
 def test_a_program_that_hangs_is_not_alive(probe: Probe, tmp_path: Path) -> None:
     Health(tmp_path).report()
     uptime = int((tmp_path / "alive").read_text())

@@ -16,7 +16,7 @@ from tools.images.container import Container
 # The first test builds the images.
 pytestmark = [pytest.mark.images, pytest.mark.timeout(3600)]
 
-LARGEST_TOTAL = 80  # MB, compressed
+LARGEST_TOTAL = 58  # MB, compressed
 # Image -> command -> what its output contains.
 COMMANDS = {
     "bluetooth-operator": {
@@ -34,6 +34,9 @@ COMMANDS = {
         "dbus-daemon --version": "^D-Bus Message Bus Daemon",
         "xdg-dbus-proxy --version": "^xdg-dbus-proxy",
         "btmon --version": r"^5\.",
+        "bash --version": "^GNU bash",
+        "setpriv --version": "util-linux",
+        "mount --version": "util-linux",
     },
 }
 # Words in the names of the files that run whole operators, which takes most of the time.
@@ -126,10 +129,20 @@ def test_settings_of_the_building_machine_are_not_in_the_image(image: Container)
     assert "Dir::Etc::SourceList" not in "".join(settings)
 
 
+def test_every_library_that_a_file_needs_is_in_the_image(image: Container) -> None:
+    [loader] = image.root.glob("usr/lib/*/ld-linux*")
+    files = [path for top in ("usr", "opt") for path in (image.root / top).rglob("*")]
+    regular = (path for path in files if path.is_file() and not path.is_symlink())
+    compiled = [path for path in regular if b"libc.so.6" in path.read_bytes()]
+    loader, *compiled = (f"/{path.relative_to(image.root)}" for path in (loader, *compiled))
+    script = f'for file; do {loader} --list "$file" 2>&1 | grep "cannot open shared"; done; :'
+    assert len(compiled) > 30
+    assert image.run("sh", "-c", script, "sh", *compiled) == ""
+
+
 def test_every_package_has_its_licence(image: Container) -> None:
-    status = (image.root / "var/lib/dpkg/status").read_text()
-    extra = (image.root / "var/lib/dpkg/status.d").glob("*")
-    names = re.findall(r"^Package: (.+)", status, re.MULTILINE) + [path.name for path in extra]
+    names = [path.name for path in image.root.glob("var/lib/dpkg/status.d/*")]
+    assert {"base-files", "dash", "libc6"} <= set(names)
     documents = image.root / "usr/share/doc"
     assert not [name for name in names if not (documents / name / "copyright").exists()]
     [*wheels] = importlib.metadata.distributions(path=[str(image.site_packages)])

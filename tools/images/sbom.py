@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from tools.images import build, container
+from tools.images.buildah import NATIVE
 from tools.images.container import Container
 
 # The field of machine-readable copyright files, which begin with their format.
@@ -21,13 +22,13 @@ _LICENCE = re.compile(r"^License: *(\S.*)", re.MULTILINE)
 _COMMON_LICENCE = re.compile(r"/usr/share/common-licenses/([\w.+-]*\w)")
 
 
-def write(name: str) -> Path:
+def write(name: str, architecture: str = NATIVE) -> Path:
     """Write the list of an image; returns its path.
 
     The same image gives the same bytes.
     """
-    result = build.copy_for_users(name).with_suffix(".cdx.json")
-    with container.create(name) as created:
+    result = build.copy_for_users(name, architecture).with_suffix(".cdx.json")
+    with container.create(name, architecture) as created:
         document = _debian_packages(created)
         document["components"] += wheels(created.site_packages)
     text = json.dumps(document, indent=1, sort_keys=True)
@@ -82,10 +83,9 @@ def debian_licences(package: str, text: str) -> list[dict[str, Any]]:
 def _collect(root: Path, folder: Path) -> None:
     """Write what debsbom reads: one list of all packages, and their copyright files.
 
-    In an image with single files of packages, status.d has the entries of these packages.
+    The images have single files of packages, and status.d has the entries of these packages.
     """
-    dpkg = root / "var/lib/dpkg"
-    entries = [dpkg / "status", *sorted((dpkg / "status.d").glob("*"))]
+    entries = sorted(root.glob("var/lib/dpkg/status.d/*"))
     status = folder / "var/lib/dpkg/status"
     status.parent.mkdir(parents=True)
     status.write_text("\n\n".join(entry.read_text().strip() for entry in entries) + "\n")

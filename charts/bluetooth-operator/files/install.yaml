@@ -417,16 +417,22 @@ spec:
             - healthy
             - alive
             - "180"
-          failureThreshold: 3
-          periodSeconds: 60
+          failureThreshold: 2
+          initialDelaySeconds: 60
+          periodSeconds: 120
           timeoutSeconds: 10
         name: operator
         readinessProbe:
           exec:
             command:
             - healthy
+            - within
+            - "60"
+            - healthy
             - ready
-          timeoutSeconds: 10
+          failureThreshold: 1
+          periodSeconds: 60
+          timeoutSeconds: 90
         resources:
           limits:
             memory: 128Mi
@@ -444,15 +450,6 @@ spec:
           runAsUser: 0
           seccompProfile:
             type: RuntimeDefault
-        startupProbe:
-          exec:
-            command:
-            - healthy
-            - alive
-            - "180"
-          failureThreshold: 18
-          periodSeconds: 10
-          timeoutSeconds: 10
         volumeMounts:
         - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
           name: token
@@ -482,10 +479,12 @@ spec:
             command:
             - sh
             - -c
-            - '[ ! -e /run/dbus/system_bus_socket ] || exec dbus-send --bus=unix:path=/var/run/bluetooth.liken.sh/dbus/system_bus_socket
-              --print-reply --reply-timeout=5000 --dest=org.freedesktop.DBus / org.freedesktop.DBus.GetId'
-          periodSeconds: 30
-          timeoutSeconds: 10
+            - '[ ! -e /run/dbus/system_bus_socket ] || exec healthy within 60 dbus-send
+              --bus=unix:path=/var/run/bluetooth.liken.sh/dbus/system_bus_socket --print-reply
+              --reply-timeout=5000 --dest=org.freedesktop.DBus / org.freedesktop.DBus.GetId'
+          failureThreshold: 1
+          periodSeconds: 120
+          timeoutSeconds: 90
         resources:
           limits:
             memory: 32Mi
@@ -523,15 +522,18 @@ spec:
             command:
             - sh
             - -c
-            - '[ ! -e /var/lib/bluetooth/restored ] || exec dbus-send --system --print-reply
-              --reply-timeout=5000 --dest=org.bluez / org.freedesktop.DBus.Peer.Ping'
-          failureThreshold: 3
-          periodSeconds: 60
-          timeoutSeconds: 10
+            - '[ ! -e /var/lib/bluetooth/restored ] || exec healthy within 60 dbus-send
+              --system --print-reply --reply-timeout=5000 --dest=org.bluez / org.freedesktop.DBus.Peer.Ping'
+          failureThreshold: 2
+          periodSeconds: 120
+          timeoutSeconds: 90
         name: bluetoothd
         readinessProbe:
           exec:
             command:
+            - healthy
+            - within
+            - "60"
             - dbus-send
             - --system
             - --print-reply
@@ -539,8 +541,9 @@ spec:
             - --dest=org.bluez
             - /
             - org.freedesktop.DBus.Peer.Ping
-          periodSeconds: 30
-          timeoutSeconds: 10
+          failureThreshold: 1
+          periodSeconds: 60
+          timeoutSeconds: 90
         resources:
           limits:
             memory: 64Mi
@@ -669,17 +672,22 @@ spec:
             - healthy
             - alive
             - "180"
-          failureThreshold: 3
-          periodSeconds: 60
+          failureThreshold: 2
+          initialDelaySeconds: 60
+          periodSeconds: 120
           timeoutSeconds: 10
         name: relay
         readinessProbe:
           exec:
             command:
             - healthy
+            - within
+            - "60"
+            - healthy
             - ready
-          periodSeconds: 30
-          timeoutSeconds: 10
+          failureThreshold: 1
+          periodSeconds: 60
+          timeoutSeconds: 90
         resources:
           limits:
             memory: 64Mi
@@ -691,15 +699,6 @@ spec:
           readOnlyRootFilesystem: true
           runAsGroup: 0
           runAsUser: 0
-        startupProbe:
-          exec:
-            command:
-            - healthy
-            - alive
-            - "180"
-          failureThreshold: 18
-          periodSeconds: 10
-          timeoutSeconds: 10
         volumeMounts:
         - mountPath: /dev
           name: dev

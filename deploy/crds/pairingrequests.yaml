@@ -150,7 +150,7 @@ spec:
                     The number of seconds after which a PairingRequest that is Paired, Expired or
                     Failed is deleted. The default is 86400 (one day). The Peripheral is not deleted.
                     A request that Argo CD, Flux, Helm or k3s manages stays, because they would create
-                    it again.
+                    it again. With the default time, so does one whose manifest has the device.
             status:
               type: object
               description: The observed state of the request. Only the operator writes it.

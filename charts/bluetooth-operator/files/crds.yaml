@@ -336,7 +336,8 @@ spec:
                 description: The number of seconds after which a PairingRequest that
                   is Paired, Expired or Failed is deleted. The default is 86400 (one
                   day). The Peripheral is not deleted. A request that Argo CD, Flux,
-                  Helm or k3s manages stays, because they would create it again.
+                  Helm or k3s manages stays, because they would create it again. With
+                  the default time, so does one whose manifest has the device.
                 format: int32
                 maximum: 2147483647
                 minimum: 0

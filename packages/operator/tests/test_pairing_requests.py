@@ -809,6 +809,26 @@ def test_a_finished_request_stays_if_a_tool_would_create_it_again(build, member,
     assert list(pairing_requests(world_with(build, due))) == []
 
 
+@pytest.mark.parametrize(
+    ("device", "generation", "applied", "ttl", "stays"),
+    [
+        pytest.param("A0:AB:51:33:B7:12", 1, "", 86400, True, id="created with the address"),
+        pytest.param("A0:AB:51:33:B7:12", 2, '{"device":"A"}', 86400, True, id="address applied"),
+        pytest.param("A0:AB:51:33:B7:12", 2, '{"spec":{}}', 86400, False, id="address patched"),
+        pytest.param("A0:AB:51:33:B7:12", 1, "", 60, False, id="with its own time"),
+        pytest.param("", 1, '{"spec":{}}', 86400, False, id="without an address"),
+    ],
+)
+def test_a_finished_request_stays_if_its_manifest_has_the_address(
+    build, device, generation, applied, ttl, stays
+):
+    old = build.request_object(device, phase="Expired", finishedAt="2027-01-01T00:00:00Z")
+    annotations = {"kubectl.kubernetes.io/last-applied-configuration": applied}
+    old["metadata"] |= {"generation": generation, "annotations": annotations}
+    old["spec"]["ttlSecondsAfterFinished"] = ttl
+    assert (list(pairing_requests(world_with(build, old))) == []) is stays
+
+
 def test_an_unchanged_status_is_not_written_again(build: Any) -> None:
     request = open_request(build)
     status = status_of(world_with(build, request, window={"seen": (SEEN,)}))

@@ -12,6 +12,7 @@ from .form import RawObject, renamed, section, status_of
 from .metadata import Metadata, parse_address, parse_metadata
 
 Phase = Literal["Pending", "Open", "Paired", "Expired", "Failed"]
+DEFAULT_TTL = 86400  # seconds
 FINISHED: tuple[Phase, ...] = ("Paired", "Expired", "Failed")
 
 
@@ -26,7 +27,7 @@ class PairingRequestSpec:
     device: str = ""
     confirm: str = ""
     window_seconds: int = renamed("windowSeconds", 180)
-    ttl_seconds_after_finished: int = renamed("ttlSecondsAfterFinished", 86400)
+    ttl_seconds_after_finished: int = renamed("ttlSecondsAfterFinished", DEFAULT_TTL)
 
     def __post_init__(self) -> None:
         if not 15 <= self.window_seconds <= 900:

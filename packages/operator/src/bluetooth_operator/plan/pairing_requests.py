@@ -15,7 +15,13 @@ from ..bonds.ownership import paired_device
 from ..bonds.standing import open_requests
 from ..kinds.conditions import condition, rfc3339, seconds, settle
 from ..kinds.metadata import parse_address
-from ..kinds.pairing_request import ListedDevice, PairingRequest, PairingRequestStatus, Phase
+from ..kinds.pairing_request import (
+    DEFAULT_TTL,
+    ListedDevice,
+    PairingRequest,
+    PairingRequestStatus,
+    Phase,
+)
 from ..kinds.reasons import Reason
 from ..kinds.resources import PAIRINGREQUESTS
 from ..world import PairingFailure, World
@@ -35,6 +41,7 @@ SILENT_AFTER = 30.0  # seconds
 # The word for a signal -> the least dBm. It is strong in the same room.
 SIGNALS = {"strong": -60, "medium": -75, "weak": -128}
 UNKNOWN_RSSI = 127  # Core specification, vol. 4 part E 7.7.65.2
+_LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 _TRY_AGAIN = "Hold its pairing buttons again. If it was paired with another host, remove it there."
 _SET_PIN = "Set spec.confirm to its PIN, and hold its pairing buttons again."
 _PAIR_AGAIN = "Put the device into pairing mode, and create another PairingRequest."
@@ -116,9 +123,20 @@ def is_revoked(world: World, request: PairingRequest) -> bool:
     )
 
 
+def _would_return(request: PairingRequest) -> bool:
+    """Whether a tool may create the request again, whose new window could then replace a bond.
+
+    Any tool may apply a manifest again. One that has the address is kept unless it sets its own
+    time.
+    """
+    metadata, spec = request.metadata, request.spec
+    applied = (metadata.annotations or {}).get(_LAST_APPLIED, "")
+    has_address = '"device":' in applied or (bool(spec.device) and metadata.generation == 1)
+    return metadata.is_synced or (has_address and spec.ttl_seconds_after_finished == DEFAULT_TTL)
+
+
 def _delete_at(request: PairingRequest) -> float | None:
-    # Created again, it would open a window with an approved address, and could replace that bond.
-    if request.metadata.is_synced:
+    if _would_return(request):
         return None
     finished_at = seconds(request.status.finished_at)
     return None if finished_at is None else finished_at + request.spec.ttl_seconds_after_finished

@@ -2,6 +2,7 @@
 # links as on GitHub.
 site_name: bluetooth.liken.sh
 site_description: Pair a Bluetooth controller with kubectl, and give it to exactly one pod
+site_url: !ENV [MANUAL_URL, ""]
 copyright: MIT License
 # A copy of the pages, which tools/manual.py makes.
 docs_dir: !ENV MANUAL_SOURCE

@@ -49,6 +49,7 @@ SHARED = ROOT / ".nox" / "shared"
 # pytest loads these plugins by name, so no code imports them.
 DEPTRY_IGNORES = "DEP002=pytest-asyncio|pytest-timeout"
 UNIT = "not lab and not api and not cluster and not vm and not oracles and not images and not long"
+SBOM_TOOLS = ("debsbom[cdx]==0.10.2", "cyclonedx-python-lib[json-validation]>=11,<12")
 SLOWEST = ("--durations=20", "--durations-min=5")
 
 
@@ -271,7 +272,7 @@ def images(session: nox.Session) -> None:
 @nox.session(default=False)
 def sbom(session: nox.Session) -> None:
     """List the packages in each image as CycloneDX, in a file beside its archive."""
-    session.install("debsbom[cdx]==0.10.2", "cyclonedx-python-lib[json-validation]>=11,<12")
+    session.install(*SBOM_TOOLS)
     session.run("python", "-m", "tools.images.sbom")
 
 
@@ -319,16 +320,24 @@ def manifests(session: nox.Session) -> None:
     run(session, "python", "-m", "tools.render_manifests")
 
 
-@nox.session(default=False)
+@nox.session(venv_backend="none", default=False)
 def release(session: nox.Session) -> None:
-    """Check a release and print the commands that publish it; `-- --publish` runs them."""
-    session.install(*group("lint"), "pyyaml", "twine>=7,<8", "auditwheel>=6,<7", "patchelf")
+    """Check a release and print the commands that push its tags; `-- --publish` runs them."""
     run(session, "pytest", "-q", "-m", UNIT, "tests/repository", "tests/deploy", "tools")
-    dist = Path(session.virtualenv.location) / "release"
-    session.run("python", "-m", "tools.distributions", str(dist))
-    session.run("twine", "check", "--strict", f"{dist}/*")
-    folders = ("--archives", str(CACHE / "images"), "--dist", str(dist))
-    session.run("python", "-m", "tools.release", *folders, *session.posargs)
+    run(session, "python", "-m", "tools.release", *session.posargs)
+
+
+@nox.session(default=False)
+def package(session: nox.Session) -> None:
+    """Build everything that a tag releases into dist/: `-- operator-0.2.0`."""
+    session.install(*SBOM_TOOLS, *group("docs"), *group("publish"), "py-rattler", "pyyaml")
+    session.run("python", "-m", "tools.publishing", "package", *session.posargs)
+
+
+@nox.session(venv_backend="none", default=False)
+def publish(session: nox.Session) -> None:
+    """Upload what the session `package` has built: `-- operator-0.2.0`."""
+    run(session, "python", "-m", "tools.publishing", "publish", *session.posargs)
 
 
 @nox.session(name="record-release", venv_backend="none", default=False)
@@ -370,3 +379,5 @@ def bench(session: nox.Session) -> None:
         run(session, "python", "-m", "harness.vm", "run", "--", *command, LAB_ACCEL="icount")
     run(session, "python", "packages/operator/benchmarks/memory.py")
     run(session, "python", "packages/operator/benchmarks/fleet.py")
+    run(session, "python", "-m", "tools.images", "--sizes")
+    run(session, "python", "-m", "tools.images.probes")

@@ -1,4 +1,4 @@
-"""Print the commands that publish the packages and images, or run them with --publish.
+"""Print the commands that tag the new versions and push the tags, or run them with --publish.
 
 docs/release.md describes a release. `./dev nox -s release` runs this program after its checks.
 """
@@ -16,7 +16,7 @@ from pathlib import Path
 import yaml
 
 from tools import program
-from tools.images.buildah import MACHINES, NATIVE
+from tools.publishing.locations import Locations
 
 ROOT = Path(__file__).parents[1]
 # The names, registries and tags of the images, which all manifests use.
@@ -42,7 +42,7 @@ def versions() -> dict[str, str]:
 
 
 def images() -> dict[str, str]:
-    """Return the reference under which each image is published, by the name of the image."""
+    """Return the reference of each image in the manifests, by the name of the image."""
     content = yaml.safe_load(IMAGES.read_text())
     return {image["name"]: f"{image['newName']}:{image['newTag']}" for image in content["images"]}
 
@@ -59,18 +59,14 @@ def problems() -> Iterator[str]:
     operator = versions()["operator"]
     if not (ROOT / "tests/releases" / operator).is_dir():
         yield f'Version {operator} is not recorded. Run "./dev nox -s record-release".'
-    for name, reference in images().items():
-        if "/" not in reference:
-            yield f"The image {name} has no registry. Set newName in {IMAGES.relative_to(ROOT)}."
+    yield from Locations.read().problems()
+    for reference in images().values():
         if not reference.endswith(f":{operator}"):
             yield f"The image {reference} must have the version of the operator, {operator}."
 
 
-def commands(archives: Path, dist: Path) -> Iterator[Command]:
-    """Yield the commands of a release in order. Each can be repeated after a failure.
-
-    archives: the folder to which `nox -s images` writes. dist: a folder for the wheels.
-    """
+def commands() -> Iterator[Command]:
+    """Yield the commands of a release in order. Each can be repeated after a failure."""
     tags = git("tag").split()
     new = {name: number for name, number in versions().items() if f"{name}-{number}" not in tags}
     for package, version in new.items():
@@ -80,37 +76,22 @@ def commands(archives: Path, dist: Path) -> Iterator[Command]:
         yield "git", "commit", "--all", "--message", f"Release {title}"
     for package, version in new.items():
         yield "git", "tag", f"{package}-{version}"
-    yield "python", "-m", "tools.distributions", str(dist)
-    for architecture in MACHINES:
-        yield "nox", "-s", "images", "--", "--platform", f"linux/{architecture}"
-    yield "nox", "-s", "image-tests", "sbom"
-    yield "twine", "upload", "--skip-existing", f"{dist}/*"
-    folders = [archives if name == NATIVE else archives / name for name in MACHINES]
-    for name, reference in images().items():
-        files = [f"oci-archive:{folder / name}.tar" for folder in folders]
-        yield "buildah", "manifest", "create", "--amend", reference, *files
-        yield "buildah", "manifest", "push", "--all", "--rm", reference, f"docker://{reference}"
-    yield (
-        "git",
-        "push",
-        "origin",
-        "HEAD",
-        *(f"{name}-{number}" for name, number in versions().items()),
-    )
+    yield "git", "push", "origin", "HEAD"
+    # GitHub starts no workflow for a push of more than three tags.
+    for package, version in versions().items():
+        yield "git", "push", "origin", f"{package}-{version}"
 
 
 def main() -> int:
     """Return the exit status: 1 if something has to be changed before the release."""
     parser = argparse.ArgumentParser(prog="./dev nox -s release --", description=__doc__)
     parser.add_argument("--publish", action="store_true", help="run the commands")
-    parser.add_argument("--archives", type=Path, required=True, help=argparse.SUPPRESS)
-    parser.add_argument("--dist", type=Path, required=True, help=argparse.SUPPRESS)
     options = parser.parse_args()
     found = list(problems())
     print(*found, sep="\n", file=sys.stderr)
     if found and options.publish:
         return 1
-    for command in commands(options.archives, options.dist):
+    for command in commands():
         print(shlex.join(command), flush=True)
         if options.publish:
             subprocess.run(command, cwd=ROOT, check=True)

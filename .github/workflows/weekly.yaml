@@ -42,6 +42,11 @@ jobs:
           - long programs
           - long feedback
           - long installs
+          - long install
+          - long release
+          - long kubernetes-1.34
+          - long kubernetes-1.36
+          - long without-taints
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:

@@ -45,7 +45,7 @@ def test_the_command_starts_and_the_first_example_finds_what_it_imports(folder, 
     readme = install(folder, tmp_path)
     project = tomllib.loads((ROOT / "packages" / folder / "pyproject.toml").read_text())
     assert "usage" in shell(f"{next(iter(project['project']['scripts']))} --help", tmp_path).lower()
-    # The rest of an example needs a device or a cluster.
+    # The rest needs a device or a cluster; tests/releases/test_examples.py runs it.
     for example in re.findall(r"```python\n(.*?)```", readme, re.DOTALL)[:1]:
         imports = re.findall(r"^(?:from|import) .*", example, re.MULTILINE)
         (tmp_path / "example.py").write_text("\n".join(imports))

@@ -1,42 +1,32 @@
-"""Build the wheels and source archives that a release uploads.
-
-python -m tools.distributions FOLDER
-
-PyPI refuses the tag linux_x86_64, so auditwheel checks each compiled wheel and gives it a manylinux tag.
-On other architectures pip compiles the source archive.
-"""
+"""Build the source archive and the wheels of a package."""
 
 from __future__ import annotations
 
 import os
-import platform
 import subprocess
-import sys
+from collections.abc import Iterable
 from pathlib import Path
 
-from tools import program
-
-ROOT = Path(__file__).parents[1]
-# glibc 2.17, the oldest for which there is a tag on both amd64 and arm64.
-PLATFORM = f"manylinux_2_17_{platform.machine()}"
+from tools.images.buildah import MACHINES, NATIVE
 
 
-def build(package: Path, dist: Path) -> None:
-    """Write the files of one package to `dist`."""
-    environment = os.environ | {"HATCH_BUILD_HOOK_ENABLE_CUSTOM": "true"}
-    subprocess.run(["uv", "build", "-q", "--out-dir", dist, package], env=environment, check=True)
-    for wheel in dist.glob("*-linux_*.whl"):
-        subprocess.run(["auditwheel", "repair", "--plat", PLATFORM, "-w", dist, wheel], check=True)
-        wheel.unlink()
+def build(package: Path, folder: Path, architectures: Iterable[str]) -> None:
+    """Write the files to `folder`. A package with compiled code gets a wheel for each architecture."""
+    command = ["uv", "build", "--quiet", "--no-create-gitignore", f"--out-dir={folder}"]
+    subprocess.run([*command, "--sdist", package], check=True)
+    (source,) = folder.glob("*.tar.gz")
+    for architecture in architectures:
+        subprocess.run([*command, "--wheel", source], env=_environment(architecture), check=True)
+        for wheel in folder.glob("*-linux_*.whl"):
+            # PyPI refuses the tag linux_x86_64. glibc 2.17 is the oldest with a tag for arm64.
+            tag = f"--plat=manylinux_2_17_{MACHINES[architecture]}"
+            subprocess.run(["auditwheel", "repair", tag, "-w", folder, wheel], check=True)
+            wheel.unlink()
 
 
-def main() -> int:
-    """Build all packages."""
-    dist = Path(sys.argv[1])
-    for project in sorted(ROOT.glob("packages/*/pyproject.toml")):
-        build(project.parent, dist)
-    return 0
-
-
-if __name__ == "__main__":
-    program.run(main)
+def _environment(architecture: str) -> dict[str, str]:
+    """Return the variables with which packages/uinputrelay/hatch_build.py has to compile."""
+    machine = MACHINES[architecture]
+    cross = {"CC": f"{machine}-linux-gnu-gcc", "_PYTHON_HOST_PLATFORM": f"linux-{machine}"}
+    required = {"HATCH_BUILD_HOOK_ENABLE_CUSTOM": "true"}
+    return {**os.environ, **required, **({} if architecture == NATIVE else cross)}

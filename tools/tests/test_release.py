@@ -9,10 +9,16 @@ from types import ModuleType
 
 import pytest
 
-from tools.images.buildah import MACHINES, NATIVE
+from tools.publishing import locations
 
 PROGRAM = Path(__file__).parents[2] / "tools" / "release.py"
 IMAGES = "images: [{name: op, newName: registry.example/op, newTag: 1.0.0}]\n"
+LOCATIONS = """[tool.publishing]
+repository = "https://git.example/op"
+registry = "registry.example"
+manual = "https://op.example"
+"""
+PUSHES = [f"git push origin {name}" for name in ("HEAD", "operator-1.0.0", "other-1.0.0")]
 
 
 class Repository:
@@ -39,7 +45,7 @@ class Repository:
         return str(found)
 
     def commands(self, program: str) -> list[str]:
-        commands = self.release.commands(Path("archives"), Path("dist"))
+        commands = self.release.commands()
         return [" ".join(command) for command in commands if command[0] == program]
 
 
@@ -52,7 +58,9 @@ def repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Repository:
     specification.loader.exec_module(release)
     monkeypatch.setattr(release, "ROOT", tmp_path)
     monkeypatch.setattr(release, "IMAGES", tmp_path / "images.yaml")
+    monkeypatch.setattr(locations, "ROOT", tmp_path)
     made = Repository(tmp_path, release)
+    made.write("pyproject.toml", LOCATIONS)
     made.git("init", "--quiet")
     made.write("images.yaml", IMAGES)
     for package in ("operator", "other"):
@@ -74,22 +82,15 @@ def test_the_first_release_tags_every_package(repository: Repository) -> None:
         "git commit --all --message Release operator 1.0.0, other 1.0.0",
         "git tag operator-1.0.0",
         "git tag other-1.0.0",
-        "git push origin HEAD operator-1.0.0 other-1.0.0",
+        *PUSHES,
     ]
 
 
-def test_a_repeated_release_only_uploads(repository: Repository) -> None:
+def test_a_repeated_release_only_pushes(repository: Repository) -> None:
     for package in ("operator", "other"):
         repository.git("tag", f"{package}-1.0.0")
     assert repository.commands("towncrier") == []
-    assert repository.commands("git") == ["git push origin HEAD operator-1.0.0 other-1.0.0"]
-    assert repository.commands("twine") == ["twine upload --skip-existing dist/*"]
-    create, push = repository.commands("buildah")
-    options, *archives = create.split(" oci-archive:")
-    assert options == "buildah manifest create --amend registry.example/op:1.0.0"
-    other = next(name for name in MACHINES if name != NATIVE)
-    assert sorted(archives) == [f"archives/{other}/op.tar", "archives/op.tar"]
-    assert push.endswith(" registry.example/op:1.0.0 docker://registry.example/op:1.0.0")
+    assert repository.commands("git") == PUSHES
 
 
 def test_a_changed_package_needs_a_new_version(repository: Repository) -> None:
@@ -106,16 +107,13 @@ def test_uncommitted_changes_are_reported(repository: Repository) -> None:
     assert repository.problem().startswith("The working tree has changes.")
 
 
-@pytest.mark.parametrize(
-    ("old", "new", "problem"),
-    [
-        ("registry.example/op", "op", "The image op has no registry."),
-        ("1.0.0", "0.9.0", "The image registry.example/op:0.9.0 must have the version"),
-    ],
-)
-def test_the_images_need_a_registry_and_the_version_of_the_operator(
-    repository: Repository, old: str, new: str, problem: str
-) -> None:
-    repository.write("images.yaml", IMAGES.replace(old, new))
+def test_the_images_need_the_version_of_the_operator(repository: Repository) -> None:
+    repository.write("images.yaml", IMAGES.replace("1.0.0", "0.9.0"))
     repository.commit()
-    assert repository.problem().startswith(problem)
+    assert repository.problem().startswith("The image registry.example/op:0.9.0 must have the")
+
+
+def test_a_release_needs_the_public_locations(repository: Repository) -> None:
+    repository.write("pyproject.toml", LOCATIONS.replace("registry.example", ""))
+    repository.commit()
+    assert repository.problem() == "Set registry in [tool.publishing] of pyproject.toml."

@@ -1,0 +1,1 @@
+"""Build and upload what one tag releases. docs/release.md describes a release."""

@@ -1,0 +1,34 @@
+"""The public locations of the project: `[tool.publishing]` in pyproject.toml."""
+
+from __future__ import annotations
+
+import tomllib
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+ROOT = Path(__file__).parents[2]
+
+
+@dataclass(frozen=True)
+class Locations:
+    """Each is empty until the project controls such a place."""
+
+    repository: str
+    registry: str
+    manual: str
+
+    @staticmethod
+    def read() -> Locations:
+        """Return the setting of this repository."""
+        project = tomllib.loads((ROOT / "pyproject.toml").read_text())
+        return Locations(**project["tool"]["publishing"])
+
+    @property
+    def is_local(self) -> bool:
+        """Whether the registry is on this computer, and so has no TLS."""
+        return self.registry.startswith("localhost:")
+
+    def problems(self) -> list[str]:
+        """Return what has to be set before a release."""
+        unset = (name for name, value in asdict(self).items() if not value)
+        return [f"Set {name} in [tool.publishing] of pyproject.toml." for name in unset]

@@ -1,0 +1,53 @@
+"""Build everything that a tag releases, without credentials. Each part of `uploads` has a folder."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+from tools import manual
+from tools.images import build, sbom
+from tools.publishing import krew, manifests, wheels
+from tools.publishing.locations import ROOT, Locations
+
+
+def package(tag: str, dist: Path, locations: Locations, architectures: Sequence[str]) -> None:
+    """Fill `dist`, which must not exist."""
+    name, _, version = tag.rpartition("-")
+    (dist / "files").mkdir(parents=True)
+    wheels.build(ROOT / "packages" / name, dist / "wheels", architectures)
+    subprocess.run(["twine", "check", "--strict", *(dist / "wheels").iterdir()], check=True)
+    if name == krew.PROGRAM:
+        (wheel,) = dist.glob("wheels/*.whl")
+        krew.build(wheel, version, dist / "files", locations)
+    if name == "operator":
+        product(dist, locations, architectures)
+        for architecture in architectures:
+            for image in build.names():
+                target = dist / f"files/{image}-{architecture}.cdx.json"
+                shutil.copy(sbom.write(image, architecture), target)
+        _manual(dist / "manual", locations)
+
+
+def product(dist: Path, locations: Locations, architectures: Sequence[str]) -> None:
+    """Write what a cluster needs: the images, the manifests and the chart."""
+    for image in build.names():
+        (dist / "images" / image).mkdir(parents=True)
+        for architecture in architectures:
+            target = dist / f"images/{image}/{architecture}.tar"
+            shutil.copy(build.archive(image, architecture), target)
+    (dist / "files").mkdir(exist_ok=True)
+    manifests.build(dist / "files", locations)
+
+
+def _manual(folder: Path, locations: Locations) -> None:
+    source = folder.with_name("manual-source")
+    subprocess.run([sys.executable, "-m", manual.__name__, source], check=True)
+    settings = {"MANUAL_SOURCE": str(source), "MANUAL_URL": locations.manual}
+    command = ["mkdocs", "build", "--quiet", "--strict", f"--site-dir={folder}"]
+    subprocess.run(command, cwd=ROOT, env=os.environ | settings, check=True)
+    shutil.rmtree(source)

@@ -6,7 +6,12 @@ import asyncio
 
 from harness.vm import IN_GUEST
 
-pytest_plugins: list[str] = ["harness.tiers", "harness.vm.plugin", "harness.cluster.plugin"]
+pytest_plugins: list[str] = [
+    "harness.tiers",
+    "harness.vm.plugin",
+    "harness.cluster.plugin",
+    "harness.scenario.clone_plugin",
+]
 
 # The import takes seconds in the guest, where the few tests that use it have their own settings.
 if not IN_GUEST:

@@ -1,4 +1,4 @@
-"""The Python examples of each release run with today's packages. Only their paths are replaced."""
+"""The Python examples of each release, and of the READMEs, run with today's packages. Only their paths are replaced."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ from draplugin.conformance.harness import start_harness
 from uinputrelay import NodeState, Observed, PeripheralState
 from uinputrelay.daemon import Daemon
 
+from tools.compatibility.__main__ import copy_examples
 from tools.compatibility.values import GAMEPAD, RADIO
 
 HERE = Path(__file__).parent
@@ -35,9 +36,12 @@ TESTED = {
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated; :DeprecationWarning")
 
 
-@pytest.fixture(params=sorted(path.parent.name for path in HERE.glob("*/examples")))
-def examples(request: pytest.FixtureRequest) -> dict[str, str]:
-    return {path.stem: path.read_text() for path in (HERE / request.param / "examples").iterdir()}
+@pytest.fixture(params=[*sorted(path.parent.name for path in HERE.glob("*/examples")), "today"])
+def examples(request: pytest.FixtureRequest, tmp_path: Path) -> dict[str, str]:
+    folder = HERE / request.param / "examples"
+    if request.param == "today":
+        copy_examples(HERE.parents[1], folder := tmp_path / "examples")
+    return {path.stem: path.read_text() for path in folder.iterdir()}
 
 
 @pytest.fixture
@@ -134,7 +138,7 @@ async def test_the_fortune_driver_publishes_a_cookie_and_prepares_a_claim(
     examples, name, api, folder
 ) -> None:
     code = examples[name]
-    if name == "draplugin-1":  # the README leaves out the imports and the call of main
+    if "import" not in code:  # the releases' READMEs leave out the imports and the call of main
         used = [word for word in (*draplugin.__all__, "Site", "terminated") if word in code]
         code = f"from {Sequence.__module__} import Sequence\nfrom draplugin import {', '.join(used)}\n{code}\nimport asyncio\nasyncio.run(main())"
 

@@ -1,0 +1,70 @@
+"""Run Debian's docker-registry on the host, and let the guest reach it under the same name."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import subprocess
+from collections.abc import AsyncIterator, Iterator
+from contextlib import asynccontextmanager, contextmanager, suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from harness.cluster import ports
+from harness.cluster.components import HOST_FROM_GUEST, LOOPBACK
+from tools import cache
+
+# In the guest: the address of the registry.
+VARIABLE = "LAB_REGISTRY"
+
+
+@contextmanager
+def running() -> Iterator[str]:
+    """Yield the address of an empty registry. Clients need no TLS for one on localhost."""
+    (port,) = ports.free(1)
+    with TemporaryDirectory() as folder:
+        settings = {
+            "version": "0.1",
+            "log": {"accesslog": {"disabled": True}},
+            "storage": {"filesystem": {"rootdirectory": folder}},
+            "http": {"addr": f"{LOOPBACK}:{port}"},
+        }
+        file, log = Path(folder, "config.yml"), Path(folder, "log")
+        file.write_text(json.dumps(settings))
+        extracted = cache.home() / "bin/docker-registry"  # by ./dev, unless it is installed
+        command = [extracted if extracted.exists() else extracted.name, "serve", file]
+        with (
+            subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as server,
+            log.open("w") as out,
+        ):
+            assert server.stderr
+            assert any("listening on" in line for line in server.stderr), "the registry has ended"
+            # It would stop when the pipe is full.
+            with subprocess.Popen(["cat"], stdin=server.stderr, stdout=out):
+                try:
+                    yield f"localhost:{port}"
+                finally:
+                    server.terminate()
+
+
+@asynccontextmanager
+async def forwarded(address: str) -> AsyncIterator[None]:
+    """In the guest: pass the connections to this address on to the host."""
+    port = int(address.partition(":")[2])
+
+    async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        with suppress(ConnectionError):
+            while data := await reader.read(1 << 16):
+                writer.write(data)
+                await writer.drain()
+        writer.close()
+
+    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        answers, requests = await asyncio.open_connection(HOST_FROM_GUEST, port)
+        await asyncio.gather(copy(reader, requests), copy(answers, writer))
+
+    server = await asyncio.start_server(serve, LOOPBACK, port)
+    try:
+        yield
+    finally:
+        server.close()

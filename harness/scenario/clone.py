@@ -1,0 +1,79 @@
+"""A clone of this repository on the lab's node, in which a test types the commands of the manual.
+
+The node has no Docker and no sudo. Their stand-ins give `./install` the images that the host has built.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+import shutil
+import textwrap
+from pathlib import Path
+
+from harness.cluster.node import Node
+from tools.images import build
+
+ROOT = Path(__file__).parents[2]
+# In the guest: a folder with helm, and one for each image with its archive.
+SHARED = Path("/run/k8s/clone")
+_COPIED = ("deploy", "charts", "packages/inputid")
+# docker save -o FILE NAME:TAG. Of two files with one name in an archive, containerd reads the second.
+_DOCKER = f"""
+[ "$1" = save ] || exit 0
+image=${{4%:*}}
+cp {SHARED}/${{image##*/}}/*.tar "$3"
+cd "$(dirname "$3")"
+tar -xOf "$3" index.json | sed "s|$image:{build.version()}|$4|" >index.json
+tar -rf "$3" index.json
+"""
+
+
+def block(page: str, after: str) -> str:
+    """Return the first block of commands that follows a text in a page."""
+    rest = (ROOT / page).read_text().split(after, 1)[1]
+    found = re.search(r"^```sh\n((?s:.*?))^```|\n\n((?: {4}.*\n)+)", rest, re.MULTILINE)
+    assert found, f"{page} has no commands after {after}"
+    return textwrap.dedent(found[1] or found[2])
+
+
+class Clone:
+    """What `./install`, kubectl and Helm read of the repository, in a folder that a test may change."""
+
+    def __init__(self, node: Node, folder: Path) -> None:
+        self.folder, self._node = folder, node
+        for name in _COPIED:
+            ignore = shutil.ignore_patterns("tests", "__pycache__", ".*")
+            shutil.copytree(ROOT / name, folder / name, ignore=ignore)
+        (folder / "packages/inputid/build.py").touch()
+        shutil.copy(ROOT / "install", folder)
+        (folder / "bin").mkdir()
+        for name, body in {"docker": _DOCKER, "sudo": 'exec "$@"'}.items():
+            (folder / "bin" / name).write_text(f"#!/bin/sh -e\n{body}\n")
+            (folder / "bin" / name).chmod(0o755)
+
+    def check_out(self, commit: str) -> None:
+        """Let the source be that of another commit."""
+        (self.folder / "packages/inputid/src/commit.py").write_text(commit)
+
+    async def type(self, commands: str, **placeholders: str) -> str:
+        """Run commands until one fails, and return their output. NODE is the name of the node."""
+        for name, value in {"NODE": self._node.name, **placeholders}.items():
+            commands = re.sub(rf"\b{name}\b", value, commands)
+        folders = (self.folder / "bin", self._node.folders.binaries, SHARED / "helm")
+        environment = os.environ | {
+            "PATH": ":".join([*map(str, folders), os.environ["PATH"]]),
+            "KUBECONFIG": str(self._node.kubeconfig),
+            "HOME": str(self.folder),
+        }
+        shell = await asyncio.create_subprocess_exec(
+            *("sh", "-ec", commands),
+            cwd=self.folder,
+            env=environment,
+            stdout=asyncio.subprocess.PIPE,
+            stderr=asyncio.subprocess.STDOUT,
+        )
+        output = (await shell.communicate())[0].decode()
+        assert shell.returncode == 0, f"{commands}\n{output}"
+        return output

@@ -1,0 +1,42 @@
+"""pytest plugin that prepares the guest for the tests that type the commands of the manual."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import pytest
+
+from harness.vm.hooks import GuestPreparation
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_lab_prepare(
+    config: pytest.Config, items: Sequence[pytest.Item]
+) -> GuestPreparation | None:
+    """Host: share Helm and the images for the fixture `clone`, and publish for `published`."""
+    fixtures = {name for item in items for name in getattr(item, "fixturenames", ())}
+    if "clone" not in fixtures:
+        return None
+    # Not at the top, because every guest imports this module.
+    from harness.cluster import registry
+    from harness.scenario.clone import SHARED
+    from tools import conda
+    from tools.images import build, buildah
+    from tools.publishing import package, uploads
+    from tools.publishing.locations import Locations
+
+    folders = {str(SHARED / name): build.archive(name).parent for name in build.names()}
+    folders[str(SHARED / "helm")] = conda.program("helm").parent
+    if "published" not in fixtures:
+        return GuestPreparation(folders=folders)
+    stack = ExitStack()
+    config.add_cleanup(stack.close)
+    address = stack.enter_context(registry.running())
+    locations = Locations("https://git.example", address, "https://manual.example")
+    with TemporaryDirectory() as dist:
+        package.product(Path(dist), locations, [buildah.NATIVE])
+        uploads.images(f"operator-{build.version()}", Path(dist), locations)
+    return GuestPreparation({registry.VARIABLE: address}, folders)

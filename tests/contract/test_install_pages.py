@@ -1,0 +1,185 @@
+"""The commands of the README, install.md and helm.md, as they are written, on the lab's node.
+
+Each test starts with an empty cluster: install, pair, play, update, roll back, uninstall.
+"""
+
+import asyncio
+import json
+import os
+import re
+from contextlib import asynccontextmanager
+from pathlib import Path
+
+import pytest
+import pytest_asyncio
+from bluetooth_operator.kinds.resources import ADAPTERS
+from draplugin.kube import NAMESPACES, PODS, SECRETS
+
+from harness.bluetooth.controllers import DualSense
+from harness.cluster import registry
+from harness.scenario.clone import Clone, block
+from harness.scenario.installation import (
+    OPERATOR,
+    RELAY,
+    Installation,
+    delete_everything,
+    wait_until_rolled_out,
+)
+from harness.scenario.scenario import DUALSENSE, Scenario
+from harness.scenario.steps import same_descriptors, turn_on
+from harness.scenario.system import NAMESPACE
+from harness.scenario.waiting import until_objects
+from harness.vm.qemu import RESULTS
+from tools.images import build
+
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.asyncio(loop_scope="module"),
+    pytest.mark.timeout(1800),
+]
+
+INSTALL, HELM = "docs/install.md", "docs/helm.md"
+MODULES = Path("/etc/modules-load.d/bluetooth.liken.sh.conf")
+
+
+@pytest.fixture
+def clone(node_in_guest, tmp_path):
+    MODULES.parent.mkdir(exist_ok=True)
+    return Clone(node_in_guest, tmp_path)
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def published():
+    """The registry to which the host has pushed the images and the chart."""
+    async with registry.forwarded(os.environ[registry.VARIABLE]):
+        yield os.environ[registry.VARIABLE]
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def product(node_in_guest, client):
+    """Nothing is installed yet."""
+    await asyncio.to_thread(delete_everything, node_in_guest)
+    logs = Path(RESULTS, "contract")
+    logs.mkdir(exist_ok=True)
+    installation = Installation(client, node_in_guest.name, logs)
+    yield installation
+    installation.save_logs()
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def pad(product, client, room, dongle):
+    async with DualSense(product.logs) as controller:
+        yield Scenario(client, product, controller, DUALSENSE, room)
+
+
+async def pair_and_play(pad):
+    (adapter,) = await until_objects("an Adapter", pad.api, ADAPTERS, bool, logs=pad.logs)
+    pad.adapter = adapter["metadata"]["name"]
+    await pad.pair()
+    await pad.wait_until_stored()
+    await pad.start_pod()
+    await pad.press()
+
+
+@asynccontextmanager
+async def replacing_the_pods(pad, product):
+    """The block has to replace both pods of the product, while the player keeps its devices."""
+    replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
+    async with same_descriptors(pad):
+        yield
+        for app, pod in replaced:
+            await product.wait_until_replaced(app, pod)
+        await turn_on(pad)
+
+
+async def images(product):
+    pods = await product.pods(OPERATOR) + await product.pods(RELAY)
+    return {container["image"] for pod in pods for container in pod["spec"]["containers"]}
+
+
+async def prepare_node(clone, commit):
+    """Return the tag that the script prints."""
+    clone.check_out(commit)
+    return re.search(r"have the tag (\S+)\.", await clone.type("sudo ./install node"))[1]
+
+
+async def assert_uninstalled_with_the_bond_kept(pad):
+    await until_objects(
+        "no pod is left", pad.api, PODS, lambda pods: not pods, namespace=NAMESPACE, logs=pad.logs
+    )
+    assert (await pad.api.get(SECRETS, f"bluetooth-bond-{pad.name}", NAMESPACE))["data"]["info"]
+
+
+async def release_the_objects(clone):
+    await clone.type(block(INSTALL, "Then release the objects"))
+
+
+@pytest.mark.long("install")
+async def test_the_script_installs_updates_rolls_back_and_uninstalls(clone, pad, product):
+    clone.check_out("first")
+    output = await clone.type(block("README.md", "## Install it"))
+    assert {"uhid", "uinput", "hid-playstation"} <= set(MODULES.read_text().split())
+    await pair_and_play(pad)
+    assert pad.adapter in output
+    first = await images(product)
+
+    for commit in ("second", "first"):
+        async with replacing_the_pods(pad, product):
+            clone.check_out(commit)
+            await clone.type(block(INSTALL, "## Install on k3s"))
+        assert (await images(product) == first) is (commit == "first")
+
+    await pad.end_pod()
+    await clone.type("sudo ./install undo")
+    await assert_uninstalled_with_the_bond_kept(pad)
+    assert not MODULES.exists()
+    await release_the_objects(clone)
+
+
+@pytest.mark.long("install")
+async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
+    clone, pad, product, node
+):
+    earlier = await prepare_node(clone, "first")
+    await clone.type(block(INSTALL, "### With kubectl"))
+    await asyncio.to_thread(wait_until_rolled_out, node)
+    await pair_and_play(pad)
+
+    file = clone.folder / "deploy/components/images/kustomization.yaml"
+    for tag in (await prepare_node(clone, "second"), earlier):
+        async with replacing_the_pods(pad, product):
+            file.write_text(re.sub("newTag: .*", f"newTag: {tag}", file.read_text()))
+            await clone.type(block(INSTALL, "If you installed with kubectl"))
+        assert {image.rpartition(":")[2] for image in await images(product)} == {tag}
+
+    await pad.end_pod()
+    await clone.type(block(INSTALL, "**Delete everything.**"))
+    assert NAMESPACE not in json.dumps(await pad.api.list(NAMESPACES))
+
+
+@pytest.mark.long("release")
+async def test_helm_installs_updates_from_the_clone_and_from_a_registry_rolls_back_and_uninstalls(
+    clone, pad, product, node, published
+):
+    await prepare_node(clone, "first")
+    await clone.type(block(INSTALL, "Then label that node"))
+    commands = block(HELM, "# Install with Helm")
+    await clone.type(commands)
+    await asyncio.to_thread(wait_until_rolled_out, node)
+    await pair_and_play(pad)
+
+    update, tag = commands.splitlines()[-1], await prepare_node(clone, "second")
+    from_registry = update.replace("charts/", f"--plain-http oci://{published}/charts/")
+    for command, expected in [
+        (f"{update} --set images.tag={tag}", f"docker.io/library/{RELAY}:{tag}"),
+        (f"{from_registry} --reset-values", f"{published}/{RELAY}:{build.version()}"),
+        (f"helm rollback bluetooth -n {NAMESPACE}", f"docker.io/library/{RELAY}:{tag}"),
+    ]:
+        async with replacing_the_pods(pad, product):
+            await clone.type(command)
+        assert expected in await images(product)
+
+    await pad.end_pod()
+    await clone.type(f"helm uninstall bluetooth -n {NAMESPACE}")
+    await assert_uninstalled_with_the_bond_kept(pad)
+    await release_the_objects(clone)

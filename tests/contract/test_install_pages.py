@@ -7,6 +7,7 @@ import asyncio
 import json
 import os
 import re
+import shutil
 from contextlib import asynccontextmanager
 from pathlib import Path
 
@@ -49,10 +50,16 @@ def clone(node_in_guest, tmp_path):
 
 
 @pytest_asyncio.fixture(loop_scope="module")
-async def published():
-    """The registry to which the host has pushed the images and the chart."""
+async def published(node_in_guest):
+    """The registry to which the host has pushed the images and the chart.
+
+    A kubelet that has pulled an image no longer accepts it as imported, under any name
+    (KubeletEnsureSecretPulledImages), so it has to forget that for the next test.
+    """
     async with registry.forwarded(os.environ[registry.VARIABLE]):
         yield os.environ[registry.VARIABLE]
+    shutil.rmtree("/var/lib/kubelet/image_manager", ignore_errors=True)
+    await asyncio.to_thread(node_in_guest.restart_kubelet)
 
 
 @pytest_asyncio.fixture(loop_scope="module")
@@ -158,7 +165,7 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
 
 
 @pytest.mark.long("release")
-async def test_helm_installs_updates_from_the_clone_and_from_a_registry_rolls_back_and_uninstalls(
+async def test_helm_installs_updates_rolls_back_updates_from_a_registry_and_uninstalls(
     clone, pad, product, node, published
 ):
     await prepare_node(clone, "first")
@@ -172,8 +179,8 @@ async def test_helm_installs_updates_from_the_clone_and_from_a_registry_rolls_ba
     from_registry = update.replace("charts/", f"--plain-http oci://{published}/charts/")
     for command, expected in [
         (f"{update} --set images.tag={tag}", f"docker.io/library/{RELAY}:{tag}"),
-        (f"{from_registry} --reset-values", f"{published}/{RELAY}:{build.version()}"),
-        (f"helm rollback bluetooth -n {NAMESPACE}", f"docker.io/library/{RELAY}:{tag}"),
+        (f"helm rollback bluetooth -n {NAMESPACE}", build.reference(RELAY)),
+        (from_registry, f"{published}/{RELAY}:{build.version()}"),
     ]:
         async with replacing_the_pods(pad, product):
             await clone.type(command)

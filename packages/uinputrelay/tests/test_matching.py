@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 from uinputrelay import DesiredNode, DesiredPeripheral, Snapshot
 from uinputrelay.inputs._discovery import InputNode
-from uinputrelay.inputs._matching import assign, mirror_ids, with_listed_name
+from uinputrelay.inputs._matching import as_listed_part, assign, mirror_ids, with_listed_name
 from uinputrelay.model import MirrorId
 
 PAD = Snapshot("Pad", 5, 1, 2, 3, types={0: (), 1: (304,)})
@@ -97,3 +97,22 @@ def test_a_node_stays_the_same_when_bluetoothd_learns_its_whole_name(listed, fou
 def test_an_additional_node_and_one_with_other_ids_keep_their_longer_names(found, present):
     peripheral = DesiredPeripheral(A, nodes=(DesiredNode(PAD),))
     assert with_listed_name(found, peripheral, present) == found
+
+
+WHOLE = replace(PAD, types={0: (), 1: (304,), 0x14: (), 0x15: (0x50,)})  # with EV_REP and EV_FF
+PART = replace(PAD, types={1: (304,)})
+
+
+@pytest.mark.parametrize(
+    ("listed", "types", "expected"),
+    [
+        pytest.param(PART, None, PART, id="in use"),
+        pytest.param(PART, frozenset(), WHOLE, id="not in use"),
+        pytest.param(replace(PART, version=4), None, WHOLE, id="other firmware"),
+        pytest.param(PAD, None, WHOLE, id="a whole snapshot without motors"),
+    ],
+)
+def test_a_converted_snapshot_stands_for_the_node_while_a_program_uses_it(listed, types, expected):
+    assert (
+        as_listed_part(WHOLE, DesiredPeripheral(A, nodes=(DesiredNode(listed, types),))) == expected
+    )

@@ -17,6 +17,8 @@ from bluezclient.model import Battery
 
 POWER_SUPPLIES = Path("/sys/class/power_supply")
 _LEVELS = {"Critical": 5, "Low": 10, "Normal": 55, "High": 70, "Full": 100}  # in percent
+# Documentation/ABI/testing/sysfs-class-power
+_CHARGING = {"Charging": True, "Discharging": False, "Not charging": False, "Full": False}
 
 
 def kernel_battery(address: Address, supplies: Path = POWER_SUPPLIES) -> Battery | None:
@@ -29,7 +31,8 @@ def kernel_battery(address: Address, supplies: Path = POWER_SUPPLIES) -> Battery
         if is_parent or address.colons.lower() in supply.name.lower():
             percentage = _percentage(supply)
             if percentage is not None:
-                return Battery(percentage=percentage, source=supply.name)
+                charging = _CHARGING.get(_text(supply / "status"))
+                return Battery(percentage=percentage, source=supply.name, charging=charging)
     return None
 
 

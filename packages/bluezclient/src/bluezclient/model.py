@@ -38,11 +38,15 @@ _EMPTY: Extra = MappingProxyType({})
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Battery:
-    """`org.bluez.Battery1`; `percentage` is 0 to 100, or None until bluetoothd has read it."""
+    """`org.bluez.Battery1`; `percentage` is 0 to 100, or None until bluetoothd has read it.
+
+    Only `kernel_battery` knows `charging`.
+    """
 
     percentage: int | None = None
     source: str | None = None
     extra: Extra = field(default_factory=lambda: _EMPTY, hash=False)
+    charging: bool | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -24,7 +24,7 @@ from ..feedback._leds import Leds, folder_of
 from ..feedback._rumble import IS_INSTALLED
 from ..handover._store import DescriptorStore
 from ..inputs._discovery import Discovery, InputNode
-from ..inputs._matching import nodes_by_id, with_listed_name
+from ..inputs._matching import as_listed_part, nodes_by_id, with_listed_name
 from ..inputs._ownership import Select, select_by_address
 from ..inputs._release import disconnected
 from ..inputs._snapshots import InputSnapshots
@@ -334,9 +334,12 @@ class Engine:
             self._errors[peripheral.address] = error
         names = {input_node.name for input_node in selected}
         snapshots = ((n, self._snapshot(peripheral, n)) for n in selected)
+
+        def as_listed(found: Snapshot) -> Snapshot:
+            return as_listed_part(with_listed_name(found, peripheral, names), peripheral)
+
         return [
-            Found(n, found and with_listed_name(found, peripheral, names), self._snapshots.age(n))
-            for n, found in snapshots
+            Found(n, found and as_listed(found), self._snapshots.age(n)) for n, found in snapshots
         ]
 
     def _snapshot(self, peripheral: DesiredPeripheral, input_node: InputNode) -> Snapshot | None:

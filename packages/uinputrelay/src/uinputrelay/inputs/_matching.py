@@ -21,11 +21,14 @@ from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import count
 
+from inputid import codes
+
 from ..model import DesiredNode, DesiredPeripheral, MirrorId
 from ..snapshot import Snapshot
 from ._discovery import InputNode
 
 _UNNAMED = "bluez-hog-device"
+_STORED = (codes.EV_KEY, codes.EV_REL, codes.EV_ABS, codes.EV_MSC, codes.EV_SW, codes.EV_LED)
 
 
 def mirror_ids(address: str, fingerprints: Iterable[str]) -> list[MirrorId]:
@@ -62,6 +65,21 @@ def with_listed_name(
         and (_is_provisional(name, snapshot.name) or _is_provisional(snapshot.name, name))
     )
     return next((each for each in renamed if each.fingerprint in listed), snapshot)
+
+
+def as_listed_part(snapshot: Snapshot, peripheral: DesiredPeripheral) -> Snapshot:
+    """Return the listed part of a snapshot while the device is in use, or else the snapshot.
+
+    Each input node has EV_SYN, so a snapshot without it was converted from a program that stores
+    only what a mirror declares. The whole one replaces it at a connection when no program would
+    notice.
+    """
+    listed = {node.snapshot.fingerprint for node in peripheral.nodes}
+    if snapshot.fingerprint in listed or all(n.types == frozenset() for n in peripheral.nodes):
+        return snapshot
+    types = {type_: found for type_, found in snapshot.types.items() if found and type_ in _STORED}
+    part = replace(snapshot, types=types)
+    return part if part.fingerprint in listed else snapshot
 
 
 def _is_provisional(short: str, full: str) -> bool:

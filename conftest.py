@@ -10,7 +10,7 @@ pytest_plugins: list[str] = [
     "harness.tiers",
     "harness.vm.plugin",
     "harness.cluster.plugin",
-    "harness.scenario.clone_plugin",
+    "harness.scenario.guest_programs",
 ]
 
 # The import takes seconds in the guest, where the few tests that use it have their own settings.

@@ -7,6 +7,7 @@ import io
 import re
 import sys
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
 from . import __version__
@@ -77,6 +78,12 @@ def parser() -> argparse.ArgumentParser:
     claim.add_argument("--template", action="store_true", help="print a ResourceClaimTemplate")
     _add_parameter_options(claim)
     add("doctor", "Find out why something does not work", formats=("json", "yaml"))
+    migrate = add("migrate", "Take the pairings of liken's Go operator over", formats=())
+    migrate.add_argument("--dry-run", action="store_true", help="only print the plan")
+    migrate.add_argument("--yes", action="store_true", help="do not ask")
+    migrate.add_argument(
+        "--backup", type=Path, default=".", metavar="FOLDER", help="where to save the backup"
+    )
     return top
 
 
@@ -202,6 +209,11 @@ def run(options: argparse.Namespace) -> int:
 
             wanted = (options.device, options.name, options.template, options.output)
             return print_claim(kubectl, terminal, *wanted, _parameters(options))
+        case "migrate":
+            from .migrate import migrate
+
+            how = {name: getattr(options, name) for name in ("dry_run", "yes", "backup")}
+            return migrate(kubectl, terminal, **how)
         case _:
             from .doctor import doctor
 

@@ -13,9 +13,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
 from typing import Literal
 
+from . import go_operator
 from .claims import CLASSES, DEVICE_CLASS
 from .kubectl import Kubectl, KubectlError, Object
-from .objects import ADAPTERS, GROUP, PERIPHERALS, readable
+from .objects import ADAPTERS, GROUP, PERIPHERALS, Condition, readable
 from .output import write
 from .problem import OK, UNFINISHED
 from .terminal import Terminal
@@ -27,6 +28,7 @@ _STYLES: dict[Status, str] = {"ok": "green", "problem": "bold red", "not visible
 INSTALL_KINDS = "kubectl apply --server-side -f deploy/crds.yaml"
 INSTALL = "kubectl apply --server-side -f deploy/install.yaml"
 INSTALL_CLASS = f"kubectl apply -f deploy/samples/{DEVICE_CLASS}"
+MIGRATE = "kubectl bluetooth migrate"
 
 OLDEST = (1, 34)  # the first Kubernetes with resource.k8s.io/v1
 KINDS = ("adapters", "pairingrequests", "peripherals")
@@ -244,6 +246,16 @@ def _daemonset(name: str, item: Object) -> Finding:
     return Finding("ok", f"The DaemonSet {name} is ready: {', '.join(images)}")
 
 
+def predecessor(answer: str) -> Iterator[Finding]:
+    """Check that liken's Go operator does not run."""
+    for item in filter(go_operator.is_its_daemonset, _items(answer)):
+        text = f"The namespace {item['metadata']['namespace']} has liken's Go operator"
+        if go_operator.is_stopped(item):
+            yield Finding("ok", f"{text}, which is stopped.")
+        else:
+            yield Finding("problem", f"{text}. Take its pairings over:", MIGRATE)
+
+
 def policies(answer: str) -> Iterator[Finding]:
     """Check the bindings of the operator's admission policies."""
     bound = {item["spec"]["policyName"] for item in _items(answer)}
@@ -285,6 +297,9 @@ _GOOD = ("Ready", "Connected", "Bonded", "BondStored", "InputReady")
 def _conditions(kind: str, item: Object) -> Iterator[Finding]:
     """Report Ready if it is not True, and the conditions that only exist if there is a problem."""
     name = item["metadata"]["name"]
+    if go_operator.has_its_finalizer(item) or go_operator.owners(item):
+        yield Finding("problem", f"{kind} {name} belongs to liken's Go operator.", MIGRATE)
+        return
     conditions = item.get("status", {}).get("conditions", [])
     wrong = [
         found
@@ -295,7 +310,10 @@ def _conditions(kind: str, item: Object) -> Iterator[Finding]:
     for found in wrong:
         text = f"{kind} {name}: {readable(found['message'])}"
         yield Finding("problem", text, f"kubectl describe {kind} {name}")
-    if not wrong:
+    if not Condition.of(item, "Ready").status:
+        text = f"{kind} {name}: No operator has reported its state."
+        yield Finding("problem", text, f"kubectl describe {kind} {name}")
+    elif not wrong:
         yield Finding("ok", f"{kind} {name} is ready.")
 
 
@@ -305,6 +323,7 @@ CHECKS = (
     Check("Feature gates", device_taints, ("--raw=/metrics",)),
     Check("Kinds", kinds, (f"--raw=/apis/{GROUP}/v1alpha1",)),
     Check("DaemonSets", daemonsets, ("daemonsets", "--all-namespaces", _RADIO, _JSON)),
+    Check("The Go operator", predecessor, (*go_operator.DAEMONSETS, _JSON)),
     Check("Container runtimes", runtimes, ("nodes", f"--selector={GROUP}/radio=true", _JSON)),
     Check("Admission policies", policies, ("validatingadmissionpolicybindings", _JSON)),
     Check("DeviceClasses", device_classes, (CLASSES, _JSON)),

@@ -56,6 +56,10 @@ class Kubectl:
         given = [text for text in self._options if text.startswith(option)]
         return given[-1].removeprefix(option) if given else ""
 
+    def without_namespace(self) -> Kubectl:
+        """Return kubectl for calls that name their own namespace."""
+        return Kubectl(*(text for text in self._options if not text.startswith("--namespace=")))
+
     def run(self, *arguments: str, stdin: str = "") -> str:
         """Run kubectl to its end and return its output. Raises KubectlError if it fails.
 

@@ -6,7 +6,7 @@ The objects can be older or newer than this program, so every field can be missi
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Self
 
 from .kubectl import Object
@@ -43,7 +43,9 @@ class Condition:
         """Return the condition of this type."""
         for found in item.get("status", {}).get("conditions", []):
             if found["type"] == type_:
-                return cls(found["status"], found["reason"], readable(found.get("message", "")))
+                return cls(
+                    found["status"], found.get("reason", ""), readable(found.get("message", ""))
+                )
         return cls()
 
 
@@ -80,15 +82,18 @@ class Peripheral:
     def parse(cls, item: Object) -> Self:
         """Parse a Peripheral."""
         name, status = item["metadata"]["name"], item.get("status", {})
-        label = item.get("spec", {}).get("alias") or status.get("deviceName") or name
+        # The status can have the shape of liken's Go operator.
+        reported, battery = status.get("deviceName") or status.get("name"), status.get("battery")
+        label = item.get("spec", {}).get("alias") or reported or name
+        connected = Condition.of(item, "Connected")
         return cls(
             name,
             address_of(name),
             readable(label),
             Condition.of(item, "Ready"),
-            Condition.of(item, "Connected"),
-            status.get("bonded", False),
-            status.get("battery"),
+            replace(connected, reason=status.get("linkReason") or connected.reason),
+            status.get("bonded", status.get("bond", {}).get("bonded", False)),
+            battery.get("percentage") if isinstance(battery, dict) else battery,
             tuple(status.get("inputs", [])),
             tuple(status.get("claims", [])),
         )

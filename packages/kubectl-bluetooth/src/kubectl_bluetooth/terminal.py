@@ -11,6 +11,7 @@ from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING
 
 from .keyboard import Keyboard
+from .problem import UNFINISHED, Problem
 
 if TYPE_CHECKING:
     from rich.console import Console, RenderableType
@@ -56,6 +57,15 @@ class Terminal:
         """Print a line or a table to stdout."""
         self.ready()
         self._console(stderr=False).print(content, style=style or None)
+
+    def confirm(self, question: str, instead: str) -> bool:
+        """Ask for yes or no. Without a terminal, raise Problem with what to do `instead`."""
+        if not self.interactive:
+            raise Problem(f"Nothing was changed. {instead}", UNFINISHED)
+        try:
+            return input(f"{question} [y/N] ").strip().lower() in ("y", "yes")
+        except EOFError:
+            return False
 
     def show(self, content: RenderableType) -> None:
         """Replace the changing text below the lines. Does nothing outside of `live`."""

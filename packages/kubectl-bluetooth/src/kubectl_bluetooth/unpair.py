@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from .kubectl import Kubectl
 from .objects import PERIPHERALS, Peripheral
 from .peripherals import find, users
-from .problem import OK, UNFINISHED, Problem
+from .problem import OK, UNFINISHED
 from .terminal import Terminal
 
 TICK = 1.0  # seconds
@@ -21,18 +21,12 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
     if peripheral.claims:
         used_by = ", ".join(pods.get(claim, f"claim {claim}") for claim in peripheral.claims)
         terminal.say(f"{peripheral.label} is in use by {used_by}. These pods have to end.")
-        if not force and not _confirmed(terminal):
+        if not force and not terminal.confirm("Unpair it?", "To unpair it anyway, add --force."):
             terminal.say("Nothing was changed.")
             return UNFINISHED
     _delete(kubectl, terminal, peripheral)
     terminal.say(f"{peripheral.label} ({peripheral.address}) is unpaired.")
     return OK
-
-
-def _confirmed(terminal: Terminal) -> bool:
-    if not terminal.interactive:
-        raise Problem("Nothing was changed. To unpair it anyway, add --force.", UNFINISHED)
-    return input("Unpair it? [y/N] ").strip().lower() in ("y", "yes")
 
 
 def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:

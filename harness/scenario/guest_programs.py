@@ -1,4 +1,4 @@
-"""pytest plugin that prepares the guest for the tests that type the commands of the manual."""
+"""pytest plugin that gives the guest the programs that only some fixtures need."""
 
 from __future__ import annotations
 
@@ -11,17 +11,20 @@ import pytest
 
 from harness.vm.hooks import GuestPreparation
 
+READER = Path("/run/k8s/reader")
+
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_lab_prepare(
     config: pytest.Config, items: Sequence[pytest.Item]
 ) -> GuestPreparation | None:
-    """Host: share Helm and the images for the fixture `clone`, and publish for `published`."""
+    """Host: share Helm, the images and the Go reader, and publish for the fixture `published`."""
     fixtures = {name for item in items for name in getattr(item, "fixturenames", ())}
-    if "clone" not in fixtures:
+    if fixtures.isdisjoint(("clone", "go_reader")):
         return None
     # Not at the top, because every guest imports this module.
     from harness.cluster import registry
+    from harness.scenario import go_operator
     from harness.scenario.clone import SHARED
     from tools import conda
     from tools.images import build, buildah
@@ -30,6 +33,8 @@ def pytest_lab_prepare(
 
     folders = {str(SHARED / name): build.archive(name).parent for name in build.names()}
     folders[str(SHARED / "helm")] = conda.program("helm").parent
+    if "go_reader" in fixtures:
+        folders[str(READER)] = go_operator.reader().parent
     if "published" not in fixtures:
         return GuestPreparation(folders=folders)
     stack = ExitStack()

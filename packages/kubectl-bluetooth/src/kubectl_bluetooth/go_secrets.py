@@ -1,0 +1,100 @@
+"""Converts the Secrets of liken's Go operator (its bonds/secret.go, identity.go and evdev.go)."""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
+from .kubectl import Object
+from .objects import GROUP, is_address, name_of
+
+ADAPTER_LABEL, IDENTITY_LABEL = f"{GROUP}/adapter", f"{GROUP}/identity"
+SECRET_TYPE = f"{GROUP}/bond"
+_BOND, _IDENTITY = "bluetooth-bond-", "bluetooth-identity-"
+# linux/input-event-codes.h
+_EVENT_TYPES = {"EV_KEY": 1, "EV_REL": 2, "EV_ABS": 3, "EV_MSC": 4, "EV_SW": 5, "EV_LED": 0x11}
+_AXIS = ("minimum", "maximum", "fuzz", "flat", "resolution")
+
+
+@dataclass(frozen=True)
+class Copy:
+    """A Secret of the operator, without a namespace, and the Secret that it is made from.
+
+    `device` is empty for the identity key of a radio.
+    """
+
+    secret: Object
+    source: Object
+    adapter: str
+    device: str = ""
+
+    @property
+    def name(self) -> str:
+        """The name of the new Secret."""
+        return str(self.secret["metadata"]["name"])
+
+
+def copies(secrets: Iterable[Object]) -> list[Copy]:
+    """Return one for each device and identity key. A Secret of one bond wins over others."""
+    oldest_first = sorted(secrets, key=lambda item: item["metadata"]["name"].startswith(_BOND))
+    by_name = {copy.name: copy for secret in oldest_first for copy in _copies(secret)}
+    return [by_name[name] for name in sorted(by_name)]
+
+
+def _copies(secret: Object) -> Iterator[Copy]:
+    labels, data = secret["metadata"].get("labels", {}), secret.get("data") or {}
+    if (radio := labels.get(IDENTITY_LABEL)) and data.get("identity"):
+        files = {"identity": data["identity"]}
+        yield Copy(_secret(_IDENTITY + radio, {IDENTITY_LABEL: radio}, files), secret, radio)
+    radio = labels.get(ADAPTER_LABEL)
+    for address in sorted({key.partition(".")[0] for key in data}) if radio else ():
+        files = {
+            "info": data.get(f"{address}.info") or data.get(address),
+            "cache": data.get(f"{address}.cache"),
+            "nodes.json": _nodes(data.get(f"{address}.evdev", "")),
+        }
+        if is_address(address) and files["info"]:
+            new = _secret(_BOND + name_of(address), {ADAPTER_LABEL: radio}, files)
+            yield Copy(new, secret, radio, name_of(address))
+
+
+def _secret(name: str, labels: Object, files: Object) -> Object:
+    return {
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "metadata": {"name": name, "labels": labels, "annotations": {f"{GROUP}/format": "2"}},
+        "type": SECRET_TYPE,
+        "data": {key: value for key, value in files.items() if value},
+    }
+
+
+def _nodes(encoded: str) -> str:
+    """Return nodes.json, or nothing: the device reports its nodes when it connects."""
+    try:
+        stored = json.loads(base64.b64decode(encoded))
+        nodes = [_snapshot(node) for node in stored["nodes"]] if stored["version"] == 1 else []
+    except (ValueError, KeyError, TypeError, AttributeError):
+        return ""
+    return base64.b64encode(json.dumps(nodes).encode()).decode() if nodes else ""
+
+
+def _snapshot(node: Object) -> Object:
+    """Without EV_SYN, by which the relay knows that force feedback and repeats are missing too."""
+    ids, codes = node["id"], node.get("codes", {})
+    return {
+        "name": str(node["name"]),
+        "id": [int(ids.get(part, 0)) for part in ("bus", "vendor", "product", "version")],
+        "props": [int(number) for number in node.get("properties", [])],
+        "types": {str(_EVENT_TYPES[name]): [int(code) for code in codes[name]] for name in codes},
+        "abs": {str(int(axis.get("code", 0))): _axis(axis) for axis in node.get("axes", [])},
+    }
+
+
+def _axis(axis: Object) -> list[int]:
+    """The position is not stored. A stick then rests at its centre, and other axes near 0."""
+    minimum, maximum, *others = (int(axis.get(part, 0)) for part in _AXIS)
+    is_stick = axis.get("code", 0) in (0, 1, 3, 4)  # ABS_X, ABS_Y, ABS_RX, ABS_RY
+    position = (minimum + maximum + 1) // 2 if is_stick else min(max(0, minimum), maximum)
+    return [position, minimum, maximum, *others]

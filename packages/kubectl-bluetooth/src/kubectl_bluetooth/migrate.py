@@ -1,0 +1,164 @@
+"""`kubectl bluetooth migrate`: take an installation of liken's Go operator over."""
+
+from __future__ import annotations
+
+import json
+import os
+import tempfile
+import time
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from . import go_operator
+from .go_secrets import ADAPTER_LABEL, IDENTITY_LABEL, SECRET_TYPE
+from .kubectl import Kubectl, KubectlError, Object
+from .migration_plan import PAIRINGS, Found, Step, notes, steps, stops
+from .objects import ADAPTERS, GROUP, PERIPHERALS
+from .problem import OK, UNFINISHED, USAGE, Problem
+from .terminal import Terminal
+
+NAMESPACE = "bluetooth-system"
+NEXT = """
+Now install the operator as docs/migrating.md says. If programs read the status or the metrics of
+the Go operator, as liken's media-operator does, add the component liken-status or the Helm value
+likenStatus. For liken's audio-operator, add trusted-sound-server or trustedSoundServer."""
+
+
+def migrate(kubectl: Kubectl, terminal: Terminal, *, dry_run: bool, yes: bool, backup: Path) -> int:
+    """Print the plan, and carry it out. `backup` is a folder. Returns the exit status."""
+    terminal.wait()
+    namespace, kubectl = kubectl.namespace or NAMESPACE, kubectl.without_namespace()
+    found = read(kubectl, namespace)
+    planned = [*stops(found), *steps(found)]
+    if not planned:
+        terminal.say("Nothing is left to migrate." if found.secrets else "There is no Go operator.")
+        return OK
+    _print_plan(terminal, found, planned)
+    if dry_run:
+        terminal.say("Nothing was changed, because of --dry-run.")
+        return OK
+    if not (yes or terminal.confirm("Migrate?", "To migrate, add --yes.")):
+        terminal.say("Nothing was changed.")
+        return UNFINISHED
+    _save(terminal, found, backup)
+    _run(kubectl, terminal, stops(found))
+    _wait_until_stopped(kubectl, terminal, found)
+    # The Go operator may have stored another bond before it ended.
+    latest = read(kubectl, namespace)
+    if latest.secrets != found.secrets:
+        _save(terminal, latest, backup)
+    _run(kubectl, terminal, steps(latest))
+    terminal.say(f"The Go operator's Secrets stay where they are, for the way back.\n{NEXT}")
+    if pods := ", ".join(sorted(set(_pods(kubectl)))):
+        terminal.say(
+            f"After that, restart these pods. Their devices ended with the Go operator: {pods}"
+        )
+    return OK
+
+
+def read(kubectl: Kubectl, namespace: str) -> Found:
+    """Read all that the plan depends on."""
+    opaque = ("secrets", "--all-namespaces", "--field-selector=type=Opaque")
+    labels = (ADAPTER_LABEL, IDENTITY_LABEL)
+    secrets = [item for label in labels for item in kubectl.items(*opaque, f"--selector={label}")]
+    if any(item["metadata"]["namespace"] == namespace for item in secrets):
+        message = (
+            f"The Go operator's Secrets are in {namespace}, and the new ones have the same names."
+        )
+        raise Problem(f"{message} Choose another namespace with --namespace.", USAGE)
+    own = kubectl.items(
+        "secrets", f"--namespace={namespace}", f"--field-selector=type={SECRET_TYPE}"
+    )
+    kinds = _kinds(kubectl)
+    adapters, peripherals, pairings = (
+        kubectl.items(kind) if kind in kinds else [] for kind in (ADAPTERS, PERIPHERALS, PAIRINGS)
+    )
+    return Found(
+        namespace,
+        has_namespace=bool(kubectl.run("get", "namespace", namespace, "--ignore-not-found")),
+        stored=frozenset(item["metadata"]["name"] for item in own),
+        secrets=secrets,
+        daemonsets=list(
+            filter(go_operator.is_its_daemonset, kubectl.items(*go_operator.DAEMONSETS))
+        ),
+        adapters=adapters,
+        peripherals=peripherals,
+        pairings=pairings,
+    )
+
+
+def _kinds(kubectl: Kubectl) -> set[str]:
+    try:
+        served = json.loads(kubectl.run("get", f"--raw=/apis/{GROUP}/v1alpha1"))
+    except KubectlError as error:
+        if error.reason != "NotFound":
+            raise
+        return set()
+    return {f"{resource['name']}.{GROUP}" for resource in served["resources"]}
+
+
+def _print_plan(terminal: Terminal, found: Found, planned: list[Step]) -> None:
+    texts = ["Save the Go operator's objects and keys in a file", *(step.text for step in planned)]
+    for number, text in enumerate(texts, 1):
+        terminal.result(f"{number:2}. {text}.")
+    for note in notes(found):
+        terminal.result(note, "bold")
+
+
+def _save(terminal: Terminal, found: Found, folder: Path) -> None:
+    """Each backup is a new file that only the user can read."""
+    items = [
+        *found.secrets,
+        *found.daemonsets,
+        *found.adapters,
+        *found.peripherals,
+        *found.pairings,
+    ]
+    prefix = time.strftime("bluetooth-backup-%Y%m%d-%H%M%S-")
+    try:
+        descriptor, path = tempfile.mkstemp(".json", prefix, folder)
+        with os.fdopen(descriptor, "w", encoding="utf-8") as file:
+            restorable = [_restorable(item) for item in items]
+            json.dump({"apiVersion": "v1", "kind": "List", "items": restorable}, file, indent=1)
+            file.flush()
+            os.fsync(descriptor)
+    except OSError as error:
+        reason = f"The backup cannot be written to {folder}: {error.strerror}."
+        raise Problem(f"{reason} Choose another folder with --backup.") from None
+    terminal.say(f"Saved {path}. It has the keys, so keep it private.")
+
+
+def _restorable(item: Object) -> Object:
+    """With an owner that has another UID by then, Kubernetes would delete a restored Secret."""
+    kept = ("name", "namespace", "labels", "annotations", "creationTimestamp")
+    return {
+        **item,
+        "metadata": {key: item["metadata"][key] for key in kept if key in item["metadata"]},
+    }
+
+
+def _run(kubectl: Kubectl, terminal: Terminal, planned: Iterable[Step]) -> None:
+    for step in planned:
+        try:
+            kubectl.run(*step.arguments, stdin=step.stdin)
+        except KubectlError as error:
+            raise Problem(f"{step.text}: {error}\nNo key is lost. Run the command again.") from None
+        terminal.say(f"Done: {step.text}.")
+
+
+def _wait_until_stopped(kubectl: Kubectl, terminal: Terminal, found: Found) -> None:
+    for item in found.daemonsets:
+        namespace = item["metadata"]["namespace"]
+        pods = ("pods", f"--namespace={namespace}", "--selector=app=bluetooth-operator")
+        if kubectl.items(*pods):
+            terminal.say(f"Waiting until the Go operator's pods in {namespace} have ended.")
+            kubectl.run("wait", "--for=delete", *pods, "--timeout=5m")
+
+
+def _pods(kubectl: Kubectl) -> Iterator[str]:
+    for claim in kubectl.items("resourceclaims.resource.k8s.io", "--all-namespaces"):
+        status = claim.get("status", {})
+        results = status.get("allocation", {}).get("devices", {}).get("results", [])
+        if any(result["driver"] == GROUP for result in results):
+            namespace = claim["metadata"]["namespace"]
+            yield from (f"{namespace}/{pod['name']}" for pod in status.get("reservedFor", []))

@@ -36,6 +36,7 @@ nav:
   - Use it:
       - Install, update and uninstall: docs/install.md
       - Install with Helm: docs/helm.md
+      - Coming from the Go operator: docs/migrating.md
       - From the box to a pod that prints buttons: docs/first-controller.md
       - Share a controller, or decide who gets it: docs/sharing.md
       - Which controllers work: docs/controllers.md

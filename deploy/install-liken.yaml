@@ -50,7 +50,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: bluetooth-operator
+  name: bluetooth.liken.sh
 rules:
 - apiGroups:
   - resource.k8s.io
@@ -139,11 +139,11 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: bluetooth-operator
+  name: bluetooth.liken.sh
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: bluetooth-operator
+  name: bluetooth.liken.sh
 subjects:
 - kind: ServiceAccount
   name: bluetooth-operator
@@ -157,6 +157,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
+      && !authorizer.group('bluetooth.liken.sh').resource('adapters').subresource('status').check('update').allowed()
     name: is-the-operator
   matchConstraints:
     matchPolicy: Equivalent
@@ -189,6 +190,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
+      && !authorizer.group('bluetooth.liken.sh').resource('adapters').subresource('status').check('update').allowed()
     name: is-the-operator
   matchConstraints:
     matchPolicy: Equivalent
@@ -471,6 +473,8 @@ spec:
         - mountPath: /run/health
           name: health
       - command:
+        - wait-for
+        - /run/dbus/system_bus_socket
         - media-bus
         image: docker.io/library/bluetooth-bluetoothd:0.2.0
         name: media-bus

@@ -63,6 +63,8 @@ def _fields(schema: Manifest, path: str) -> Iterator[tuple[str, str, str]]:
 
 def _type(field: Manifest) -> str:
     """Return the type of a field in words, such as `list of strings`."""
+    if "type" not in field:
+        return "any"
     if field["type"] == "array":
         return f"list of {field['items']['type']}s"
     return "time" if field.get("format") == "date-time" else str(field["type"])

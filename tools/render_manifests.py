@@ -22,6 +22,8 @@ COPIES = {
     **{name: name for name in SOURCES},
     "deviceclass.yaml": "samples/bluetooth-input/deviceclass.yaml",
     "encrypted-keys.yaml": "components/encrypted-keys/operator.yaml",
+    "liken-status.yaml": "components/liken-status/operator.yaml",
+    "trusted-sound-server.yaml": "components/trusted-sound-server/operator.yaml",
     "prepare-node.yaml": "components/prepare-node/operator.yaml",
     "prepare-node.sh": "components/prepare-node/prepare-node.sh",
     "metrics.yaml": "monitoring/operator.yaml",

@@ -26,6 +26,10 @@ prepareNode: false
 encryptedKeys: false
 # Metrics, alerts and a dashboard. This needs the CRDs of the Prometheus Operator.
 monitoring: false
+# The status and the metrics that programs for liken's Go operator read: docs/migrating.md.
+likenStatus: false
+# Pods with a claim on the media bus may set a speaker's own volume and use headsets: docs/threat-model.md.
+trustedSoundServer: false
 
 # The DeviceClass bluetooth-input, with which pods can claim any paired input device.
 deviceClass: true

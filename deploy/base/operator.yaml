@@ -116,7 +116,8 @@ spec:
         # server.
         - name: media-bus
           image: bluetooth-bluetoothd
-          command: [media-bus]
+          # Not before bluetoothd, because liken's Go operator may still have its bus at the same path.
+          command: [wait-for, /run/dbus/system_bus_socket, media-bus]
           securityContext: *unprivileged
           volumeMounts:
             - name: bus

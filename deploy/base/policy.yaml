@@ -177,9 +177,11 @@ spec:
         resources: [resourceslices]
         scope: "*"
   matchConditions:
+    # In any namespace. The account of liken's Go operator has the same name, and a verb that ours lacks.
     - name: is-the-operator
       expression: >-
-        request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
+        request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$') &&
+        !authorizer.group('bluetooth.liken.sh').resource('adapters').subresource('status').check('update').allowed()
   variables:
     - name: node
       expression: >-
@@ -244,9 +246,11 @@ spec:
         resources: [secrets]
         scope: "*"
   matchConditions:
+    # In any namespace. The account of liken's Go operator has the same name, and a verb that ours lacks.
     - name: is-the-operator
       expression: >-
-        request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
+        request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$') &&
+        !authorizer.group('bluetooth.liken.sh').resource('adapters').subresource('status').check('update').allowed()
   validations:
     - expression: >-
         [oldObject, object].all(s, s == null || s.metadata.name.matches('^bluetooth-(bond|identity)-'))

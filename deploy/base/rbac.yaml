@@ -16,10 +16,11 @@ metadata:
   namespace: bluetooth-system
 automountServiceAccountToken: false
 ---
+# Not bluetooth-operator, which would replace the role and the binding of liken's Go operator.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: bluetooth-operator
+  name: bluetooth.liken.sh
 rules:
   # The devices of the node. The operator watches them, because the kubelet and users can delete
   # slices, which the operator then creates again.
@@ -59,11 +60,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: bluetooth-operator
+  name: bluetooth.liken.sh
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: bluetooth-operator
+  name: bluetooth.liken.sh
 subjects:
   - kind: ServiceAccount
     name: bluetooth-operator

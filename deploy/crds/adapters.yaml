@@ -106,6 +106,11 @@ spec:
                     bluetoothd's setting Privacy. If it is not set, it is "off". All radios of a node
                     need the same value. A change restarts bluetoothd, and LE devices have to be
                     paired again.
+                btmon:
+                  type: boolean
+                  description: >-
+                    Accepted for manifests of liken's Go operator, and without effect. If it is true,
+                    the condition TraceUnavailable says how to get a trace.
             status:
               type: object
               description: The observed state of this radio. Only the operator writes it.
@@ -129,6 +134,17 @@ spec:
                   type: boolean
                   description: >-
                     Whether the radio is powered on. It is false while the radio is unplugged.
+                privacy:
+                  type: string
+                  maxLength: 32
+                  description: Only with liken-status. The value with which bluetoothd was started.
+                btmon:
+                  type: boolean
+                  description: Only with liken-status. Always false.
+                deletionRefused:
+                  type: string
+                  maxLength: 1024
+                  description: Only with liken-status. The message of the condition DeletionRefused.
                 conditions:
                   type: array
                   description: >-

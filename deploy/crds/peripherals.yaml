@@ -68,7 +68,8 @@ spec:
         - name: Battery
           type: integer
           description: The battery charge in percent, if the device reports it.
-          jsonPath: .status.battery
+          # The first of the two that exists.
+          jsonPath: .status['battery.percentage','battery']
           priority: 1
         - name: Inputs
           type: string
@@ -165,7 +166,7 @@ spec:
                 adapter:
                   type: string
                   maxLength: 253
-                  description: The name of the Adapter that the device is paired with.
+                  description: The name of the Adapter that the device is paired with; with liken-status, its address.
                 node:
                   type: string
                   maxLength: 253
@@ -179,11 +180,13 @@ spec:
                     Whether bluetoothd has the keys of this device. If it is false, the message of the
                     condition Bonded says what to do.
                 battery:
-                  type: integer
-                  format: int32
+                  # Without a type, because liken's Go operator has an object here.
+                  x-kubernetes-preserve-unknown-fields: true
                   minimum: 0
                   maximum: 100
-                  description: The battery charge in percent. Not set if the device does not report it.
+                  description: >-
+                    The battery charge in percent, as an integer. Not set if the device does not report
+                    it. With liken-status, an object with percentage, source and charging.
                 inputs:
                   type: array
                   description: >-
@@ -222,6 +225,50 @@ spec:
                   maxLength: 317
                   description: >-
                     The PairingRequest through which the device was paired, as namespace/name.
+                name:
+                  type: string
+                  maxLength: 248
+                  description: Only with liken-status. The same as deviceName.
+                icon:
+                  type: string
+                  maxLength: 248
+                  description: Only with liken-status. The name that BlueZ has for an icon.
+                linkReason:
+                  type: string
+                  maxLength: 1024
+                  description: >-
+                    Only with liken-status. The reason that the condition Connected has without it.
+                bond:
+                  type: object
+                  description: Only with liken-status. The bond as liken's Go operator reports it.
+                  properties:
+                    held:
+                      type: boolean
+                      description: The same as paired.
+                    paired:
+                      type: boolean
+                      description: Whether bluetoothd shows the device as paired.
+                    bonded:
+                      type: boolean
+                      description: The same as status.bonded.
+                    trusted:
+                      type: boolean
+                      description: Whether bluetoothd trusts the device.
+                    connected:
+                      type: boolean
+                      description: The same as status.connected.
+                    secret:
+                      type: string
+                      maxLength: 317
+                      description: The Secret with the Bluetooth keys, as namespace/name.
+                    pairedAt:
+                      type: string
+                      format: date-time
+                      description: The same as status.pairedAt.
+                    request:
+                      type: string
+                      maxLength: 317
+                      description: The same as status.request.
                 conditions:
                   type: array
                   description: >-

@@ -35,17 +35,14 @@ SHELL = 'sudo() { "$@"; }; set -o pipefail; '
 
 
 def disturbs(command):
-    """The others need the pairing and the relay."""
-    return "unpair" in command or "rollout restart" in command, command
+    """The others need the relay."""
+    return "rollout restart" in command, command
 
 
 async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
-    radio = gamepad.adapter.replace("-", ":").upper()
     values = {
         **dict.fromkeys(("namespace", "facts.namespace"), NAMESPACE),
         **dict.fromkeys(("device.dashes", "allocation.device"), gamepad.name),
-        "devices[0].adapter_address": radio,
-        "devices[0].address": gamepad.address,
         "radio.address.dashes": gamepad.adapter,
         "world.node": gamepad.node,
         "DEVICE_CLASS": "bluetooth-input",
@@ -84,4 +81,3 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
         if done.returncode:
             failures[command] = done.stderr
     assert failures == {}
-    await gamepad.controller.wait_connected(False)

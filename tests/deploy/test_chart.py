@@ -48,7 +48,10 @@ def comparable(text):
     return objects
 
 
-EVERYTHING = dict.fromkeys(("encryptedKeys", "monitoring", "prepareNode", "selinux"), True)
+EVERYTHING = dict.fromkeys(
+    ("encryptedKeys", "monitoring", "prepareNode", "selinux", "likenStatus", "trustedSoundServer"),
+    True,
+)
 
 
 @pytest.mark.parametrize(
@@ -66,7 +69,14 @@ EVERYTHING = dict.fromkeys(("encryptedKeys", "monitoring", "prepareNode", "selin
         (
             {**EVERYTHING, "liken": True},
             "overlays/liken",
-            ["encrypted-keys", "../monitoring", "prepare-node", "selinux"],
+            [
+                "encrypted-keys",
+                "../monitoring",
+                "liken-status",
+                "trusted-sound-server",
+                "prepare-node",
+                "selinux",
+            ],
         ),
     ],
     ids=str,

@@ -101,7 +101,8 @@ def used() -> set[Permission]:
 
 def granted() -> set[Permission]:
     roles = [
-        manifests.find(INSTALL, kind, "bluetooth-operator") for kind in ("ClusterRole", "Role")
+        manifests.find(INSTALL, "ClusterRole", "bluetooth.liken.sh"),
+        manifests.find(INSTALL, "Role", "bluetooth-operator"),
     ]
     return {
         (group, resource, verb)

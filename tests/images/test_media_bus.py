@@ -175,6 +175,25 @@ async def test_sound_is_allowed_and_everything_else_refused(
     assert len(bluetoothd.calls) == len(ALLOWED)
 
 
+async def test_a_trusted_sound_server_also_sets_properties_and_registers_profiles(
+    bluetoothd, pod, tmp_path, monkeypatch
+):
+    monkeypatch.setenv("TRUSTED_SOUND_SERVER", "true")
+    container = MediaBus(pod, tmp_path)
+    await container.start()
+    try:
+        answers = {
+            media_calls.name(call): await send(container.address, call, 1000) for call in REFUSED
+        }
+    finally:
+        container.kill()
+    assert {name for name, error in answers.items() if "AccessDenied" not in error} == {
+        *(f"Properties.Set {name}" for name in ("Volume", "Trusted", "Powered")),
+        "ProfileManager1.RegisterProfile",
+    }
+    assert len(bluetoothd.calls) == 4
+
+
 async def test_only_root_can_use_the_bus_itself(bluetoothd: Bluetoothd, bus: Bus) -> None:
     assert await send(bus.address, ALLOWED[0]) == ""
     assert "Failed to register" in await send(bus.address, ALLOWED[0], user=1000)

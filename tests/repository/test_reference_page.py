@@ -97,5 +97,5 @@ def test_kubectl_bluetooth_is_tested_with_every_reason() -> None:
     recorded = ROOT / "packages/kubectl-bluetooth/tests/kubectl_plugin/recorded/objects.jsonl"
     objects = map(json.loads, recorded.read_text().splitlines())
     tested = {item["reason"] for found in objects for item in found["status"]["conditions"]}
-    # Without a radio there is no object with a condition, so the operator reports it in an event.
-    assert {*Reason, *bluezclient.Reason} - tested == {"NoAdapter"}
+    # Without a radio of its own there is no object with a condition, so the operator reports an event.
+    assert {*Reason, *bluezclient.Reason} - tested == {"NoAdapter", "NotMigrated"}

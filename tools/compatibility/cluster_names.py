@@ -32,7 +32,9 @@ def crd_fields(repository: Path) -> Iterator[Item]:
 
 
 def _fields(path: str, schema: dict[str, Any]) -> Iterator[Item]:
-    yield Item("field", path, schema["type"])
+    # A field without a type accepts the values of each.
+    types = [schema["type"]] if "type" in schema else ["integer", "object"]
+    yield from (Item("field", path, type_) for type_ in types)
     yield from (Item("choice", path, value) for value in schema.get("enum", ()))
     for name, field in schema.get("properties", {}).items():
         yield from _fields(f"{path}.{name}", field)

@@ -96,6 +96,11 @@ spec:
                 - message: alias must not contain control characters such as line
                     breaks
                   rule: '!self.matches(''[\\x00-\\x1f\\x7f]'')'
+              btmon:
+                description: Accepted for manifests of liken's Go operator, and without
+                  effect. If it is true, the condition TraceUnavailable says how to
+                  get a trace.
+                type: boolean
               privacy:
                 description: Whether the radio uses private addresses for Bluetooth
                   LE, with the values of bluetoothd's setting Privacy. If it is not
@@ -118,6 +123,9 @@ spec:
                   colons.
                 pattern: ^([0-9A-F]{2}:){5}[0-9A-F]{2}$
                 type: string
+              btmon:
+                description: Only with liken-status. Always false.
+                type: boolean
               conditions:
                 description: Ready is True if the radio can pair and connect devices.
                   DeletionRefused appears if the Adapter is deleted while its radio
@@ -177,6 +185,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              deletionRefused:
+                description: Only with liken-status. The message of the condition
+                  DeletionRefused.
+                maxLength: 1024
+                type: string
               node:
                 description: The node that the radio was last connected to. It changes
                   when the radio is moved to another node.
@@ -191,6 +204,11 @@ spec:
                 description: Whether the radio is powered on. It is false while the
                   radio is unplugged.
                 type: boolean
+              privacy:
+                description: Only with liken-status. The value with which bluetoothd
+                  was started.
+                maxLength: 32
+                type: string
             type: object
         type: object
         x-kubernetes-validations:
@@ -583,7 +601,7 @@ spec:
       priority: 1
       type: string
     - description: The battery charge in percent, if the device reports it.
-      jsonPath: .status.battery
+      jsonPath: .status['battery.percentage','battery']
       name: Battery
       priority: 1
       type: integer
@@ -656,7 +674,8 @@ spec:
               it.
             properties:
               adapter:
-                description: The name of the Adapter that the device is paired with.
+                description: The name of the Adapter that the device is paired with;
+                  with liken-status, its address.
                 maxLength: 253
                 type: string
               address:
@@ -665,12 +684,44 @@ spec:
                 pattern: ^([0-9A-F]{2}:){5}[0-9A-F]{2}$
                 type: string
               battery:
-                description: The battery charge in percent. Not set if the device
-                  does not report it.
-                format: int32
+                description: The battery charge in percent, as an integer. Not set
+                  if the device does not report it. With liken-status, an object with
+                  percentage, source and charging.
                 maximum: 100
                 minimum: 0
-                type: integer
+                x-kubernetes-preserve-unknown-fields: true
+              bond:
+                description: Only with liken-status. The bond as liken's Go operator
+                  reports it.
+                properties:
+                  bonded:
+                    description: The same as status.bonded.
+                    type: boolean
+                  connected:
+                    description: The same as status.connected.
+                    type: boolean
+                  held:
+                    description: The same as paired.
+                    type: boolean
+                  paired:
+                    description: Whether bluetoothd shows the device as paired.
+                    type: boolean
+                  pairedAt:
+                    description: The same as status.pairedAt.
+                    format: date-time
+                    type: string
+                  request:
+                    description: The same as status.request.
+                    maxLength: 317
+                    type: string
+                  secret:
+                    description: The Secret with the Bluetooth keys, as namespace/name.
+                    maxLength: 317
+                    type: string
+                  trusted:
+                    description: Whether bluetoothd trusts the device.
+                    type: boolean
+                type: object
               bonded:
                 description: Whether bluetoothd has the keys of this device. If it
                   is false, the message of the condition Bonded says what to do.
@@ -747,6 +798,11 @@ spec:
                 description: The name that the device reports.
                 maxLength: 248
                 type: string
+              icon:
+                description: Only with liken-status. The name that BlueZ has for an
+                  icon.
+                maxLength: 248
+                type: string
               inputs:
                 description: 'The input classes of the device: accelerometer, joystick,
                   key, keyboard, mouse, pointingstick, switch, tablet, tablet_pad,
@@ -759,6 +815,15 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: set
+              linkReason:
+                description: Only with liken-status. The reason that the condition
+                  Connected has without it.
+                maxLength: 1024
+                type: string
+              name:
+                description: Only with liken-status. The same as deviceName.
+                maxLength: 248
+                type: string
               node:
                 description: The node that this Adapter was last connected to.
                 maxLength: 253

@@ -48,6 +48,12 @@ prepare-node-{{ .Files.Get "files/prepare-node.sh" | sha256sum | trunc 10 }}
 {{- if $values.monitoring -}}
 {{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/metrics.yaml")) -}}
 {{- end -}}
+{{- if $values.likenStatus -}}
+{{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/liken-status.yaml")) -}}
+{{- end -}}
+{{- if $values.trustedSoundServer -}}
+{{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/trusted-sound-server.yaml")) -}}
+{{- end -}}
 {{- if $values.prepareNode -}}
 {{- $image := (first .pod.initContainers).image -}}
 {{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/prepare-node.yaml")) -}}

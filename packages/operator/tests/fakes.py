@@ -30,8 +30,9 @@ class FakeApi:
     async def apply(self, resource: Resource, body: Mapping[str, Any]) -> None:
         self._record("apply", resource, body)
 
-    async def apply_status(self, resource: Resource, body: Mapping[str, Any]) -> None:
+    async def apply_status(self, resource: Resource, body: Mapping[str, Any]) -> Any:
         self._record("apply_status", resource, body)
+        return body
 
     async def patch(self, resource: Resource, name: str, patch: Any, *_: Any, **__: Any) -> None:
         self._record("patch", resource, (name, patch))

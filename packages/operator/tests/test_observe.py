@@ -18,7 +18,7 @@ from bluetooth_operator.observe.objects import Objects
 from bluetooth_operator.observe.rfkill import with_blocks
 from bluetooth_operator.observe.sources import Sources
 from bluetooth_operator.world import Cluster, World
-from bluezclient import Adapter, Address, State
+from bluezclient import Adapter, Address, Battery, State
 from draplugin import ClaimRef, Prepared
 from draplugin.driver.cdi import Store
 from draplugin.kube import SECRETS, Api
@@ -207,7 +207,7 @@ async def test_the_world_has_every_source(build: Any, tmp_path: Path) -> None:
         claimed_buses=frozenset({RADIO}),
         windows=build.window(approved=PAD),
         operators={"node-1": frozenset()},
-        batteries={PAD: 35},
+        batteries={PAD: Battery(percentage=35)},
     )
     followed: list[Any] = []
     files = {(RADIO, PAD): {"info": b"keys"}}

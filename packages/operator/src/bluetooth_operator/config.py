@@ -35,6 +35,7 @@ class Config:
     bond_keys: Path | None = None
     restore: bool = False
     metrics_address: tuple[str, int] | None = None
+    liken_status: bool = False
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -76,6 +77,21 @@ def add_run_arguments(parser: argparse.ArgumentParser) -> None:
         default=os.environ.get("METRICS_ADDRESS"),
         help="serve metrics for Prometheus there (default: $METRICS_ADDRESS, else no metrics)",
     )
+    parser.add_argument(
+        "--liken-status",
+        type=_boolean,
+        nargs="?",
+        const=True,
+        metavar="true|false",
+        default=os.environ.get("LIKEN_STATUS") or "false",
+        help="write status and metrics as liken's Go operator does (default: $LIKEN_STATUS)",
+    )
+
+
+def _boolean(text: str) -> bool:
+    if text not in ("true", "false"):
+        raise argparse.ArgumentTypeError(f"{text!r} is neither true nor false")
+    return text == "true"
 
 
 def _address(text: str) -> tuple[str, int]:

@@ -33,8 +33,9 @@ class Loop:
         observe: Callable[[], World],
         act: Callable[[Plan], float | None],
         measure: Callable[[], AbstractContextManager[None]] = nullcontext,
+        decide: Callable[[World], Plan] = plan,
     ) -> None:
-        self._observe, self._act, self._measure = observe, act, measure
+        self._observe, self._act, self._measure, self._decide = observe, act, measure, decide
         self._woken = asyncio.Event()
 
     def wake(self) -> None:
@@ -66,7 +67,7 @@ class Loop:
     def _pass(self) -> float:
         """Observe, plan and act once; returns the seconds until the next pass."""
         world = self._observe()
-        decided = plan(world)
+        decided = self._decide(world)
         delays = [RESYNC]
         due = self._act(decided)
         if due is not None:

@@ -18,6 +18,8 @@ COMMON_ATTRIBUTES = ("address",)
 # These finalizers delay a deletion until the operator that serves the radio has done its part.
 PERIPHERAL_FINALIZER = f"{GROUP}/unpair"
 ADAPTER_FINALIZER = f"{GROUP}/adapter-present"
+# That of liken's Go operator. `kubectl bluetooth migrate` removes it as its last step.
+GO_ADAPTER_FINALIZER = f"{GROUP}/radio-present"
 
 # Users commit Adapters and Peripherals for their specs. A tool that prunes one would unpair
 # devices.

@@ -6,6 +6,7 @@ import asyncio
 import uuid
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, AsyncExitStack, nullcontext, suppress
+from functools import partial
 from pathlib import Path
 
 from bluezclient import Address, Client, DeadlineExceeded, State
@@ -38,6 +39,7 @@ from .act.windows import Windows
 from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
 from .config import Config
+from .liken_status import shaped_plan
 from .loop import Loop
 from .metrics import Measurements
 from .observe.batteries import Batteries
@@ -174,6 +176,7 @@ async def run(config: Config) -> None:
             measurements.observing(observe),
             _reporting(config, reconciler, objects, plugin),
             measurements.measure_pass,
+            partial(shaped_plan, is_on=config.liken_status),
         )
         wakeup.wake = loop.wake
         observe()  # starts the watches
@@ -186,7 +189,7 @@ def _measurements(config: Config) -> AbstractContextManager[Measurements]:
         return nullcontext(Measurements())
     from .metrics.exporter import serving
 
-    return serving(config.metrics_address, config.bluetooth)
+    return serving(config.metrics_address, config.bluetooth, liken=config.liken_status)
 
 
 def _radios(state: State) -> list[Address]:

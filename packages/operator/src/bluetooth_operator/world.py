@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from functools import wraps
 from typing import Any, TypeVar, cast
 
-from bluezclient import Adapter, Address, Prompt, SeenDevice, State
+from bluezclient import Adapter, Address, Battery, Prompt, SeenDevice, State
 from uinputrelay import NodeState, Observed, PeripheralState
 
 from .claims.prepared import PreparedController
@@ -61,6 +61,7 @@ class Cluster:
     `radios` are those whose objects are included, None for all. The Secret or the Peripheral of an
     `unread` device may exist although it is not included yet. `is_whole`: all objects of other
     nodes are included, except their Secrets. `is_stale`: the objects are being listed again.
+    `unmigrated` are the radios of the Go operator. Their objects are not included.
     """
 
     adapters: Mapping[Address, AdapterObject] = field(default_factory=dict)
@@ -71,6 +72,7 @@ class Cluster:
     unread: frozenset[Address] = frozenset()
     is_whole: bool = True
     is_stale: bool = False
+    unmigrated: frozenset[Address] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,7 +132,7 @@ class World:
     `is_connected`: the last renewal of the Lease has reached the API server.
     `is_loading`: bluetoothd is being restarted to load bonds.
     `failures`: the error of each action that keeps failing, by its target.
-    `batteries`: the charge of connected devices, in percent, that only the kernel knows.
+    `batteries`: those of connected devices that only the kernel knows.
     `missing_nodes`: the connected input devices that have no input node.
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
@@ -158,7 +160,7 @@ class World:
     windows: Mapping[str, WindowState] = field(default_factory=dict)
     operators: Mapping[str, frozenset[Address]] | None = None
     taints_kept: bool = True
-    batteries: Mapping[Address, int] = field(default_factory=dict)
+    batteries: Mapping[Address, Battery] = field(default_factory=dict)
     missing_nodes: Mapping[Address, Missing] = field(default_factory=dict)
     uninstall: Uninstall = Uninstall()
     refusal: str = ""
@@ -203,7 +205,7 @@ class World:
         }
 
     def unread_radios(self) -> frozenset[Address]:
-        """The radios that have just appeared, so that their objects are not listed yet."""
+        """The radios whose objects are not listed: they have just appeared, or are unmigrated."""
         present = frozenset(radio.address for radio in self.bluez.adapters.values())
         return present - (present if self.objects.radios is None else self.objects.radios)
 

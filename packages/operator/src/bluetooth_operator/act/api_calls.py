@@ -19,6 +19,7 @@ from ..bonds.encryption import Keyring
 from ..kinds.adapter import Adapter
 from ..kinds.bond_secret import secret_manifest, secret_name
 from ..kinds.form import RawObject, render
+from ..kinds.liken import joined
 from ..kinds.metadata import Metadata, parse_metadata, precondition
 from ..kinds.resources import ADAPTERS, PERIPHERALS
 from ..plan.actions import (
@@ -96,10 +97,18 @@ class ApiCalls:
 
     async def _write_status(self, action: WriteStatus) -> None:
         resource, known = action.resource, action.metadata
+        status = joined(render(action.status), action.liken)
+        if action.reshapes_battery:  # an apply cannot turn a number into an object
+            known = _metadata(
+                await self._patch(resource, known, {"status": {"battery": None}}, "status")
+            )
         place = {"name": known.name, **precondition(known.version)}
         if known.namespace:
             place["namespace"] = known.namespace
-        await self._api.apply_status(resource, {"metadata": place, "status": render(action.status)})
+        written = await self._api.apply_status(resource, {"metadata": place, "status": status})
+        # An apply removes nothing that another program has written, such as the Go operator.
+        if leftovers := _leftovers(written.get("status") or {}, status):
+            await self._patch(resource, _metadata(written), {"status": leftovers}, "status")
         about = regarding(resource, known.name, known.namespace, known.uid)
         await self._events.record(about, action.events)
 
@@ -126,10 +135,10 @@ class ApiCalls:
         known: Metadata,
         patch: Mapping[str, Any],
         subresource: str | None = None,
-    ) -> None:
+    ) -> Object:
         metadata = {**patch.get("metadata", {}), "resourceVersion": known.resource_version}
         body, namespace = {**patch, "metadata": metadata}, known.namespace or None
-        await self._api.patch(resource, known.name, body, namespace, subresource=subresource)
+        return await self._api.patch(resource, known.name, body, namespace, subresource=subresource)
 
     async def _get(self, resource: Resource, name: str, namespace: str | None = None) -> Object:
         """An object; an empty one if it does not exist."""
@@ -137,6 +146,16 @@ class ApiCalls:
             return await self._api.get(resource, name, namespace)
         except NotFound:
             return {}
+
+
+def _leftovers(stored: Mapping[str, Any], desired: Mapping[str, Any]) -> dict[str, Any]:
+    """The merge patch that removes the members of `stored` which are not desired."""
+    inner = {
+        name: _leftovers(value, desired[name])
+        for name, value in stored.items()
+        if isinstance(value, Mapping) and isinstance(desired.get(name), Mapping)
+    }
+    return dict.fromkeys(stored.keys() - desired.keys()) | {k: v for k, v in inner.items() if v}
 
 
 def _metadata(found: Object) -> Metadata:

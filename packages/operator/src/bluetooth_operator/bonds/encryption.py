@@ -31,7 +31,7 @@ _NONCE, _KEY = 12, 32  # bytes
 # The name of a key is also the value of a label.
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?")
 _MARKER = re.compile(r"# *format +(\d+) *")
-_REMEDY = "Add the key to the key file of the node, or delete the Secret and pair the device again."
+_REMEDY = "Add the key to the key file of the node. If it is lost, see docs/encryption.md."
 
 
 class KeyFileError(ValueError):

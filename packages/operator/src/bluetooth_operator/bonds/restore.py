@@ -19,9 +19,9 @@ from uinputrelay.health import Health
 
 from .. import names
 from ..config import Config
+from ..kinds.adapter import Adapter, unmigrated_message
 from ..kinds.bond_secret import StoredBond
 from ..kinds.form import MalformedObject, RawObject
-from ..kinds.metadata import parse_metadata
 from ..kinds.resources import ADAPTERS
 from .encryption import Keyring
 from .ledger_file import LedgerFile
@@ -32,6 +32,10 @@ RETRY_EVERY, LONGEST_WAIT = 5.0, 120.0  # seconds
 KERNEL_MODULE = Path("/sys/module/bluetooth")
 # bluetoothd's container waits for this file in the storage directory (deploy/base/operator.yaml).
 RESTORED = "restored"
+
+
+class UnmigratedError(Exception):
+    """The node has a radio of the Go operator, whose driver has the same name."""
 
 
 async def restore_in_pod(config: Config) -> None:
@@ -69,6 +73,9 @@ async def _read(
         while True:
             try:
                 return list(stored_bonds(await secrets(api, config), keyring))
+            except UnmigratedError as error:
+                wait = RETRY_EVERY
+                report(str(error))
             except ApiError as error:
                 wait = min(max(RETRY_EVERY, error.retry_after or 0), LONGEST_WAIT)
                 _log.warning("cannot read the bonds; retrying in %.0f s: %s", wait, error)
@@ -91,8 +98,11 @@ async def _secrets_of_node(api: Api, config: Config) -> list[Object]:
         adapters = await api.list(ADAPTERS, field_selector=f"status.node={config.node}")
     except (Invalid, NotFound) as error:
         raise ApiError(f"{error}; apply deploy/crds.yaml of this version") from error
-    last_seen = {parse_metadata(cast("RawObject", raw)).name for raw in adapters}
-    radios = ",".join(sorted(last_seen | _plugged_in()))
+    last_seen = [Adapter.parse(cast("RawObject", raw)) for raw in adapters]
+    for adapter in last_seen:
+        if adapter.is_unmigrated:
+            raise UnmigratedError(unmigrated_message(adapter.address))
+    radios = ",".join(sorted({adapter.address.dashes for adapter in last_seen} | _plugged_in()))
     selector = f"{names.ADAPTER_LABEL} in ({radios})"
     return await api.list(SECRETS, config.namespace, label_selector=selector) if radios else []
 

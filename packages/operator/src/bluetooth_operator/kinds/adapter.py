@@ -10,10 +10,19 @@ from bluezclient import Address
 from .. import names
 from .conditions import Condition
 from .form import RawObject, renamed, section, status_of
+from .liken import LikenAdapter, split_adapter
 from .metadata import Metadata, address_named, parse_metadata
 from .reasons import Reason
 
 NO_PRIVACY = "off"
+
+
+def unmigrated_message(radio: Address) -> str:
+    """What a user has to do about a radio of the Go operator."""
+    return (
+        f"Radio {radio.dashes} belongs to liken's Go operator, so this operator leaves it alone."
+        ' Run "kubectl bluetooth migrate" to take its pairings over.'
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,6 +31,7 @@ class AdapterSpec:
 
     alias: str = ""
     privacy: str = NO_PRIVACY
+    btmon: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +56,7 @@ class Adapter:
     """One Adapter.
 
     `problem` names the invalid field of its spec, which then has its default values. `malformed`
-    names the members of its status that have the wrong type.
+    names the members of its status that have the wrong type. `liken`: see `kinds.liken`.
     """
 
     address: Address
@@ -55,6 +65,7 @@ class Adapter:
     status: AdapterStatus = AdapterStatus()
     problem: str = ""
     malformed: tuple[str, ...] = ()
+    liken: LikenAdapter | None = None
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
@@ -62,7 +73,14 @@ class Adapter:
         metadata = parse_metadata(raw)
         spec, problem = section(AdapterSpec, raw, "spec")
         status, malformed = status_of(AdapterStatus, raw)
-        return cls(address_named(metadata), metadata, spec, status, problem, malformed)
+        liken = split_adapter(raw)
+        return cls(address_named(metadata), metadata, spec, status, problem, malformed, liken)
+
+    @property
+    def is_unmigrated(self) -> bool:
+        """Whether it belongs to the Go operator. One that 0.1.0 has adopted has both finalizers."""
+        has = self.metadata.has_finalizer
+        return has(names.GO_ADAPTER_FINALIZER) and not has(names.ADAPTER_FINALIZER)
 
     @property
     def adapter(self) -> Address:

@@ -10,6 +10,7 @@ from bluezclient import Address
 from .. import names
 from .conditions import Condition
 from .form import RawObject, renamed, section, status_of
+from .liken import LikenPeripheral, split_peripheral
 from .metadata import Metadata, address_named, parse_address, parse_metadata
 
 
@@ -47,7 +48,7 @@ class Peripheral:
     """One Peripheral. `adapter` is the radio in its label, None without a valid label.
 
     `problem` names the invalid field of its spec, which then has its default values. `malformed`
-    names the members of its status that have the wrong type.
+    names the members of its status that have the wrong type. `liken`: see `kinds.liken`.
     """
 
     address: Address
@@ -57,6 +58,7 @@ class Peripheral:
     status: PeripheralStatus = PeripheralStatus()
     problem: str = ""
     malformed: tuple[str, ...] = ()
+    liken: LikenPeripheral | None = None
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
@@ -64,5 +66,8 @@ class Peripheral:
         metadata = parse_metadata(raw)
         adapter = parse_address(metadata.label(names.ADAPTER_LABEL))
         spec, problem = section(PeripheralSpec, raw, "spec")
-        status, malformed = status_of(PeripheralStatus, raw)
-        return cls(address_named(metadata), adapter, metadata, spec, status, problem, malformed)
+        own, liken = split_peripheral(raw)
+        status, malformed = status_of(PeripheralStatus, own)
+        return cls(
+            address_named(metadata), adapter, metadata, spec, status, problem, malformed, liken
+        )

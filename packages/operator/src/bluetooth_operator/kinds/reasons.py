@@ -24,6 +24,8 @@ class Reason(StrEnum):
     PRIVACY_CONFLICT = "PrivacyConflict"
     BONDS_NOT_LOADED = "BondsNotLoaded"
     OPERATOR_GONE = "OperatorGone"
+    NOT_MIGRATED = "NotMigrated"
+    BTMON_IGNORED = "BtmonIgnored"
 
     # Any object
     INVALID_SPEC = "InvalidSpec"

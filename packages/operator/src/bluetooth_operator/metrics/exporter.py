@@ -29,6 +29,7 @@ from ..world import World
 from . import Execute, Measurements, Observe
 from .bonds import BondCollector
 from .collector import WorldCollector
+from .liken import LikenCollector
 
 _log = logging.getLogger(__name__)
 
@@ -36,10 +37,10 @@ _log = logging.getLogger(__name__)
 class Metrics(Measurements):
     """The metrics of one operator. The state is that of the last World that the loop observed.
 
-    `bluetooth` is bluetoothd's storage directory.
+    `bluetooth` is bluetoothd's storage directory. `liken` adds the metrics of the Go operator.
     """
 
-    def __init__(self, bluetooth: Path = Config.bluetooth) -> None:
+    def __init__(self, bluetooth: Path = Config.bluetooth, *, liken: bool = False) -> None:
         # They would double the number of time series.
         disable_created_metrics()  # type: ignore[no-untyped-call]
         self.registry = registry = CollectorRegistry()
@@ -47,7 +48,9 @@ class Metrics(Measurements):
         self._world: World | None = None
         self._awake: Mapping[Address, tuple[Controller, bool | None]] = {}
         ProcessCollector(registry=registry)
-        registry.register(WorldCollector(lambda: self._world))
+        own = WorldCollector(lambda: self._world)
+        self._liken = LikenCollector(own)
+        registry.register(self._liken if liken else own)
         registry.register(BondCollector(lambda: self._world, bluetooth))
         self._passes = Histogram(
             "bluetooth_pass_duration_seconds",
@@ -95,6 +98,7 @@ class Metrics(Measurements):
     def _follow(self, world: World) -> None:
         """Count what has changed since the last World."""
         self._world, before = world, self._awake
+        self._liken.follow(world)
         self._awake = {
             controller.address: (controller, is_awake(world, controller))
             for controller in controllers(world)
@@ -104,8 +108,10 @@ class Metrics(Measurements):
             if was_awake and not awake:
                 reason, _ = last_disconnection(world, controller)
                 self._disconnections.labels(reason).inc()
+                self._liken.count_disconnection(address, reason)
             elif awake and was_awake is False:
                 self._wakes.inc()
+                self._liken.count_wake(address)
 
     def executing(self, execute: Execute) -> Execute:
         """See Measurements."""
@@ -136,13 +142,15 @@ class Metrics(Measurements):
 
 
 @contextmanager
-def serving(address: tuple[str, int], bluetooth: Path = Config.bluetooth) -> Iterator[Metrics]:
+def serving(
+    address: tuple[str, int], bluetooth: Path = Config.bluetooth, *, liken: bool = False
+) -> Iterator[Metrics]:
     """Serve metrics at http://HOST:PORT/metrics until the block ends.
 
     An address that cannot be used is logged: controllers work without metrics.
     """
     host, port = address
-    metrics = Metrics(bluetooth)
+    metrics = Metrics(bluetooth, liken=liken)
     try:
         server, thread = start_http_server(port, host, metrics.registry)
     except OSError as error:

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 
-from bluezclient import Address, State, kernel_battery
+from bluezclient import Address, Battery, State, kernel_battery
 
 READ_EVERY = 60.0  # seconds; the kernel sends no event
 # Seconds after a connection, until the driver of the device has read its charge.
@@ -14,7 +14,7 @@ READ_AFTER = 3.0
 
 
 class Batteries:
-    """The charge in percent of connected devices for which bluetoothd has none.
+    """The batteries of connected devices for which bluetoothd has none.
 
     `bluez` returns the present state of bluetoothd. `changed` is called after each change.
     """
@@ -23,10 +23,10 @@ class Batteries:
         self,
         bluez: Callable[[], State],
         changed: Callable[[], None],
-        read: Callable[[Address], int | None] | None = None,
+        read: Callable[[Address], Battery | None] | None = None,
     ) -> None:
-        self._bluez, self._changed, self._read = bluez, changed, read or _read
-        self.charge: Mapping[Address, int] = {}
+        self._bluez, self._changed, self._read = bluez, changed, read or kernel_battery
+        self.charge: Mapping[Address, Battery] = {}
         self._devices: list[Address] = []
         self._due = asyncio.Event()
 
@@ -54,11 +54,6 @@ class Batteries:
         devices = self._bluez().devices.values()
         return [device.address for device in devices if device.connected and not device.battery]
 
-    def _read_all(self, addresses: list[Address]) -> dict[Address, int]:
+    def _read_all(self, addresses: list[Address]) -> dict[Address, Battery]:
         charges = ((address, self._read(address)) for address in addresses)
         return {address: charge for address, charge in charges if charge is not None}
-
-
-def _read(address: Address) -> int | None:
-    battery = kernel_battery(address)
-    return battery.percentage if battery else None

@@ -147,13 +147,16 @@ def _cluster(
     is_whole: bool,
     is_stale: bool,
 ) -> Cluster:
+    unmigrated = frozenset(v.address for v in values if isinstance(v, Adapter) and v.is_unmigrated)
+    values = [value for value in values if value.adapter not in unmigrated]
     requests = {v.metadata.uid: v for v in values if isinstance(v, PairingRequest)}
     return Cluster(
         adapters={v.address: v for v in values if isinstance(v, Adapter)},
         peripherals={v.address: v for v in values if isinstance(v, Peripheral)},
         requests=tuple(sorted(requests.values(), key=_age)),
         bonds={v.device: v for v in values if isinstance(v, StoredBond)},
-        radios=radios,
+        radios=radios - unmigrated,
+        unmigrated=unmigrated,
         unread=unread,
         is_whole=is_whole,
         is_stale=is_stale,

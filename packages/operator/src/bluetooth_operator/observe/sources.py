@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
-from bluezclient import Address, State
+from bluezclient import Address, Battery, State
 from draplugin.driver.cdi import Store
 from uinputrelay import Observed
 
@@ -28,7 +28,7 @@ class Sources:
     relay: Callable[[], Observed | None]
     windows: Callable[[], Mapping[str, WindowState]]
     operators: Callable[[], Mapping[str, frozenset[Address]] | None]
-    batteries: Callable[[], Mapping[Address, int]]
+    batteries: Callable[[], Mapping[Address, Battery]]
     dropped_fields: Callable[[], frozenset[str]]
     uninstall: Callable[[], Uninstall]
     refusal: Callable[[], str]

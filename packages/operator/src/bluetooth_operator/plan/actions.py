@@ -16,6 +16,7 @@ from uinputrelay import NodeState
 from ..claims.prepared import PreparedController
 from ..kinds.adapter import AdapterStatus
 from ..kinds.bond_secret import StoredBond, secret_name
+from ..kinds.liken import LikenAdapter, LikenPeripheral
 from ..kinds.metadata import Metadata, Version
 from ..kinds.pairing_request import PairingRequestStatus
 from ..kinds.peripheral import PeripheralStatus
@@ -68,12 +69,17 @@ class Adopt:
 
 @dataclass(frozen=True, slots=True)
 class WriteStatus:
-    """Apply the status of an object, and then create the events about the change."""
+    """Apply the status of an object, and then create the events about the change.
+
+    Only `liken_status` sets the last two fields.
+    """
 
     resource: Resource
     metadata: Metadata
     status: AdapterStatus | PeripheralStatus | PairingRequestStatus
     events: tuple[Event, ...] = field(default=(), compare=False)
+    liken: LikenAdapter | LikenPeripheral | None = None
+    reshapes_battery: bool = False
 
     @property
     def target(self) -> str:

@@ -33,6 +33,13 @@ from .local_bonds import awaits_bonds, is_starting, loading_problem
 
 MAX_LISTED = 8  # devices in one message
 READ_BLOCKS_EVERY = 5.0  # seconds; bluetoothd sends no signal when rfkill no longer blocks a radio
+_TRACE = condition(
+    "TraceUnavailable",
+    True,
+    Reason.BTMON_IGNORED,
+    "spec.btmon has no effect, because a trace would put the keys into a log. Remove it, and start"
+    " btmon in a debug container as docs/troubleshooting.md shows.",
+)
 
 
 def adapters(world: World) -> Iterator[Action]:
@@ -124,6 +131,8 @@ def _conditions(
         yield _address_in_use(world, others)
     if radio is not None:
         yield from privacy.conflict(world)
+    if adapter.spec.btmon:
+        yield _TRACE
     # Outdated bonds are about to be removed.
     foreign = foreign_bonds(world, adapter.address)
     devices = [d for d in foreign if standings(world).get(d.key) is not Standing.OUTDATED]
@@ -149,9 +158,7 @@ def _foreign(devices: Sequence[Device]) -> Condition:
         True,
         Reason.DEVICES_BLOCKED,
         f"The radio has bonds that were not made by a PairingRequest. These devices are blocked:"
-        f" {listed}{more}. To use one, pair it with a PairingRequest. To remove the first, run"
-        f' "bluezclient unpair --adapter {devices[0].adapter_address} {devices[0].address}" in the'
-        " container operator of this node's pod.",
+        f" {listed}{more}. To use one, pair it with a PairingRequest.",
     )
 
 

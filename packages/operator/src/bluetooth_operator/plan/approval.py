@@ -39,8 +39,8 @@ def refusal(world: World, request: PairingRequest) -> tuple[Reason, str] | None:
     if device is None or _owners(world, device) <= {namespace}:
         return None
     message = (
-        f"{device} belongs to another namespace. Ask a cluster administrator to delete Peripheral"
-        f" {device.dashes}, then create another PairingRequest."
+        f"{device} belongs to another namespace. Pair it from there, or ask a cluster"
+        " administrator to hand it over as docs/troubleshooting.md says."
     )
     return Reason.DEVICE_NOT_OWNED, message
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ..kinds.adapter import unmigrated_message
 from ..kinds.reasons import Reason
 from ..world import World
 from .adapters import radio_problem
@@ -11,6 +12,8 @@ def node_problem(world: World) -> tuple[Reason, str] | None:
     """The first problem of the node's radios, and what a user can do; None if there is none."""
     if not world.bluez.available:
         return Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
+    if unmigrated := world.objects.unmigrated & world.unread_radios():
+        return Reason.NOT_MIGRATED, unmigrated_message(min(unmigrated))
     if not world.bluez.adapters and not world.owned_adapters():
         return Reason.NO_ADAPTER, (
             f"Node {world.node} has no Bluetooth radio. Plug one in, or run"

@@ -164,9 +164,8 @@ def battery(world: World, device: Device | None) -> int | None:
     """The charge in percent; None while it is not known."""
     if device is None or not device.connected:
         return None
-    if device.battery is not None:
-        return device.battery.percentage
-    return world.batteries.get(device.address)
+    known = device.battery or world.batteries.get(device.address)
+    return known.percentage if known else None
 
 
 def _pairing(world: World, controller: Controller) -> tuple[str, str]:
@@ -231,7 +230,7 @@ def _bonded(world: World, controller: Controller, link: Link | None) -> Conditio
         return condition("Bonded", False, Reason.BOND_INVALID, message)
     message = (
         "bluetoothd has no keys for the device, although its bond is stored. Restart the operator's"
-        " pod to restore the bond, or delete this Peripheral and pair the device again."
+        " pod to restore the bond, or pair the device again."
     )
     return condition("Bonded", False, Reason.BOND_MISSING, message)
 
@@ -267,7 +266,10 @@ def _without_bond(world: World, peripheral: Peripheral) -> Iterator[Action]:
         if is_being_unpaired(world, peripheral.address):
             yield FinishUnpairing(peripheral.metadata)
         return
-    message = "The device has no bond any more. Pair it again, or delete this Peripheral."
+    message = (
+        "The operator has no key of the device. Pair it again. If the Go operator has paired it,"
+        ' run "kubectl bluetooth migrate" instead.'
+    )
     conditions = [
         condition(type_, False, Reason.BOND_REMOVED, message)
         for type_ in ("Ready", "Bonded", "BondStored", "InputReady", "Connected")

@@ -87,7 +87,11 @@ def test_every_field_has_a_description(kind: str, schema: Manifest) -> None:
 @pytest.mark.parametrize(("kind", "schema"), list(_schemas()), ids=[kind for kind, _ in _schemas()])
 def test_every_string_and_every_list_has_a_limit(kind: str, schema: Manifest) -> None:
     bounds = {"string": {"maxLength", "enum", "format", "pattern"}, "array": {"maxItems"}}
-    top = (f"{kind}.apiVersion", f"{kind}.kind")
+    top = (
+        f"{kind}.apiVersion",
+        f"{kind}.kind",
+        "Peripheral.status.battery",
+    )  # the last has no type
     unbounded = [
         path
         for path, child in _properties(schema, kind)
@@ -321,7 +325,9 @@ def test_the_policy_applies_to_the_account_of_the_operator_in_any_namespace(name
     policy = manifests.find(INSTALL, "ValidatingAdmissionPolicy", f"{name}.bluetooth.liken.sh")
     (condition,) = policy["spec"]["matchConditions"]
     pattern = f"^system:serviceaccount:[^:]+:{account}$"
-    assert condition["expression"] == f"request.userInfo.username.matches('{pattern}')"
+    # test_access.py and test_migrate.py try the second half, which exempts the Go operator.
+    name_test, _ = condition["expression"].split(" && ")
+    assert name_test == f"request.userInfo.username.matches('{pattern}')"
 
 
 def test_selectors_of_samples_have_addresses_in_upper_case_with_colons() -> None:

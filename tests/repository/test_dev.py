@@ -36,7 +36,7 @@ def test_a_step_that_fails_for_another_reason_is_not_repeated(tmp_path: Path) ->
     [
         ("nox -s images -- --platform linux/arm64", True),
         ("nox -s image-tests", True),
-        ("nox -s release -- --publish", True),
+        ("nox -s package -- operator-1.0.0", True),
         ("long arm64", True),
         ("nox -s images", False),
     ],

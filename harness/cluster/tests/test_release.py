@@ -163,7 +163,7 @@ def available(tmp_path: Path, address: str, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.delenv("KUBERNETES_BINARIES", raising=False)
     monkeypatch.setattr(
-        build, "_compile", lambda folder, _: (folder / "etcd").write_text("compiled")
+        build, "compile_into", lambda folder, _: (folder / "etcd").write_text("compiled")
     )
     return set_sources
 

@@ -474,7 +474,7 @@ def test_error_from_dbus(name: str, text: str, kind: type[BluezError]) -> None:
     ],
 )
 def test_every_property_has_a_field(kind: type[Any], tables: tuple[tuple[Any, ...], ...]) -> None:
-    made = {"path", "adapter_address", "battery", "extra"}
+    made = {"path", "adapter_address", "battery", "charging", "extra"}
     fields = {f.name: f for f in dataclasses.fields(kind)}
     properties = {prop.field: prop for table in tables for prop in table}
     assert set(properties) == set(fields) - made

@@ -204,7 +204,7 @@ def test_a_damaged_secret_is_reported(build: Any, data: dict[str, Any], problem:
 
 def test_a_secret_of_another_type_is_reported(build: Any) -> None:
     """The type cannot be changed, so the operator could not save the bond."""
-    with pytest.raises(MalformedObject, match=r"its type is 'Opaque'.* Delete it"):
+    with pytest.raises(MalformedObject, match=r"its type is 'Opaque'.* the only copy"):
         parse_secret(RawObject({**build.secret(), "type": "Opaque"}))
     with pytest.raises(MalformedObject):
         parse_secret(RawObject("<html>"))

@@ -232,8 +232,8 @@ def test_a_device_that_a_claim_of_another_namespace_has_is_not_paired(build: Any
         "Failed",
         "DeviceNotOwned",
         (
-            "A0:AB:51:33:B7:12 belongs to another namespace. Ask a cluster administrator to delete"
-            " Peripheral a0-ab-51-33-b7-12, then create another PairingRequest."
+            "A0:AB:51:33:B7:12 belongs to another namespace. Pair it from there, or ask a cluster"
+            " administrator to hand it over as docs/troubleshooting.md says."
         ),
     )
 

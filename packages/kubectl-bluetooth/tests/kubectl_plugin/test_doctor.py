@@ -114,6 +114,7 @@ def test_every_state_in_which_something_does_not_work_is_a_problem(kind: str) ->
             "ForeignBonds",
             "AddressInUse",
             "PrivacyConflict",
+            "TraceUnavailable",
         }
         works = conditions["Ready"]["status"] == "True" and not special
         (finding,) = check(json.dumps({"items": [recorded]}))

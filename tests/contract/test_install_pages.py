@@ -71,6 +71,8 @@ async def product(node_in_guest, client):
     installation = Installation(client, node_in_guest.name, logs)
     yield installation
     installation.save_logs()
+    # Uninstalling keeps the keys, and the next module's gamepad has the same address.
+    await asyncio.to_thread(delete_everything, node_in_guest)
 
 
 @pytest_asyncio.fixture(loop_scope="module")

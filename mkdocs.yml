@@ -77,6 +77,7 @@ nav:
       - Peripheral: docs/reference/peripheral.md
       - Adapter: docs/reference/adapter.md
       - DeviceClasses and claims: docs/deviceclass.md
+      - Limits of files and values: docs/limits.md
   - Libraries:
       - inputid: packages/inputid/README.md
       - bluezclient: packages/bluezclient/README.md

@@ -268,6 +268,12 @@ spec:
     message: 'parameters of bluetooth.liken.sh: apiVersion must be bluetooth.liken.sh/v1alpha1'
   - expression: variables.parameters.all(p, !has(p.kind) || p.kind == 'ControllerParameters')
     message: 'parameters of bluetooth.liken.sh: kind must be ControllerParameters'
+  - expression: variables.parameters.all(p, !has(p.inputs) || type(p.inputs) != string)
+    message: 'parameters of bluetooth.liken.sh: inputs must be a list, such as inputs:
+      [joystick]'
+    messageExpression: '''parameters of bluetooth.liken.sh: inputs must be a list;
+      write inputs: ['' + variables.parameters.filter(p, has(p.inputs) && type(p.inputs)
+      == string)[0].inputs + '']'''
   - expression: variables.parameters.all(p, !has(p.inputs) || type(p.inputs) == list
       && size(p.inputs) > 0)
     message: 'parameters of bluetooth.liken.sh: inputs must list at least one class;
@@ -353,6 +359,77 @@ spec:
     name: lightMaps
 ---
 apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: spelling.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: oldObject == null || oldObject.spec != object.spec
+    name: has-another-spec
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - resource.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - resourceclaims
+      - resourceclaimtemplates
+      - deviceclasses
+      scope: '*'
+  validations:
+  - expression: size(variables.addresses) == 0
+    message: write an address in upper case with colons
+    messageExpression: '''no device has the address '' + variables.addresses[0] +
+      ''; write '' + variables.addresses[0].upperAscii().replace(''-'', '':'')'
+  - expression: '!variables.own.matches(''(majorClass|minorClass|addressType)\\s*[=!]=\\s*["\''][a-z-]*[A-Z
+      _]'')'
+    message: the values of majorClass, minorClass and addressType are in lower case
+      with dashes, such as "gamepad" and "remote-control"
+  - expression: '!variables.own.matches(''(?i)[=!]=\\s*["\''](true|false)["\'']'')'
+    message: an attribute such as connected is true or false without quotes
+  - expression: size(variables.drivers) == 0
+    message: the name of the driver is bluetooth.liken.sh
+    messageExpression: '''there is no driver '' + variables.drivers[0] + ''; write
+      bluetooth.liken.sh'''
+  - expression: size(variables.keys) == 0
+    message: the driver has no such taint
+    messageExpression: '''the driver has no taint '' + variables.keys[0] + ''; its
+      keys are bluetooth.liken.sh/ with '' + ''disconnected, no-input-node or node-moved'''
+  variables:
+  - expression: 'request.resource.resource == ''deviceclasses'' ? object.spec : request.resource.resource
+      == ''resourceclaims'' ? object.spec.?devices.orValue({}) : object.spec.spec.?devices.orValue({})'
+    name: spec
+  - expression: 'variables.spec.?requests.orValue([]).map(r, has(r.exactly) ? [r.exactly]
+      : r.?firstAvailable.orValue([])).flatten()'
+    name: requests
+  - expression: (variables.requests + [variables.spec]).map(r, r.?selectors.orValue([])).flatten().map(s,
+      s.cel.expression)
+    name: selectors
+  - expression: variables.selectors.filter(e, e.contains('bluetooth.liken.sh')).join('
+      ')
+    name: own
+  - expression: 'variables.own.contains(''Ascii()'') || !variables.own.contains(''address'')
+      ? [] : variables.own.findAll(''["\'']([0-9A-Fa-f]{2}[:-]){5}[0-9A-Fa-f]{2}["\'']'')
+      .filter(a, a != a.upperAscii().replace(''-'', '':''))'
+    name: addresses
+  - expression: (variables.spec.?config.orValue([]).map(c, c.?opaque.?driver.orValue(''))
+      + variables.selectors.map(e, e.findAll('["\'][^"\']*["\']')).flatten().map(t,
+      t.substring(1, size(t) - 1))) .filter(d, d != 'bluetooth.liken.sh' && d.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}([._-][a-z]{1,4})?$'))
+    name: drivers
+  - expression: variables.requests.map(r, r.?tolerations.orValue([])).flatten().map(t,
+      t.?key.orValue('')) .filter(k, k.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}[a-z._-]*/|^disconnected$')
+      && !k.matches('^bluetooth[.]liken[.]sh/(disconnected|no-input-node|node-moved)$'))
+    name: keys
+---
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: bond-secrets.bluetooth.liken.sh
@@ -378,6 +455,15 @@ spec:
   policyName: parameters.bluetooth.liken.sh
   validationActions:
   - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: spelling.bluetooth.liken.sh
+spec:
+  policyName: spelling.bluetooth.liken.sh
+  validationActions:
+  - Warn
 ---
 apiVersion: apps/v1
 kind: DaemonSet

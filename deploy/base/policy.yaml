@@ -83,6 +83,11 @@ spec:
     - expression: variables.parameters.all(p, !has(p.kind) || p.kind == 'ControllerParameters')
       message: >-
         parameters of bluetooth.liken.sh: kind must be ControllerParameters
+    - expression: variables.parameters.all(p, !has(p.inputs) || type(p.inputs) != string)
+      messageExpression: >-
+        'parameters of bluetooth.liken.sh: inputs must be a list; write inputs: ['
+        + variables.parameters.filter(p, has(p.inputs) && type(p.inputs) == string)[0].inputs + ']'
+      message: "parameters of bluetooth.liken.sh: inputs must be a list, such as inputs: [joystick]"
     - expression: >-
         variables.parameters.all(p, !has(p.inputs) || type(p.inputs) == list && size(p.inputs) > 0)
       messageExpression: >-

@@ -60,6 +60,8 @@ class Plugin:
             terminal.press(row[1])
             if answer is not None:
                 await answer(terminal, scenario)
+            await expect(terminal, "Give it a name")
+            terminal.press("\n")
             await expect(terminal, "This claim gives the device to a pod:")
             await succeed(terminal)
         return claim.read_text()

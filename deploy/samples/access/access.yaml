@@ -35,14 +35,18 @@ subjects:
     kind: Group
     name: players
 ---
-# A PairingRequest names the radio. Adapters have no namespace, so this applies to the whole cluster.
+# For `kubectl bluetooth` and `draplugin explain`. These kinds have no namespace, so this applies to the whole cluster.
+# Only reading: whoever can patch a Peripheral can set sharedWithNode, and then type into the node's console.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: bluetooth-adapter-viewer
 rules:
   - apiGroups: [bluetooth.liken.sh]
-    resources: [adapters]
+    resources: [adapters, peripherals]
+    verbs: [get, list, watch]
+  - apiGroups: [resource.k8s.io]
+    resources: [deviceclasses, resourceslices]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

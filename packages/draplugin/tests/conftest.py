@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shutil
+import sys
 import tempfile
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -22,6 +24,13 @@ async def server() -> AsyncIterator[ScriptedServer]:
     """A server that sends the responses set by the test."""
     async with ScriptedServer() as running:
         yield running
+
+
+@pytest.fixture(scope="session")
+def real_kubectl() -> str:
+    """The program, for comparisons that need no cluster."""
+    found = shutil.which("kubectl", path=Path(sys.prefix, "bin")) or shutil.which("kubectl")
+    return found or pytest.skip("kubectl is not installed")
 
 
 @pytest.fixture

@@ -303,11 +303,15 @@ async def test_without_a_pod_and_a_kubeconfig_connect_says_what_is_missing(
         await Api.connect(tmp_path / "missing")
 
 
-async def test_without_the_package_kubernetes_connect_names_it(
+async def test_without_the_package_kubernetes_a_kubeconfig_is_read(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """The images of this repository do not contain it."""
     monkeypatch.delitem(sys.modules, "draplugin.kube.kubeconfig", raising=False)
     monkeypatch.setitem(sys.modules, "kubernetes.aio.client.configuration", None)
-    with pytest.raises(NotConfigured, match="needs the package kubernetes"):
-        await Api.connect(tmp_path / "kubeconfig")
+    (tmp_path / "kubeconfig").write_text(
+        "current-context: c\ncontexts: [{name: c, context: {cluster: k, namespace: play}}]\n"
+        "clusters: [{name: k, cluster: {server: 'https://localhost'}}]"
+    )
+    async with await Api.connect(tmp_path / "kubeconfig") as api:
+        assert api.namespace == "play"

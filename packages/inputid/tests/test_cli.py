@@ -129,7 +129,7 @@ def test_each_error_is_one_line_and_the_other_devices_are_printed(
     plain = tmp_path / "plain"
     plain.write_text("hello\n")
     missing = tmp_path / "missing"
-    unknown = "neither /proc/bus/input/devices, evemu-describe nor libinput record"
+    unknown = "neither /proc/bus/input/devices, evtest, evemu-describe nor libinput record"
     arguments = [str(missing), "/dev/null", str(tmp_path), str(plain), str(gamepad)]
     assert cli.main([*arguments, "--from", str(plain), "--from", str(missing)]) == 1
     out, err = capsys.readouterr()
@@ -245,3 +245,9 @@ def test_ctrl_c_has_its_own_exit_status(monkeypatch: pytest.MonkeyPatch, capsys:
     monkeypatch.setattr(cli, "run", interrupt)
     assert cli.main(["--from", "-"]) == 130
     assert capsys.readouterr().err == ""
+
+
+def test_the_nodes_of_this_machine_are_not_opened_for_a_dump(tmp_path, monkeypatch) -> None:
+    (tmp_path / "dump").write_text(PROC_64.replace("ABS=100000000", "ABS=3"))
+    monkeypatch.setattr("inputid.sources.open_node", pytest.fail)
+    assert cli.main(["--from", str(tmp_path / "dump")]) == 0

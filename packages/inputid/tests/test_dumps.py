@@ -145,6 +145,39 @@ devices:
   events:
 """
 
+EVTEST = """\
+Select the device event number [0-15]: 3
+Input driver version is 1.0.1
+Input device ID: bus 0x11 vendor 0x2 product 0x7 version 0x1b1
+Input device name: "Touchpad"
+Supported events:
+  Event type 0 (EV_SYN)
+  Event type 1 (EV_KEY)
+    Event code 272 (BTN_LEFT)
+    Event code 325 (F)
+    Event code 330 (?)
+  Event type 3 (EV_ABS)
+    Event code 0 (ABS_X)
+      Value      7
+      Min       -5
+      Max     5498
+      Resolution      69
+    Event code 1 (ABS_Y)
+      Value      0
+      Min        0
+      Max     4560
+  Event type 17 (EV_LED)
+    Event code 0 (LED_NUML) state 1
+Key repeat handling:
+  Repeat type 20 (EV_REP)
+    Repeat code 0 (REP_DELAY)
+      Value    250
+Properties:
+  Property type 0 (INPUT_PROP_POINTER)
+Testing ... (interrupt to exit)
+Event: time 1.5, type 1 (EV_KEY), code 272 (BTN_LEFT), value 1
+"""
+
 
 def classes_by_name(text: str, word_bits: int | None = None) -> list[tuple[str, str]]:
     return [(d.name, " ".join(classes(d.capabilities))) for d in dumps.read(text, word_bits)]
@@ -175,7 +208,11 @@ def test_proc_of_a_32_bit_machine_is_recognised_by_its_keyboard() -> None:
 def test_word_bits_decides_where_a_32_bit_dump_is_ambiguous() -> None:
     gamepad = PROC_32.split("\n\n")[1].replace("\nB: FF=1 7030000 0 0", "")
     assert classes_by_name(gamepad, 32) == [("Microsoft X-Box 360 pad", "joystick")]
-    assert classes_by_name(gamepad) == [("Microsoft X-Box 360 pad", "joystick key")]
+    assert classes_by_name(gamepad, 64) == [("Microsoft X-Box 360 pad", "joystick key")]
+    assert classes_by_name(gamepad) == classes_by_name(gamepad, 32)
+    assert "the word size 32 is a guess" in dumps.read(gamepad)[0].guess
+    certain = [*dumps.read(gamepad, 32), *dumps.read(PROC_32), *dumps.read(PROC_64)]
+    assert not any(device.guess for device in certain)
 
 
 def test_proc_without_empty_lines_between_devices() -> None:
@@ -243,7 +280,81 @@ def test_a_missing_axis_reads_as_zeros_as_in_the_kernel() -> None:
     assert device.capabilities.y == (0, 0, 0)
 
 
+def test_evemu_has_the_types_of_its_bitmaps_whatever_its_first_bitmap_says() -> None:
+    keys = "B: 01 00 00 00 00 00 00 00 00\n" * 4 + "B: 01 00 00 07 00 00 00 00 00\n"
+    mouse = f"N: mouse\nB: 00 0b 00 00 00 00 00 00 00\n{keys}B: 02 03\nB: 03 00\n"
+    assert classes_by_name(mouse) == [("mouse", "mouse")]
+
+
+def test_evtest_describes_a_device_and_its_size() -> None:
+    (touchpad,) = dumps.read(EVTEST)
+    assert touchpad.name == "Touchpad"
+    assert touchpad.capabilities == Capabilities(
+        ev=bits("0-1 3 11 14"),
+        key=bits("110 145 14a"),
+        abs=3,
+        led=1,
+        props=1,
+        bustype=0x11,
+        vendor=2,
+        product=7,
+        version=0x1B1,
+        x=(-5, 5498, 69),
+        y=(0, 4560, 0),
+    )
+    assert len(dumps.read(EVTEST * 2)) == 2
+
+
+def each_line(change):
+    return lambda text: "\n".join(change(n, line) for n, line in enumerate(text.splitlines(), 1))
+
+
+PASTES = {
+    "indented": each_line(lambda _, line: f"    {line}"),
+    "with tabs": each_line(lambda _, line: f"\t{line}\t"),
+    "quoted twice": each_line(lambda _, line: f"> > {line}"),
+    "with empty lines": each_line(lambda _, line: f"{line}\n"),
+    "coloured": each_line(lambda _, line: f"\x1b[01;31m\x1b[K{line}\x1b[m"),
+    "from a forum": lambda text: text.replace(" ", "\xa0").replace('"', "&quot;"),
+    "in a report": lambda text: f"My pad: dead.\n```\n$ sudo it\n{text}```\nThanks!\n",
+    "in UTF-16": lambda text: dumps.decode(text.replace("\n", "\r\n").encode("utf-16")),
+}
+
+
+def described(text):
+    return [(device.name, device.capabilities) for device in dumps.read(text)]
+
+
+@pytest.mark.parametrize("paste", PASTES)
+@pytest.mark.parametrize("text", [PROC_64, EVEMU, LIBINPUT, EVTEST], ids=range(4))
+def test_a_pasted_dump_has_the_devices_of_the_clean_one(text, paste) -> None:
+    assert described(PASTES[paste](text)) == described(text)
+
+
+@pytest.mark.parametrize("prefix", ["{}-", "{}:", "{:6}\t", "/proc/bus/input/devices-{}-"])
+def test_the_prefixes_of_grep_and_cat_are_ignored(prefix) -> None:
+    numbered = each_line(lambda number, line: prefix.format(number) + line)
+    assert described(numbered(PROC_64)) == described(PROC_64)
+
+
+def test_grep_leaves_out_the_first_line_of_each_device() -> None:
+    found = "\n".join("--" if line[:2] == "I:" else line for line in PROC_64.splitlines())
+    assert classes_by_name(found) == classes_by_name(PROC_64)
+
+
 INVALID = [
+    ("udevadm", "P: /devices/x\nN: input/event1\nE: ID_INPUT=1", "line 1: .* the bitmaps are in"),
+    ("proc cut off", PROC_64.partition("B: REL")[0], "line 9: B: REL= is missing"),
+    ("proc without bitmaps", PROC_64.partition("B: PROP")[0], "line 6: B: EV= is missing"),
+    ("proc shortened", PROC_64.replace(" 1 130ff", " ... 130ff"), "line 9: not a bitmap"),
+    ("proc wrapped", PROC_64.replace(" febe", "\nfebe"), "line 10: a wrapped"),
+    ("proc with a gap", PROC_64.replace("B: PROP=0", "[...]"), "line 7: unknown text"),
+    ("proc of two machines", PROC_64 + PROC_32, "line .*: not a bitmap of a machine with 64"),
+    ("evtest cut off", EVTEST.partition("  Event type 3")[0], "line 2: the end is missing"),
+    ("evtest with a gap", EVTEST.replace("Event code 325 (F)", "..."), "line 9: unknown text"),
+    ("evemu cut off", EVEMU.partition("B: 02")[0], "line 4: the end is missing"),
+    ("evemu with a gap", EVEMU.replace("B: 02", "...\nB: 02"), "line 15: unknown text"),
+    ("libinput cut off", LIBINPUT.partition("    absinfo")[0], "line 10: the end is missing"),
     ("empty text", "", "neither"),
     ("another format", "hello\nworld\n", "neither .* 'hello'"),
     ("evemu without a name", "# EVEMU 1.2\nB: 00 0b\n", "without a name"),
@@ -278,7 +389,7 @@ def test_the_error_for_an_invalid_dump_is_one_line(text: str, message: str) -> N
 
 
 fragments = st.sampled_from(
-    [line + "\n" for line in (PROC_64 + EVEMU + LIBINPUT).splitlines()]
+    [line + "\n" for line in (PROC_64 + EVEMU + LIBINPUT + EVTEST).splitlines()]
     + ["[", "]", "\n", "B: ", "A: 00", "- node:\n", "  evdev:\n", "zz", "\0", "é", "-1", ":"]
 )
 

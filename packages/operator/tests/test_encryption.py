@@ -9,11 +9,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from bluetooth_operator.bonds.encryption import Keyring
+from bluetooth_operator.bonds.encryption import KeyFileError, Keyring
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.form import RawObject
 from bluetooth_operator.plan.actions import SaveBond
 from bluetooth_operator.plan.secrets import secrets
+from hypothesis import given
+from hypothesis import strategies as st
 
 OLD, NEW = (
     f"{name} {base64.b64encode(bytes([byte]) * 32).decode()}"
@@ -127,3 +129,31 @@ def test_an_invalid_key_file_is_refused_without_showing_a_key(keyring: KeyFile, 
 def test_an_empty_key_file_does_not_switch_the_encryption_off(keyring: KeyFile) -> None:
     with pytest.raises(ValueError, match="has no key"):
         keyring()
+
+
+def test_each_key_of_a_name_is_tried_and_the_second_is_reported(build, keyring, caplog):
+    bond, namesake = build.stored(), NEW.replace("new", "old", 1)
+    sealed = [encrypted(keyring(line), bond) for line in (OLD, namesake)]
+    both = keyring(OLD, OLD, namesake)
+    assert [both.parse(RawObject(secret)).files for secret in sealed] == [bond.files] * 2
+    (warning,) = caplog.messages
+    assert "keys:5: an earlier key also has the name old" in warning
+    assert keyring(OLD).parse(RawObject(encrypted(both, bond))).files == bond.files
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_key_file_from_windows_has_the_same_keys(encoding, keyring, tmp_path):
+    (tmp_path / "saved").write_bytes(f"{OLD} \r\n  # old\r\n".encode(encoding))
+    assert Keyring.read(tmp_path / "saved") == keyring(OLD)
+
+
+@given(st.lists(st.sampled_from([OLD, NEW, "plain", "# format ", "9", " ", "\n"]) | st.text()))
+def test_any_key_file_gives_keys_or_an_error_without_a_key(tmp_path_factory, pieces):
+    file = tmp_path_factory.getbasetemp() / "keys"
+    file.write_text("".join(pieces))
+    try:
+        found, message = Keyring.read(file), ""
+    except KeyFileError as error:
+        found, message = Keyring(), str(error)
+    assert {len(key) for key in found.keys.values()} <= {32}
+    assert OLD[4:] not in message

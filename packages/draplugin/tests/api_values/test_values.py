@@ -222,17 +222,15 @@ def test_defaults_are_those_of_the_server() -> None:
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("a: 1\na: 2", "duplicate key 'a'"),
-        ('{"a": 1, "a": 2}', "duplicate key 'a'"),
         ("- 1", "expected an object, found a list"),
-        ("a: [", "expected the node content"),
-        ('{"a": ', "expected the node content"),
-        ("{" * 3000, "recursion"),
+        ("a: [", "node content"),
+        ('{"a": ', "node content"),
+        ("{" * 3000, "nested more than 100 levels"),
         (
             "k0: &k0 1\n" + "".join(f"k{i + 1}: &k{i + 1} [*k{i}, *k{i}]\n" for i in range(40)),
             "aliases stand for more",
         ),
-        ("a: &a [*a]", "aliases stand for more"),
+        ("a: &a [*a]", "no complete anchor"),
     ],
 )
 def test_invalid_files_are_reported(text: str, message: str) -> None:

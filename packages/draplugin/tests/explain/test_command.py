@@ -93,7 +93,7 @@ def test_invalid_kubeconfig_is_reported(file: Path, capsys: pytest.CaptureFixtur
     file.write_text("clusters: [\n  broken")
     assert main(["explain", "pod", "player", "--kubeconfig", str(file)]) == 2
     (line,) = capsys.readouterr().err.splitlines()
-    assert "the kubeconfig cannot be used: while parsing" in line
+    assert f"the kubeconfig cannot be used: {file}:2: while parsing" in line
 
 
 def test_explain_reports_objects_that_cannot_be_read_and_explains_the_others(
@@ -194,7 +194,7 @@ def test_cel_evaluates_expression_on_device(tmp_path: Path) -> None:
         (["cel", "-e", "true", "-d", "/nowhere"], "No such file"),
         (["lint", "/nowhere"], "No such file"),
         (["cel", "-e", "true", "-d", "/"], "/: Is a directory"),
-        (["cel", "-e", "true", "-d", sys.executable], "not text in UTF-8"),
+        (["cel", "-e", "true", "-d", sys.executable], "is not a text file in UTF-8"),
         (["explain", "-f", sys.executable], "is not a text file in UTF-8"),
         (["explain"], "specify either -f FILE"),
         (["explain", "claim"], "specify either -f FILE"),

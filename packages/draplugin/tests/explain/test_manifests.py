@@ -62,7 +62,10 @@ def workload(kind: str, containers: str, claims: str, **spec: Any) -> str:
         wrapped = pod
     if kind == "CronJob":
         wrapped = {"jobTemplate": {"spec": wrapped}}
-    return "\n" + yaml.safe_dump({"kind": kind, "metadata": {"name": "app"}, "spec": wrapped})
+    version = "v1" if kind == "Pod" else "batch/v1" if "Job" in kind else "apps/v1"
+    return "\n" + yaml.safe_dump(
+        {"apiVersion": version, "kind": kind, "metadata": {"name": "app"}, "spec": wrapped}
+    )
 
 
 USED = "[{name: a, resources: {claims: [{name: gpu}]}}]"
@@ -241,10 +244,10 @@ def test_every_object_is_reported_with_file_and_line_whatever_the_others_are(
     found = [(r["line"], r["kind"], r["name"], r["accepted"]) for r in reports]
     assert found == [
         (2, "DeviceClass", "gpu", True),
-        (10, "", "", False),
+        (9, "", "", False),
         (14, "DeviceClass", "one", True),
         (15, "DeviceClass", "two", False),
-        (17, "", "", False),
+        (18, "", "", False),
         (20, "DeviceClass", "gpu", True),
     ]
 
@@ -316,7 +319,7 @@ spec: {devices: {requests: [{name: r, exactly: {deviceClassName: c, adminAccess:
 def test_admin_access_needs_a_label_on_the_namespace(
     tmp_path: Path, labels: str | None, expected: str | None
 ) -> None:
-    namespace = f"\nkind: Namespace\nmetadata: {{name: tools, labels: {labels}}}\n"
+    namespace = f"\napiVersion: v1\nkind: Namespace\nmetadata: {{name: tools, labels: {labels}}}\n"
     reports = report(tmp_path, ADMIN, *([namespace] if labels else []))
     assert [text.partition(" ")[0] for text in messages(reports)] == (
         [expected] if expected else []

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import argparse
+import io
 import os
 import stat
 import sys
 
-from . import __version__, dumps, props, rules, sources
+from . import __version__, props, rules, sources
 from ._deprecated import STEP_KEYS
 from .capabilities import Capabilities
 from .device import Device
@@ -22,8 +23,8 @@ NODE_DIRECTORY = "/dev/input"
 _EPILOG = """\
 The output has the format of udevadm info: P: is the path below /sys, N: the node below /dev and
 E: a property. Lines starting with # are comments, and an empty line ends a device. With --json,
-each line is an object with the members name, path, node, classes, properties, capabilities and,
-with --explain, explain.
+each line is an object with the members name, path, node, classes, properties, capabilities,
+guess if something was guessed and, with --explain, explain.
 
 Exit status: 0 on success; 1 if a device could not be read, after printing all others; 2 for wrong
 usage; 130 after Ctrl-C."""
@@ -55,8 +56,8 @@ def _parser() -> argparse.ArgumentParser:
         action="append",
         default=[],
         metavar="FILE",
-        help="read a copy of /proc/bus/input/devices or the output of evemu-describe or libinput "
-        "record; - reads standard input",
+        help="read a copy of /proc/bus/input/devices or the output of evtest, evemu-describe or "
+        "libinput record; - reads standard input",
     )
     parser.add_argument(
         "--systemd",
@@ -153,13 +154,15 @@ def _hint(path: str) -> str:
 
 def _from_dump(path: str, word_bits: int | None) -> list[Device]:
     """Read one dump. Raises _SourceError."""
+    from . import dumps
+
     try:
         if path == "-":
-            data = sys.stdin.buffer.read()
+            data = sys.stdin.buffer.read(dumps.MAX_BYTES + 1) if sys.stdin else b""
         else:
             with open(path, "rb") as file:
-                data = file.read()
-        return dumps.read(data.decode("utf-8", "replace"), word_bits)
+                data = file.read(dumps.MAX_BYTES + 1)
+        return dumps.read(dumps.decode(data), word_bits)
     except (OSError, ValueError) as error:
         source = "standard input" if path == "-" else path
         raise _SourceError(f"{source}: {_reason(error)}") from None
@@ -206,6 +209,8 @@ def _text(device: Device, systemd: int, explain: bool) -> Iterator[str]:
         yield f"N: {device.node.removeprefix('/dev/')}"
     if device.name:
         yield f"# {device.name}"
+    if device.guess:
+        yield f"# {device.guess}"
     for name, value in props.properties(device.capabilities, systemd).items():
         yield f"E: {name}={value}"
     if explain:
@@ -223,6 +228,8 @@ def _object(device: Device, systemd: int, explain: bool) -> dict[str, object]:
         "properties": props.properties(capabilities, systemd),
         "capabilities": capabilities.to_mapping(),
     }
+    if device.guess:
+        form["guess"] = device.guess
     if explain:
         form["explain"] = [_step(step) for step in rules.explain(capabilities, systemd)]
     return form
@@ -265,7 +272,9 @@ def _devices(arguments: argparse.Namespace) -> Iterator[Device | _SourceError]:
         yield error
     for path in paths:
         try:
-            yield _from_path(path, arguments.word_bits)
+            yield (device := _from_path(path, arguments.word_bits))
+            if device.devpath and (message := _missing_size(device)):
+                yield _SourceError(message)
         except _SourceError as error:
             yield error
     for path in arguments.dumps:
@@ -280,18 +289,17 @@ def run(arguments: argparse.Namespace) -> int:
     status = 0
     for result in _devices(arguments):
         if isinstance(result, _SourceError):
-            message = str(result)
+            print(_printable(f"inputid: {result}"), file=sys.stderr)
+            status = 1
         else:
             _print(result, arguments)
-            message = _missing_size(result) if result.devpath else ""
-        if message:
-            print(_printable(f"inputid: {message}"), file=sys.stderr)
-            status = 1
     return status
 
 
 def main(argv: Sequence[str] | None = None) -> int:
     """Run the command and return its exit status."""
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="replace")  # the locale may lack the letters of a name
     parser = _parser()
     arguments = parser.parse_args(argv)
     if not (arguments.paths or arguments.all or arguments.dumps):

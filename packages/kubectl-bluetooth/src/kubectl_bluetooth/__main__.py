@@ -57,6 +57,7 @@ def parser() -> argparse.ArgumentParser:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     top.add_argument("--version", action="version", version=f"%(prog)s {__version__}")
+    _add_kubectl_options(top, "before")
     commands = top.add_subparsers(dest="command", metavar="COMMAND")
 
     def add(name: str, text: str, formats: Sequence[str] = FORMATS) -> argparse.ArgumentParser:
@@ -67,7 +68,7 @@ def parser() -> argparse.ArgumentParser:
         return command
 
     _add_pair_options(add("pair", "Pair a device, and print a claim for it"))
-    add("list", "List the paired devices, and the pods that use them")
+    add("list", "List the paired devices, and the pods that use them", (*FORMATS, "wide"))
     add("watch", "Show the paired devices and their changes until Ctrl-C")
     unpair = add("unpair", "Unpair a device", formats=())
     unpair.add_argument("device", metavar="DEVICE", help="its address or name")
@@ -77,6 +78,10 @@ def parser() -> argparse.ArgumentParser:
     claim.add_argument("--name", default="", help="the name of the claim")
     claim.add_argument("--template", action="store_true", help="print a ResourceClaimTemplate")
     _add_parameter_options(claim)
+    rename = add("rename", "Give a paired device a name", formats=())
+    rename.add_argument("device", metavar="DEVICE", help="its address or name")
+    rename.add_argument("name", metavar="NAME", help="the new name; empty for its own")
+    commands.add_parser("version", help="Print the version of the plugin")
     add("doctor", "Find out why something does not work", formats=("json", "yaml"))
     migrate = add("migrate", "Take the pairings of liken's Go operator over", formats=())
     migrate.add_argument("--dry-run", action="store_true", help="only print the plan")
@@ -142,6 +147,7 @@ def _add_pair_options(command: argparse.ArgumentParser) -> None:
     address: dict[str, Any] = {"type": _address, "default": "", "metavar": "ADDRESS"}
     command.add_argument("--adapter", help="the radio to use", **address)
     device = command.add_mutually_exclusive_group()
+    device.add_argument("chosen", nargs="?", help="the same as --device", **address)
     device.add_argument("--device", help="the device to pair", **address)
     device.add_argument(
         "--name",
@@ -160,34 +166,33 @@ def _add_pair_options(command: argparse.ArgumentParser) -> None:
     )
 
 
-def _add_kubectl_options(command: argparse.ArgumentParser) -> None:
-    """Collect the options for kubectl in the list `kubectl`."""
+def _add_kubectl_options(command: argparse.ArgumentParser, dest: str = "kubectl") -> None:
+    """Collect the options for kubectl in a list. Those before the command have their own."""
     group = command.add_argument_group("options of kubectl", "and others; see: kubectl options")
-    command.set_defaults(kubectl=[])
+    command.set_defaults(**{dest: []})
     short = {"--namespace": "-n", "--server": "-s"}
     for option in (*SHOWN, *HIDDEN):
         names = (short[option], option) if option in short else (option,)
         group.add_argument(
             *names,
-            dest="kubectl",
+            dest=dest,
             action="append",
             type=f"{option}={{}}".format,
             metavar="VALUE",
             help=SHOWN.get(option, argparse.SUPPRESS),
         )
     skip = "--insecure-skip-tls-verify"
-    group.add_argument(
-        skip, dest="kubectl", action="append_const", const=skip, help=argparse.SUPPRESS
-    )
+    group.add_argument(skip, dest=dest, action="append_const", const=skip, help=argparse.SUPPRESS)
 
 
 def run(options: argparse.Namespace) -> int:
     """Run a command and return its exit status. Only its own modules are imported."""
-    kubectl, terminal = Kubectl(*options.kubectl), Terminal()
+    kubectl, terminal = Kubectl(*options.before, *options.kubectl), Terminal()
     match options.command:
         case "pair":
             from .pair import Options, pair
 
+            options.device = options.device or options.chosen
             names = ("adapter", "device", "pattern", "seconds", "output")
             return pair(
                 kubectl, terminal, Options(**{name: getattr(options, name) for name in names})
@@ -204,6 +209,10 @@ def run(options: argparse.Namespace) -> int:
             from .unpair import unpair
 
             return unpair(kubectl, terminal, options.device, options.force)
+        case "rename":
+            from .rename import rename
+
+            return rename(kubectl, terminal, options.device, options.name)
         case "claim":
             from .claims import print_claim
 
@@ -230,6 +239,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
     if options.command is None:
         parser().print_help()
         return OK
+    if options.command == "version":
+        print(f"kubectl bluetooth {__version__}")
+        return OK
     try:
         return run(options)
     except Problem as problem:
@@ -251,7 +263,7 @@ def explain(error: KubectlError) -> str:
     if "the server doesn't have a resource type" in str(error):
         return f'{error}\nThe operator is not installed. "kubectl bluetooth doctor" says more.'
     if error.reason == "Forbidden":
-        return f"{error}\nA cluster admin can allow it; see deploy/samples/access of the operator."
+        return f"{error}\nAn admin can allow it; deploy/samples/access allows pairing and reading."
     return str(error)
 
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Mapping
 
+from . import speakers
 from .kubectl import Kubectl, KubectlError, Object
 from .objects import GROUP, Peripheral
 from .output import to_yaml, write
@@ -24,6 +26,7 @@ def claim(
     template: bool = False,
     namespace: str = "",
     more: Mapping[str, object] | None = None,
+    is_speaker: bool = False,
 ) -> Object:
     """Return the claim. The pod keeps the device while it is off, and receives all its classes.
 
@@ -33,8 +36,9 @@ def claim(
     given = {"inputs": list(peripheral.inputs), **(more or {})}
     parameters = {key: value for key, value in given.items() if value}
     config = {"requests": [_REQUEST], "opaque": {"driver": GROUP, "parameters": parameters}}
-    devices: Object = {"requests": [{"name": _REQUEST, "exactly": _exactly(peripheral)}]}
-    if parameters:
+    exactly = speakers.request(peripheral) if is_speaker else _exactly(peripheral)
+    devices: Object = {"requests": [{"name": _REQUEST, "exactly": exactly}]}
+    if parameters and not is_speaker:
         devices["config"] = [config]
     spec: Object = {"devices": devices}
     metadata = {"name": name or _name(peripheral)}
@@ -57,17 +61,30 @@ def _exactly(peripheral: Peripheral) -> Object:
 
 
 def _name(peripheral: Peripheral) -> str:
-    """Return the name of the device as the name of an object (RFC 1123 label)."""
-    return re.sub(r"[^a-z0-9]+", "-", peripheral.label.lower())[:50].strip("-") or peripheral.name
+    """Return the name of the device as the name of an object (RFC 1123 label).
+
+    All devices of a model report the same name, so only a user's own name can stand alone.
+    """
+    letters = unicodedata.normalize("NFKD", peripheral.label.casefold())
+    plain = "".join(letter for letter in letters if not unicodedata.combining(letter))
+    name = re.sub(r"[^a-z0-9]+", "-", plain)[:50].strip("-")
+    if peripheral.has_alias and plain.isascii() and len(plain) <= 50 and re.search("[a-z]", name):
+        return name
+    if name == peripheral.name:
+        return name
+    end = peripheral.name.replace("-", "")[-6:]
+    return f"{name if re.search('[a-z]', name) else 'controller'}-{end}"
 
 
-def device_class() -> Object:
-    """Return the DeviceClass for all paired input devices, as in deploy/samples/bluetooth-input."""
+def device_class(name: str = DEVICE_CLASS) -> Object:
+    """Return the DeviceClass for all input devices or all media buses, as in deploy/samples."""
     expression = f'device.driver == "{GROUP}" && has(device.attributes["{GROUP}"].input)'
+    if name == speakers.DEVICE_CLASS:
+        expression = speakers.CLASS_SELECTOR
     return {
         "apiVersion": API_VERSION,
         "kind": "DeviceClass",
-        "metadata": {"name": DEVICE_CLASS},
+        "metadata": {"name": name},
         "spec": {"selectors": [{"cel": {"expression": expression}}]},
     }
 
@@ -93,7 +110,10 @@ def print_claim(
 ) -> int:
     """Print a claim for a paired device. Returns the exit status."""
     terminal.wait()
-    manifest = claim(find(kubectl, device), name, template, kubectl.namespace, more)
+    found = find(kubectl, device)
+    if is_speaker := speakers.is_speaker(kubectl, found):
+        terminal.say(speakers.ADVICE)
+    manifest = claim(found, name, template, kubectl.namespace, more, is_speaker)
     if output and output != "yaml":
         terminal.ready()
         write(manifest, output)
@@ -104,17 +124,19 @@ def print_claim(
 
 def print_yaml(kubectl: Kubectl, terminal: Terminal, manifest: Object) -> None:
     """Print a claim, and before it the DeviceClass that it needs if the cluster has none."""
-    missing = _is_missing(kubectl)
+    (request,) = manifest["spec"].get("spec", manifest["spec"])["devices"]["requests"]
+    name = request["exactly"]["deviceClassName"]
+    missing = _is_missing(kubectl, name)
     terminal.ready()
     if missing:
-        print(f"{to_yaml(device_class())}\n---")
+        print(f"{to_yaml(device_class(name))}\n---")
     print(to_text(manifest))
 
 
-def _is_missing(kubectl: Kubectl) -> bool:
+def _is_missing(kubectl: Kubectl, name: str) -> bool:
     """Whether the cluster has no such DeviceClass. Some users may not read it."""
     try:
-        kubectl.get(CLASSES, DEVICE_CLASS)
+        kubectl.get(CLASSES, name)
     except KubectlError as error:
         return error.reason == "NotFound"
     return False

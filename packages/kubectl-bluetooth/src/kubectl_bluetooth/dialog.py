@@ -61,7 +61,17 @@ def news(known: Request, request: Request, interactive: bool) -> Iterator[str]:
                 yield " ".join(filter(None, ("Found", device.address, device.kind, device.name)))
     asked = question(request)
     if request.message != known.message and not (interactive and asked is not Question.NOTHING):
-        yield request.message
+        yield _with_name(request, known) if interactive else request.message
+
+
+def _with_name(request: Request, known: Request) -> str:
+    """The operator names the address, but the user has chosen a name that the radio has heard."""
+    heard = (device for device in (*request.seen, *known.seen) if device.address == request.device)
+    name = next((device.name for device in heard), "")
+    if not name or name in request.message:
+        return request.message
+    message = request.message.replace(request.device, f"{name} ({request.device})", 1)
+    return message.partition(" Hold its")[0] if message.startswith("Waiting") else message
 
 
 @dataclass

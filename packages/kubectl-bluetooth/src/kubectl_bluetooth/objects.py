@@ -77,6 +77,9 @@ class Peripheral:
     battery: int | None = None
     inputs: tuple[str, ...] = ()
     claims: tuple[str, ...] = ()
+    has_alias: bool = False
+    radio: str = ""
+    node: str = ""
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -96,6 +99,9 @@ class Peripheral:
             battery.get("percentage") if isinstance(battery, dict) else battery,
             tuple(status.get("inputs", [])),
             tuple(status.get("claims", [])),
+            bool(item.get("spec", {}).get("alias")),
+            address_of(status.get("adapter", "")),
+            status.get("node", ""),
         )
 
 
@@ -129,7 +135,7 @@ class Request:
     """The state of a PairingRequest.
 
     `digits` is the passkey or PIN of the pairing; `entered` counts those that were typed on the
-    device, if the device reports it.
+    device, if the device reports it. `is_answered`: the operator has seen the present spec.
     """
 
     name: str
@@ -141,11 +147,12 @@ class Request:
     digits: str = ""
     entered: int | None = None
     peripheral: str = ""
+    is_answered: bool = False
 
     @classmethod
     def parse(cls, item: Object) -> Self:
         """Parse a PairingRequest."""
-        status = item.get("status", {})
+        status, generation = item.get("status", {}), item["metadata"].get("generation", 0)
         passkey = status.get("passkey") or {}
         if not isinstance(passkey, dict):  # format 1 has only the digits
             passkey = {"digits": str(passkey)}
@@ -160,6 +167,7 @@ class Request:
             digits=readable(passkey.get("digits", "")),
             entered=passkey.get("entered"),
             peripheral=status.get("peripheral", ""),
+            is_answered=bool(status) and status.get("observedGeneration", generation) >= generation,
         )
 
     @property

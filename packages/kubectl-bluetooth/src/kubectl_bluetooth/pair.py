@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import secrets
 import signal
 import time
@@ -11,7 +12,7 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from . import claims
+from . import claims, speakers
 from .dialog import Declined, Dialog, news
 from .kubectl import Kubectl, KubectlError, Object
 from .objects import (
@@ -25,8 +26,10 @@ from .objects import (
     name_of,
 )
 from .output import write
+from .patience import Patience
 from .peripherals import find
 from .problem import OK, UNFINISHED, Problem
+from .rename import ask_for_name
 from .terminal import Terminal
 
 if TYPE_CHECKING:
@@ -37,6 +40,10 @@ _Handler = Callable[[int, FrameType | None], Any] | signal.Handlers
 TICK = 0.2  # seconds between two looks at the keyboard
 # Another attempt would end in the same way.
 _FINAL = ("DeviceNotOwned", "InvalidSpec")
+# The operator's advice for those who write requests themselves. This command has its own.
+_ANOTHER_REQUEST = re.compile(r"(?:, and c|\. C)reate another PairingRequest\.$")
+# Seconds after the end of the window in which an operator ends the request.
+_OVERDUE = 5.0
 
 
 @dataclass(frozen=True)
@@ -66,9 +73,17 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if options.output:
         write(kubectl.get(REQUESTS, name), options.output)
         return OK
-    manifest = claims.claim(find(kubectl, request.peripheral), namespace=kubectl.namespace)
-    terminal.say("This claim gives the device to a pod:\n")
+    paired = find(kubectl, request.peripheral)
+    # With --device or --name, a script may be running on this terminal.
+    if terminal.interactive and not (options.device or options.pattern or paired.has_alias):
+        paired = ask_for_name(kubectl, terminal, paired)
+    is_speaker = speakers.is_speaker(kubectl, paired)
+    manifest = claims.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
+    terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     claims.print_yaml(kubectl, terminal, manifest)
+    namespace = f" -n {kubectl.namespace}" if kubectl.namespace else ""
+    terminal.say(f"\n{paired.label} is paired. To create the claim, run:")
+    terminal.say(f"kubectl bluetooth claim {paired.address}{namespace} | kubectl apply -f -")
     return OK
 
 
@@ -145,6 +160,7 @@ class _Pairing:
         self._dialog = Dialog(options.pattern)
         self._started_at = time.monotonic()
         self._opened_at: float | None = None
+        self._patience = Patience(terminal)
         self._heard_at: dict[str, float] = {}
 
     def follow(self) -> Request:
@@ -170,14 +186,19 @@ class _Pairing:
     def _check_window(self, request: Request) -> None:
         """Raise Problem if the window does not open. The reason was printed already."""
         waited = time.monotonic() - self._started_at
-        is_late = self._opened_at is None and waited > self._seconds
+        is_over = self._opened_at and time.monotonic() > self._opened_at + self._seconds + _OVERDUE
+        is_busy = bool(request.digits) or request.reason == "Pairing"
+        # bluetoothd gives a pairing that has begun a minute of its own.
+        is_over = is_over and (not is_busy or waited > self._seconds + 60)
+        self._patience.check(request.is_answered and not is_over)
+        is_late = request.is_answered and self._opened_at is None and waited > self._seconds
         if is_late or request.reason == "AdapterUnknown":
             raise Problem("The radio was not available for pairing.", UNFINISHED)
 
     def _report(self, known: Request, request: Request) -> None:
         """Print what has changed, and note when."""
         for line in news(known, request, self._terminal.interactive):
-            self._terminal.say(line)
+            self._terminal.say(_ANOTHER_REQUEST.sub(".", line))
         now = time.monotonic()
         if request.phase == OPEN and self._opened_at is None:
             self._opened_at = now

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import re
 import sys
 import time
+import unicodedata
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
@@ -36,11 +38,12 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
     terminal.wait()
     found = kubectl.get(PERIPHERALS)
     peripherals = [Peripheral.parse(item) for item in found["items"]]
-    if output:
+    if output and output != "wide":
         terminal.ready()
         write(found, output)
     elif peripherals:
-        terminal.result(PeripheralTable(rows(peripherals, users(kubectl, peripherals))))
+        places = {it.address: (it.node, it.radio) for it in peripherals} if output else None
+        terminal.result(PeripheralTable(rows(peripherals, users(kubectl, peripherals)), places))
         for line in problems(peripherals):
             terminal.say(f"\n{line}")
     else:
@@ -132,13 +135,18 @@ class PeripheralTable:
     """The table for `list` and `watch`."""
 
     rows: Sequence[Row]
+    places: Mapping[str, tuple[str, str]] | None = None  # node and radio by address, for -o wide
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
         """Draw the table for this width."""
         from .tables import device_table
 
         titles = ("NAME", "ADDRESS", "STATE", "BATTERY", "USED BY")
-        yield device_table(options.max_width, titles, self.rows)
+        if self.places is None:
+            yield device_table(options.max_width, titles, self.rows)
+            return
+        wide = [(*row, *self.places[row.address]) for row in self.rows]
+        yield device_table(options.max_width, (*titles, "NODE", "RADIO"), wide)
 
 
 def users(kubectl: Kubectl, peripherals: Iterable[Peripheral]) -> Users:
@@ -159,23 +167,39 @@ def users(kubectl: Kubectl, peripherals: Iterable[Peripheral]) -> Users:
 
 
 def find(kubectl: Kubectl, text: str) -> Peripheral:
-    """Return the paired device with this address or name. Raises Problem if there is not one.
+    """Return the paired device with this address, name or unique part of one. Raises Problem.
 
     A user who may not read Peripherals gets one with the address only.
     """
-    if is_address(text):
+    # As the commands print it: `Pad (ADDRESS)`, or `peripheral.bluetooth.liken.sh/NAME`.
+    printed = re.fullmatch(r"(?s).* \((.{17})\)|peripherals?[\w.]*/(.{17})", text.strip())
+    address = (printed[1] or printed[2]) if printed else text.strip()
+    if is_address(address):
         try:
-            return Peripheral.parse(kubectl.get(PERIPHERALS, name_of(text)))
+            return Peripheral.parse(kubectl.get(PERIPHERALS, name_of(address)))
         except KubectlError as error:
-            if error.reason != "Forbidden":
+            if error.reason == "Forbidden":
+                name = name_of(address)
+                return Peripheral(name, address_of(name), name, Condition(), Condition())
+            if error.reason != "NotFound":
                 raise
-            name = name_of(text)
-            return Peripheral(name, address_of(name), name, Condition(), Condition())
     peripherals = [Peripheral.parse(item) for item in kubectl.items(PERIPHERALS)]
-    found = [each for each in peripherals if each.label.lower() == text.lower()]
+    found = matching(peripherals, text)
     if len(found) == 1:
         return found[0]
     listed = ", ".join(f"{each.label} ({each.address})" for each in found or peripherals) or "none"
     if found:
         raise Problem(f"Several paired devices have the name {text}. Use the address: {listed}.")
-    raise Problem(f"No paired device has the name {text}. Paired devices: {listed}.")
+    what = "address" if is_address(address) else "name"
+    raise Problem(f"No paired device has the {what} {text}. Paired devices: {listed}.")
+
+
+def matching(peripherals: Sequence[Peripheral], text: str) -> list[Peripheral]:
+    """Return the devices with this name or, if there is none, with it in their name."""
+    wanted = _folded(text)
+    same = [each for each in peripherals if _folded(each.label) == wanted]
+    return same or [each for each in peripherals if wanted and wanted in _folded(each.label)]
+
+
+def _folded(text: str) -> str:
+    return " ".join(unicodedata.normalize("NFKC", text).casefold().split())

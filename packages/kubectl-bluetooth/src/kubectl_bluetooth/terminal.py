@@ -62,10 +62,13 @@ class Terminal:
         """Ask for yes or no. Without a terminal, raise Problem with what to do `instead`."""
         if not self.interactive:
             raise Problem(f"Nothing was changed. {instead}", UNFINISHED)
-        try:
-            return input(f"{question} [y/N] ").strip().lower() in ("y", "yes")
-        except EOFError:
-            return False
+        return self.ask(f"{question} [y/N]").lower() in ("y", "yes")
+
+    def ask(self, question: str) -> str:
+        """Read a line. The question goes to stderr, because stdout can be a file."""
+        self.ready()
+        print(question, end=" ", file=sys.stderr, flush=True)
+        return sys.stdin.readline().strip()
 
     def show(self, content: RenderableType) -> None:
         """Replace the changing text below the lines. Does nothing outside of `live`."""

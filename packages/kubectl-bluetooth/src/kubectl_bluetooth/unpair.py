@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from .kubectl import Kubectl
 from .objects import PERIPHERALS, Peripheral
+from .patience import Patience
 from .peripherals import find, users
 from .problem import OK, UNFINISHED
 from .terminal import Terminal
@@ -32,7 +33,10 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
 def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
     """Delete the Peripheral, and print each step until it is gone."""
     is_deleted = False
+    patience = Patience(terminal, "It unpairs the device when it runs again. ")
+    terminal.wait()
     for event in kubectl.watch(PERIPHERALS, known.name, tick=TICK):
+        patience.check(known.ready.reason == "Unpairing")
         if event is None or not event.object:
             continue
         if event.type == "DELETED":

@@ -23,7 +23,10 @@ def main() -> None:
             sys.stdout.buffer.write(events.read(4096))
             sys.stdout.buffer.flush()
     scenario = json.loads((HOME / "scenario.json").read_text())
-    answer, states = next(found for part, *found in scenario if part in CALL)
+    matches = [found for part, *found in scenario if part in CALL]
+    if not matches:
+        sys.exit(1)
+    answer, states = matches[0]
     print(json.dumps(answer))
     for state in states:
         event = {"type": "MODIFIED", "object": state}

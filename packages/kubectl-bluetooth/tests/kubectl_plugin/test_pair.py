@@ -25,6 +25,7 @@ ANSWERS: dict[str, Any] = {
     "get pairingrequests": REQUESTS["Paired Paired"],
     "get peripherals": READY,
     "get deviceclasses": {},
+    "get resourceslices": {"items": []},
 }
 
 
@@ -55,7 +56,10 @@ def test_every_state_is_reported_in_the_words_of_the_operator(
     else:
         status = problem.OK if phase == "Paired" else problem.UNFINISHED
         assert pair(cluster, terminal, options) == status
-    assert recorded["status"]["message"] in lines(capsys)
+    words = re.sub(
+        r"(, and c|\. C)reate another PairingRequest\.$", ".", recorded["status"]["message"]
+    )
+    assert words in lines(capsys)
 
 
 def test_a_paired_device_ends_with_a_claim_on_stdout(

@@ -89,6 +89,7 @@ END = [
     ["get peripherals", READY, []],
     ["get deviceclasses", {}, []],
     ["delete", {}, []],
+    ["get resourceslices", {"items": []}, []],
 ]
 
 
@@ -184,3 +185,16 @@ def test_watch_shows_a_changing_table(start: Start, columns: int) -> None:
     session.press("\x03")
     assert session.finish() == problem.INTERRUPTED
     assert max(map(len, session.plain.splitlines())) <= columns
+
+
+def test_a_user_who_may_is_asked_for_a_name(start: Start) -> None:
+    named = [["auth can-i", {}, []], ["patch peripherals", {}, []]]
+    session = start([*named, after("create", SEEN), after(PAD, PAIRED), *END], "pair")
+    session.expect("Wireless Controller")
+    session.press("2")
+    session.expect("Give it a name")
+    session.press("Player 2\n")
+    session.expect("resourceClaimName: player-2")
+    session.expect(f"Player 2 is paired.*claim {PAD} . kubectl apply")
+    assert session.finish() == problem.OK
+    assert '{"alias": "Player 2"}' in session.calls

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import io
 import logging
-import os
 import signal
 import socket
 import sys
@@ -40,6 +40,8 @@ exit status:
 
 def main(argv: list[str] | None = None) -> int:
     """Run one of the commands; returns the exit status. An expected error is one line on stderr."""
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="replace")  # the locale may lack the letters of a name
     parser = _parser()
     parsed = parser.parse_args(argv)
     logs.configure(parsed.log_format, _level(parsed))
@@ -80,15 +82,22 @@ def _parser() -> argparse.ArgumentParser:
         command.add_argument(
             "--log-format",
             choices=logs.FORMATS,
-            default=os.environ.get("LOG_FORMAT", "text"),
+            type=_log_format,
+            default=config.variable("LOG_FORMAT") or "text",
             help="the format of the log (default: $LOG_FORMAT, else text)",
         )
     for command in (running, diagnosing):
         config.add_run_arguments(command)
     _deprecated.add_flags(running, restoring)
     # Outside a pod: the kubelet names its node after the host, if it has no other name.
-    diagnosing.set_defaults(node=os.environ.get("NODE_NAME") or socket.gethostname().lower())
+    diagnosing.set_defaults(node=config.variable("NODE_NAME") or socket.gethostname().lower())
     return parser
+
+
+def _log_format(text: str) -> str:
+    if text not in logs.FORMATS:
+        raise argparse.ArgumentTypeError(f"{text!r} is not one of {', '.join(logs.FORMATS)}")
+    return text
 
 
 def _run(parsed: argparse.Namespace, configuration: config.Config) -> int:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import re
 from dataclasses import dataclass, fields
 from pathlib import Path
 
@@ -38,15 +39,26 @@ class Config:
     liken_status: bool = False
 
 
+def variable(name: str) -> str | None:
+    """A variable of the environment. An empty one is unset, as templates write that.
+
+    As the default of an option, argparse checks it with the option's `type`, but not `choices`.
+    """
+    return os.environ.get(name, "").strip() or None
+
+
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the options that both commands have: where Kubernetes and the bonds are."""
-    env = os.environ.get
     parser.add_argument(
-        "--node", default=env("NODE_NAME"), help="the name of this node (default: $NODE_NAME)"
+        "--node",
+        type=_name,
+        default=variable("NODE_NAME"),
+        help="the name of this node (default: $NODE_NAME)",
     )
     parser.add_argument(
         "--namespace",
-        default=env("POD_NAMESPACE", Config.namespace),
+        type=_name,
+        default=variable("POD_NAMESPACE") or Config.namespace,
         help="the namespace of the bond Secrets (default: $POD_NAMESPACE, else %(default)s)",
     )
     parser.add_argument(
@@ -58,7 +70,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--bond-keys",
         type=Path,
-        default=env("BOND_KEYS"),
+        default=variable("BOND_KEYS"),
         help="the file with the keys that encrypt the Secrets (default: $BOND_KEYS, else none)",
     )
 
@@ -74,7 +86,7 @@ def add_run_arguments(parser: argparse.ArgumentParser) -> None:
         "--metrics-address",
         type=_address,
         metavar="HOST:PORT",
-        default=os.environ.get("METRICS_ADDRESS"),
+        default=variable("METRICS_ADDRESS"),
         help="serve metrics for Prometheus there (default: $METRICS_ADDRESS, else no metrics)",
     )
     parser.add_argument(
@@ -83,9 +95,15 @@ def add_run_arguments(parser: argparse.ArgumentParser) -> None:
         nargs="?",
         const=True,
         metavar="true|false",
-        default=os.environ.get("LIKEN_STATUS") or "false",
+        default=variable("LIKEN_STATUS") or "false",
         help="write status and metrics as liken's Go operator does (default: $LIKEN_STATUS)",
     )
+
+
+def _name(text: str) -> str:
+    if text and not re.fullmatch("[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?", text):
+        raise argparse.ArgumentTypeError(f"{text!r} is not the name of a Kubernetes object")
+    return text
 
 
 def _boolean(text: str) -> bool:
@@ -97,7 +115,7 @@ def _boolean(text: str) -> bool:
 def _address(text: str) -> tuple[str, int]:
     """The host and the port. An IPv6 address may be in brackets; Kubernetes gives it without."""
     host, _, port = text.rpartition(":")
-    if not host or not port.isdecimal() or int(port) > MAX_PORT:
+    if not host or not re.fullmatch("[0-9]{1,5}", port) or int(port) > MAX_PORT:
         raise argparse.ArgumentTypeError(f"{text!r} is not HOST:PORT, such as 127.0.0.1:9477")
     return host.removeprefix("[").removesuffix("]"), int(port)
 

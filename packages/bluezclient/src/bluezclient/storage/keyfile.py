@@ -5,11 +5,14 @@ Parsed values are used only to check files. Files are stored, merged and restore
 
 from __future__ import annotations
 
-import configparser
 import re
 
 Sections = dict[str, dict[str, str]]
 _HEADER = re.compile(rb"^[ \t]*\[([^\]\r\n]+)\]", re.MULTILINE)
+# As GLib 2.84 has them (gkeyfile.c: g_key_file_parse_line, g_key_file_is_key_name).
+_SPACE = b" \t\f\r"
+_GROUP = re.compile(r"\[([^\[\]\x00-\x1f\x7f]+)\][ \t]*")
+_KEY = re.compile(r"[^\[\]]*[^\[\] ](\[[\w.@-]*\])?")
 _ESCAPES = {r"\s": " ", r"\t": "\t", r"\n": "\n", r"\r": "\r", r"\\": "\\"}
 
 
@@ -22,16 +25,21 @@ def parse(content: bytes) -> Sections:
 
     Raises `KeyFileError`, whose text does not quote the content.
     """
-    parser = configparser.RawConfigParser(
-        delimiters=("=",), comment_prefixes=("#",), strict=False, default_section=""
-    )
-    parser.optionxform = str  # type: ignore[assignment,method-assign]
-    try:
-        parser.read_string(content.decode("utf-8", "replace"))
-    except configparser.Error as error:
-        # The message of configparser quotes the invalid line, which may contain a key.
-        raise KeyFileError(f"not a key file ({type(error).__name__})") from None
-    return {name: dict(parser.items(name)) for name in parser.sections()}
+    sections: Sections = {}
+    values = None
+    for number, whole in enumerate(content.replace(b"\r\n", b"\n").split(b"\n"), 1):
+        line = whole.lstrip(_SPACE).partition(b"\0")[0].decode("utf-8", "replace")
+        if not line or line.startswith("#"):
+            continue
+        key, equals, value = line.partition("=")
+        key = key.rstrip(_SPACE.decode())
+        if header := _GROUP.fullmatch(line):
+            values = sections.setdefault(header[1], {})
+        elif equals and values is not None and _KEY.fullmatch(key):
+            values[key] = value.lstrip(_SPACE.decode())
+        else:
+            raise KeyFileError(f"not a key file (line {number})")
+    return sections
 
 
 def with_lost_sections(new: bytes, old: bytes) -> bytes:

@@ -1,22 +1,28 @@
-"""Read objects from YAML and JSON files.
+"""Read objects from YAML and JSON files, with the values that kubectl reads.
 
-As for kubectl, `yes`, `on` and `n` are booleans, dates are strings, and duplicate keys are errors.
+So `yes`, `on` and `n` are booleans, dates are strings, and of two equal keys the second counts.
+The rules are those of k8s.io/apimachinery pkg/util/yaml and k8s.io/cli-runtime pkg/resource.
 """
 
 from __future__ import annotations
 
+import codecs
 import json
+import math
 import re
-from collections.abc import Hashable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Any
+from typing import IO, Any
 
-import yaml
-
+from . import _yaml
+from ._yaml import MAX_DEPTH, Parsed, YamlError
 from .codec import json_type
 
-_SEPARATOR = re.compile(r"^---(?=\s|$)", re.M)
-_MAX_ALIASED, _ENDLESS = 100_000, 2**63
+#: The slices of 1,000 nodes have about 10 MB.
+MAX_BYTES = 64 * 2**20
+_SEPARATOR = re.compile(r"^---(.*)", re.MULTILINE)
+_SPACE = re.compile(r"[ \t\r\n]*")
+_SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 class FileError(ValueError):
@@ -25,156 +31,149 @@ class FileError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """An object in a file and its first line, or the `problem` if it cannot be read."""
+    """An object in a file and its first line, or the `problem` if it cannot be read.
+
+    `duplicates` are the keys that occur twice, each with its line.
+    """
 
     file: str
     line: int
     object: dict[str, Any] = field(default_factory=dict, hash=False)
     problem: str = ""
+    duplicates: tuple[tuple[str, int], ...] = ()
+
+
+def read_text(file: IO[bytes]) -> str:
+    """Read a file as UTF-8, or as UTF-16 if it begins so. Raises FileError."""
+    data = file.read(MAX_BYTES + 1)
+    if len(data) > MAX_BYTES:
+        raise FileError(f"has more than {MAX_BYTES >> 20} MiB")
+    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    text = data.decode("utf-16" if is_wide else "utf-8-sig", "replace")
+    if "\0" in text:
+        raise FileError("is not a text file in UTF-8 or UTF-16")
+    return text
 
 
 def read_documents(text: str, file: str = "") -> Iterator[Document]:
     """Iterate over the objects in a text and over the items of lists."""
-    for line, part in _parts(text):
+    for start, parsed in _values(_SURROGATE.sub("\ufffd", text.removeprefix("\ufeff"))):
+        if isinstance(parsed, YamlError):
+            yield Document(file, start + parsed.line, problem=str(parsed))
+            continue
+        duplicates = tuple((key, start + line) for key, line in parsed.duplicates)
         try:
-            for document, lines in _parse(part):
-                for number, obj in _objects(document, lines):
-                    yield Document(file, line + number, obj)
-        except (ValueError, yaml.YAMLError, RecursionError) as error:
-            mark = getattr(error, "problem_mark", None)
-            parts = (getattr(error, "context", None), getattr(error, "problem", None))
-            problem = ", ".join(filter(None, parts)) or str(error)
-            yield Document(file, line + (mark.line if mark else 0), problem=problem)
+            for line, obj in _objects(parsed.value, parsed.line, parsed.item_lines):
+                yield Document(file, start + line, obj, duplicates=duplicates)
+                duplicates = ()
+        except FileError as error:
+            yield Document(file, start + parsed.line, problem=str(error))
 
 
-def _parts(text: str) -> Iterator[tuple[int, str]]:
-    """Split a text at the lines `---`, as kubectl does; return the number of each first line."""
+def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
+    """Iterate over the documents with the line from which their own lines count.
+
+    As long as the text is JSON, one object can follow another. YAML in flow style also begins with
+    a brace, and YAML can follow the first object.
+    """
+    position, line, count = 0, 1, 0
+    while text.startswith("{", start := _skip_space(text, position)):
+        line += text.count("\n", position, start)
+        position = start
+        try:
+            parsed, end = _json(text, start)
+        except json.JSONDecodeError as error:
+            if count < 2:
+                break
+            yield line, YamlError(error.msg, text.count("\n", start, error.pos))
+            return
+        except YamlError as error:
+            yield line, error
+            return
+        yield line, parsed
+        position, line, count = end, line + text.count("\n", start, end), count + 1
+    yield from _yaml_values(text[position:], line)
+
+
+def _skip_space(text: str, position: int) -> int:
+    match = _SPACE.match(text, position)
+    return match.end() if match else position
+
+
+def _yaml_values(text: str, line: int) -> Iterator[tuple[int, Parsed | YamlError]]:
+    """Split the text at the lines `---` first, so that an error in one part hides no other."""
     start = 0
     for match in (*_SEPARATOR.finditer(text), None):
-        part = text[start : match.start() if match else len(text)]
-        yield text.count("\n", 0, start) + 1, part
+        part = text[start : match.start() if match else None]
+        try:
+            for parsed in _yaml.documents(part) if part.strip() else ():
+                yield line, parsed
+        except YamlError as error:
+            yield line, error
+        line += part.count("\n")
+        if match and match[1].strip()[:1] not in ("", "#"):
+            yield line, YamlError("only a comment can follow --- in its line", 0)
         start = match.end() if match else start
 
 
-# The line of a document, and those of its items if it is a list.
-_Lines = tuple[int, list[int]]
+def _json(text: str, start: int) -> tuple[Parsed, int]:
+    parsed = Parsed()
+
+    def members(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+        result: dict[str, Any] = {}
+        for key, value in pairs:
+            parsed.duplicates += [(key, 0)] if key in result else []
+            result[key] = value
+        return result
+
+    def refuse(_: str) -> None:
+        raise json.JSONDecodeError("this is no JSON", text, start)
+
+    decoder = json.JSONDecoder(
+        object_pairs_hook=members, parse_int=_number, parse_float=_number, parse_constant=refuse
+    )
+    try:
+        value, end = decoder.raw_decode(text, start)
+    except RecursionError:
+        raise _too_deep() from None
+    parsed.value = _checked(value, 0)
+    return parsed, end
 
 
-def _parse(text: str) -> Iterator[tuple[Any, _Lines]]:
-    if text.lstrip()[:1] in ("{", "["):
-        try:
-            document = json.loads(text, object_pairs_hook=_without_duplicates)
-            yield document, (text[: len(text) - len(text.lstrip())].count("\n"), [])
-            return
-        except json.JSONDecodeError:
-            # YAML in flow style also begins with a brace.
-            pass
-    loader = _Loader(text)
-    while loader.check_node():
-        node = loader.get_node()
-        assert node is not None
-        yield loader.construct_document(node), (node.start_mark.line, _item_lines(node))
+def _number(text: str) -> float | int:
+    if not math.isfinite(float(text)):
+        raise YamlError("a number is larger than 1e308", 0)
+    is_integer = text.lstrip("-").isdigit()
+    return _yaml.number(int(text) if is_integer else float(text))
 
 
-def _without_duplicates(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-    result = dict(pairs)
-    if len(result) < len(pairs):
-        names = [name for name, _ in pairs]
-        raise FileError(f"duplicate key {next(n for n in names if names.count(n) > 1)!r}")
-    return result
+def _checked(value: Any, depth: int) -> Any:
+    """Replace the halves of characters that an escape such as \\ud800 gives, as Go does."""
+    if depth > MAX_DEPTH:
+        raise _too_deep()
+    if isinstance(value, dict):
+        return {_checked(key, depth): _checked(member, depth + 1) for key, member in value.items()}
+    if isinstance(value, list):
+        return [_checked(item, depth + 1) for item in value]
+    return _SURROGATE.sub("\ufffd", value) if isinstance(value, str) else value
 
 
-def _item_lines(node: yaml.Node) -> list[int]:
-    for key, value in node.value if isinstance(node, yaml.MappingNode) else ():
-        if key.value == "items" and isinstance(value, yaml.SequenceNode):
-            return [item.start_mark.line for item in value.value]
-    return []
+def _too_deep() -> YamlError:
+    return YamlError(_yaml.TOO_DEEP, 0)
 
 
-def _objects(document: Any, lines: _Lines) -> Iterator[tuple[int, dict[str, Any]]]:
-    if document is None:
+def _objects(value: Any, line: int, item_lines: list[int]) -> Iterator[tuple[int, dict[str, Any]]]:
+    if value is None:
         return
-    if not isinstance(document, dict):
-        raise FileError(f"expected an object, found {json_type(document)}")
-    kind, items = str(document.get("kind", "")), document.get("items")
-    if not kind.endswith("List") or not isinstance(items, list):
-        yield lines[0], document
+    if not isinstance(value, dict):
+        raise FileError(f"expected an object, found {json_type(value)}")
+    kind, items = str(value.get("kind", "")), value.get("items", "")
+    if not kind or not isinstance(items, list | None):
+        yield line, value
         return
     # The items of a list such as DeviceClassList do not repeat its version.
-    shared = {"apiVersion": document.get("apiVersion"), "kind": kind.removesuffix("List")}
-    for index, item in enumerate(items):
-        line = lines[1][index] if lines[1] else lines[0]
+    shared = {"apiVersion": value.get("apiVersion"), "kind": kind.removesuffix("List")}
+    for index, item in enumerate(items or ()):
         is_typed = kind != "List" and isinstance(item, dict)
-        yield from _objects({**shared, **item} if is_typed else item, (line, []))
-
-
-class _Loader(yaml.SafeLoader):
-    """A YAML loader with the rules of sigs.k8s.io/yaml."""
-
-    def get_node(self) -> yaml.Node | None:
-        """Return the next document; refuse it if its aliases stand for very many values."""
-        node = super().get_node()
-        sizes: dict[int, int] = {}
-        if node is not None and _expanded_size(node, sizes) - len(sizes) > _MAX_ALIASED:
-            raise yaml.YAMLError(f"the aliases stand for more than {_MAX_ALIASED} values")
-        return node
-
-    def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[Hashable, Any]:
-        seen = set()
-        for key_node, _ in node.value:
-            if key_node.tag == "tag:yaml.org,2002:merge":
-                continue
-            key = self.construct_object(key_node, deep=True)
-            if str(key) in seen:
-                raise yaml.constructor.ConstructorError(
-                    None, None, f"duplicate key {key!r}", key_node.start_mark
-                )
-            seen.add(str(key))
-        return {
-            str(key).lower() if isinstance(key, bool) else str(key): value
-            for key, value in super().construct_mapping(node, deep).items()
-        }
-
-
-def _expanded_size(node: yaml.Node, sizes: dict[int, int]) -> int:
-    """Count the values of a node, with those of each alias; `sizes` has the nodes seen before."""
-    if id(node) not in sizes:
-        # An alias that refers to a node around it never ends.
-        sizes[id(node)] = _ENDLESS
-        children = node.value if isinstance(node, yaml.SequenceNode) else ()
-        if isinstance(node, yaml.MappingNode):
-            children = [part for pair in node.value for part in pair]
-        sizes[id(node)] = 1 + sum(_expanded_size(child, sizes) for child in children)
-    return sizes[id(node)]
-
-
-def _resolvers() -> dict[str, list[tuple[str, re.Pattern[str]]]]:
-    resolvers = {
-        first: [(tag, rule) for tag, rule in rules if not tag.endswith(("timestamp", "float"))]
-        for first, rules in yaml.SafeLoader.yaml_implicit_resolvers.items()
-    }
-    for first in "yYnN":
-        resolvers[first] = [
-            ("tag:yaml.org,2002:bool", re.compile("[yYnN]$")),
-            *resolvers.get(first, []),
-        ]
-    number = re.compile(
-        r"[-+]?(?:[0-9]+\.?[0-9]*(?:[eE][-+]?[0-9]+)?|\.[0-9]+(?:[eE][-+]?[0-9]+)?)$"
-        r"|[-+]?\.(?:inf|Inf|INF)$|\.(?:nan|NaN|NAN)$"
-    )
-    for first in "-+0123456789.":
-        resolvers[first] = [*resolvers.get(first, []), ("tag:yaml.org,2002:float", number)]
-    return resolvers
-
-
-_Loader.yaml_implicit_resolvers = _resolvers()
-_Loader.bool_values = {**yaml.SafeLoader.bool_values, "y": True, "n": False}
-
-
-def _number(loader: _Loader, node: yaml.ScalarNode) -> float | int:
-    # Go writes a whole number without a point when it converts YAML to JSON.
-    value = float(loader.construct_yaml_float(node))
-    return int(value) if value.is_integer() and abs(value) < 1e21 else value
-
-
-_Loader.add_constructor("tag:yaml.org,2002:float", _number)
+        at = item_lines[index] if index < len(item_lines) else line
+        yield from _objects({**shared, **item} if is_typed else item, at, [])

@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, replace
 from decimal import Decimal
+from fractions import Fraction
 
 _DECIMAL = {unit: 3 * power for power, unit in enumerate(("n", "u", "m", "", *"kMGTPE"), -3)}
 _BINARY = {"Ki": 10, "Mi": 20, "Gi": 30, "Ti": 40, "Pi": 50, "Ei": 60}
@@ -25,6 +26,8 @@ _MAX_DECIMAL_DIGITS = 18  # decimal digits that always fit into 64 bits
 _NANO = -9
 # Quantities whose exponents differ by more can be compared, but not added.
 _MAX_EXPONENT_DIFFERENCE = 20_000
+#: The API server has no limit, but the time of a calculation grows with the digits.
+MAX_DIGITS = 1000
 
 
 class QuantityError(ValueError):
@@ -84,10 +87,20 @@ class Quantity:
         return Decimal((sign, digits, self.exponent))
 
 
+def amount(text: str) -> Fraction:
+    """Parse a quantity into a number; raises `QuantityError`."""
+    value = parse(str(text).strip() or "0")
+    if abs(value.exponent) > MAX_DIGITS:
+        raise QuantityError(f"a quantity can have at most {MAX_DIGITS} digits")
+    return value.unscaled * Fraction(10) ** value.exponent
+
+
 def parse(text: str) -> Quantity:
     """Parse a quantity as the API server does; raises `QuantityError`."""
     if not text:
         raise QuantityError("quantities must not be empty")
+    if len(text) > MAX_DIGITS:
+        raise QuantityError(f"a quantity can have at most {MAX_DIGITS} digits")
     match = _TEXT.match(text)
     if match is None:
         raise QuantityError(f"{text!r} is not a number with a unit such as 500m, 4Gi or 1e3")

@@ -7,6 +7,7 @@ allocated; 2 if the command line or its input is wrong; 130 after Ctrl-C.
 from __future__ import annotations
 
 import argparse
+import io
 import os
 import sys
 from collections.abc import Sequence
@@ -29,6 +30,9 @@ _EPILOG = (
 def main(argv: Sequence[str] | None = None) -> int:
     """Run the command and return its exit status."""
     arguments = sys.argv[1:] if argv is None else list(argv)
+    for stream in (sys.stdout, sys.stderr):
+        if isinstance(stream, io.TextIOWrapper):  # as kubectl writes, whatever the locale is
+            stream.reconfigure(encoding="utf-8", errors="replace")
     try:
         options = _parser(arguments).parse_args(arguments)
         status: int = options.run(options)
@@ -72,12 +76,14 @@ def _parser(arguments: Sequence[str]) -> argparse.ArgumentParser:
 def _input_errors() -> tuple[type[Exception], ...]:
     """Return the exceptions that mean wrong input; called only if there is an exception."""
     from draplugin.api import DecodeError
+    from draplugin.api.quantity import QuantityError
     from draplugin.cel import UnavailableError
+    from draplugin.explain.matching import TooCostlyError
 
     from .common import UsageError
 
     return (
-        *(UsageError, UnavailableError, DecodeError),
+        *(UsageError, UnavailableError, DecodeError, TooCostlyError, QuantityError),
         *(OSError, UnicodeDecodeError, RecursionError),
     )
 

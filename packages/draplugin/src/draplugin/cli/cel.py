@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import argparse
+import codecs
+import io
 import json
-import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
 from draplugin import cel
+from draplugin.api import files
+from draplugin.api.files import Document, read_documents
+from draplugin.validation.slices import LIST_KINDS, LISTS_SINCE
 
+from . import common
 from .common import UsageError, add_server_option, server_version
 
 HELP = """Evaluate device selectors as Kubernetes does.
@@ -26,7 +31,10 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     """Add the options of the subcommand."""
     parser.add_argument("-e", "--expression", help="the expression to evaluate")
     parser.add_argument(
-        "-d", "--device", metavar="FILE", help="JSON file with the device; - for standard input"
+        "-d",
+        "--device",
+        metavar="FILE",
+        help="JSON or YAML file with the device; - for standard input",
     )
     add_server_option(parser)
     text = "compile as the API server does for a new object, not as the scheduler does"
@@ -50,7 +58,14 @@ def evaluate(query: Mapping[str, Any], server: cel.Version, *, new: bool) -> dic
     expression, device = query.get("expression"), query.get("device") or {}
     if not isinstance(expression, str) or not isinstance(device, Mapping):
         raise UsageError('each line needs a string "expression" and an object "device"')
+    if unknown := sorted(device.keys() & {"kind", "spec", "basic", "devices"}):
+        raise UsageError(
+            f"the device has the key {unknown[0]}; give only driver, attributes and capacity"
+        )
     try:
+        values = (device.get("attributes") or {}).values()
+        if server < LISTS_SINCE and any(LIST_KINDS & value.keys() for value in values):
+            raise UsageError("attributes can be lists only since Kubernetes 1.36")
         selector = (cel.compile_new if new else cel.compile_stored)(expression, server)
         result["match"] = selector.matches(device)
     except cel.CompileError as error:
@@ -68,23 +83,34 @@ def _queries(options: argparse.Namespace) -> Iterator[Mapping[str, Any]]:
         return
     if options.device:
         raise UsageError("--device needs --expression")
-    for number, line in enumerate(sys.stdin, 1):
+    for number, line in enumerate(_lines(), 1):
         if line.strip():
-            yield _json_object(line, f"line {number}")
+            yield _only_object(read_documents(line), f"line {number}")
+
+
+def _lines() -> Iterator[str]:
+    """Iterate over standard input as it arrives, unless it is UTF-16."""
+    stream = common.standard_input()
+    while line := stream.readline(files.MAX_BYTES + 1):
+        if line.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+            line += stream.read(files.MAX_BYTES)
+        try:
+            yield from files.read_text(io.BytesIO(line)).removesuffix("\n").split("\n")
+        except files.FileError as error:
+            raise UsageError(f"a line of standard input: {error}") from None
 
 
 def _device(name: str | None) -> Mapping[str, Any]:
-    if name is None:
-        return {}
-    text = sys.stdin.read() if name == "-" else Path(name).read_text(encoding="utf-8")
-    return _json_object(text, name)
+    if name is not None and Path(name).is_dir():
+        raise UsageError(f"{name}: Is a directory")
+    return {} if name is None else _only_object(common.read_documents(name), name)
 
 
-def _json_object(text: str, source: str) -> Mapping[str, Any]:
-    try:
-        value = json.loads(text)
-    except ValueError as error:
-        raise UsageError(f"{source}: invalid JSON: {error}") from None
-    if not isinstance(value, Mapping):
-        raise UsageError(f"{source}: must be a JSON object")
-    return value
+def _only_object(documents: Iterable[Document], source: str) -> Mapping[str, Any]:
+    found = list(documents)
+    for document in found:
+        if document.problem:
+            raise UsageError(f"{source}: invalid JSON or YAML: {document.problem}")
+    if len(found) != 1:
+        raise UsageError(f"{source}: must be one JSON object")
+    return found[0].object

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import argparse
 import glob
+import io
 import os
 import sys
 from collections.abc import Iterator, Sequence
+from contextlib import nullcontext
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import IO, TYPE_CHECKING
 
 from draplugin.api import files
 from draplugin.api.files import Document
@@ -44,23 +46,30 @@ def server_version(options: argparse.Namespace) -> Version:
 
 def read_documents(name: str) -> Iterator[Document]:
     """Read a file, all files of a directory or pattern, or standard input."""
-    if name == "-":
-        yield from files.read_documents(sys.stdin.read(), "standard input")
-        return
-    for path in _paths(name):
+    for path in [None] if name == "-" else _paths(name):
+        shown = "standard input" if path is None else str(path)
         try:
-            text = path.read_text(encoding="utf-8")
-        except (OSError, UnicodeDecodeError) as error:
-            problem = getattr(error, "strerror", None) or "is not a text file in UTF-8"
-            yield Document(str(path), 0, problem=problem)
+            with nullcontext(standard_input()) if path is None else path.open("rb") as file:
+                text = files.read_text(file)
+        except (OSError, files.FileError) as error:
+            yield Document(shown, 0, problem=getattr(error, "strerror", None) or str(error))
         else:
-            yield from files.read_documents(text, str(path))
+            yield from files.read_documents(text, shown)
+
+
+def standard_input() -> IO[bytes]:
+    """Return standard input as bytes, also if it is closed or was replaced with text."""
+    if hasattr(sys.stdin, "buffer"):
+        return sys.stdin.buffer
+    return io.BytesIO(sys.stdin.read().encode() if sys.stdin else b"")
 
 
 def _paths(name: str) -> list[Path]:
     path = Path(name)
     if path.is_dir():
-        return sorted(file for file in path.rglob("*") if file.suffix in _SUFFIXES)
+        return sorted(
+            file for file in path.rglob("*") if file.suffix in _SUFFIXES and file.is_file()
+        )
     found = [] if path.exists() else sorted(glob.glob(name, recursive=True))  # noqa: PTH207 - can be absolute
     if not found and not path.exists():
         raise UsageError(f"{name}: No such file or directory")

@@ -5,34 +5,44 @@ from __future__ import annotations
 import argparse
 import json
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any, TextIO
 
 from draplugin._deprecated.explain import json_keys as deprecated_keys
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceAllocationConfiguration, ResourceClaimSpec
+from draplugin.api.files import Document
 from draplugin.api.meta import ObjectMeta
-from draplugin.api.versions import GROUP
+from draplugin.cel import NEWEST
 from draplugin.explain.cluster import ClusterState, Pod, read_cluster
-from draplugin.explain.matching import Status
+from draplugin.explain.lint import Context, Report
+from draplugin.explain.matching import Status, limited_cost
 from draplugin.explain.pod import explain_pod
-from draplugin.explain.report import Explanation, explain
+from draplugin.explain.report import Explanation, class_names, explain
+from draplugin.explain.workloads import mapping_at
 
-from .common import FILES, UsageError, clean, format_table, paint, place, read_documents
-
-if TYPE_CHECKING:
-    from draplugin.kube import Api
+from . import lint
+from .common import (
+    FILES,
+    UsageError,
+    add_server_option,
+    clean,
+    format_table,
+    paint,
+    place,
+    read_documents,
+    server_version,
+)
 
 HELP = """Explain why the scheduler allocates a claim, or does not.
 
-  draplugin explain -f claim.yaml                 claims, templates or pods in a file
+  draplugin explain -f claim.yaml                 claims, templates or workloads in a file
   draplugin explain claim NAME [-n NAMESPACE]     a claim in the cluster
   draplugin explain pod NAME [-n NAMESPACE]       the claims of a pod in the cluster
 
 Files can also contain classes, slices, nodes and other claims. If they contain no ResourceSlice,
-the other objects are read from the cluster.
+the other objects are read from the cluster. What `draplugin lint` finds is printed first.
 """
 _COLOURS = {
     **dict.fromkeys((Status.ALLOCATED, Status.CHOSEN, Status.AVAILABLE), "good"),
@@ -50,10 +60,12 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("name", nargs="?", metavar="NAME", help="name of the object in the cluster")
     text = f"{FILES}; can be repeated"
     parser.add_argument("-f", "--file", action="append", default=[], metavar="FILE", help=text)
-    text = "namespace of the object (default: default)"
-    parser.add_argument("-n", "--namespace", default="default", help=text)
+    text = "namespace of the object (default: that of the context)"
+    parser.add_argument("-n", "--namespace", help=text)
     text = "kubeconfig file (default: as for kubectl)"
     parser.add_argument("--kubeconfig", metavar="FILE", help=text)
+    parser.add_argument("--context", help="context of the kubeconfig (default: the current one)")
+    add_server_option(parser)
     parser.add_argument("--json", action="store_true", help="print a JSON line for each claim")
 
 
@@ -69,27 +81,47 @@ def run(options: argparse.Namespace) -> int:
     """Explain the selected claims; return 1 unless all are or can be allocated."""
     if bool(options.kind) == bool(options.file) or bool(options.kind) != bool(options.name):
         raise UsageError("specify either -f FILE, or `claim NAME`, or `pod NAME`")
-    objects, problems = _read_files(options.file)
+    documents = [document for name in options.file for document in read_documents(name)]
+    objects, problems = _readable(documents)
+    files = read_cluster(objects)
+    others: list[dict[str, Any]] = []
+    if options.kind or (not files.slices and (files.claims or files.templates or files.pods)):
+        from . import _cluster
+
+        others, options.namespace = _cluster.read(
+            options.kubeconfig, options.context, options.namespace
+        )
+    if options.namespace:
+        objects = [_in_namespace(obj, options.namespace) for obj in objects]
+    context = Context.of([*others, *objects], server_version(options))
+    with limited_cost():
+        findings = _findings(documents, context)
+        try:
+            cluster, queries = _queries(options, objects, others)
+        except UsageError:
+            _print_findings(findings, sys.stderr)
+            raise
+        explanations = [found for query in queries for found in _explain(cluster, query)]
+        findings += _findings(_used(others, queries), replace(context, server=NEWEST))
+    _print_findings(findings, sys.stderr if options.json or not explanations else sys.stdout)
     for problem in problems:
         print(f"draplugin: {clean(problem)}; this object is ignored", file=sys.stderr)
-    if options.file and not objects:
-        raise UsageError("there is no claim to explain")
-    cluster, queries = _queries(options, objects)
-    explanations = [explanation for query in queries for explanation in _explain(cluster, query)]
     if not explanations:
         raise UsageError("there is no claim to explain")
     if options.json:
-        print("\n".join(json.dumps(e.as_json() | deprecated_keys(e)) for e in explanations))
+        more = {"findings": [report.as_json() for report in findings]}
+        print("\n".join(json.dumps(e.as_json() | deprecated_keys(e) | more) for e in explanations))
     else:
         print("\n\n".join(map(render, explanations)))
+    is_refused = problems or not all(report.accepted for report in findings)
     verdicts = {explanation.verdict for explanation in explanations}
-    return 0 if verdicts <= {"allocated", "possible"} and not problems else 1
+    return 0 if verdicts <= {"allocated", "possible"} and not is_refused else 1
 
 
-def _read_files(names: Sequence[str]) -> tuple[list[dict[str, Any]], list[str]]:
-    """Return the objects of all files, and a message for each one that cannot be read."""
+def _readable(documents: Sequence[Document]) -> tuple[list[dict[str, Any]], list[str]]:
+    """Return the objects that can be read, and a message for each of the others."""
     objects, problems = [], []
-    for document in (document for name in names for document in read_documents(name)):
+    for document in documents:
         problem = document.problem
         try:
             read_cluster([document.object])
@@ -102,6 +134,36 @@ def _read_files(names: Sequence[str]) -> tuple[list[dict[str, Any]], list[str]]:
     return objects, problems
 
 
+def _in_namespace(obj: dict[str, Any], namespace: str) -> dict[str, Any]:
+    """An object of a file is for the namespace into which kubectl would put it."""
+    metadata = mapping_at(obj, "metadata")
+    return {**obj, "metadata": {**metadata, "namespace": metadata.get("namespace") or namespace}}
+
+
+def _findings(documents: Iterable[Document], context: Context) -> list[Report]:
+    return [report for report in lint.check(documents, context) if report.errors or report.warnings]
+
+
+def _print_findings(findings: Sequence[Report], file: TextIO) -> None:
+    for report in findings:
+        print(lint.render(report), end="\n\n", file=file)
+
+
+def _used(objects: Sequence[dict[str, Any]], queries: Sequence[_Query]) -> Iterator[Document]:
+    """Iterate over the claims, classes and pods of the cluster that the queries are about."""
+    claims = [claim for query in queries for claim in query.claims]
+    uids = {claim.metadata.uid for claim in claims}
+    names = {("DeviceClass", "", name) for claim in claims for name in class_names(claim)}
+    names |= {("Pod", q.pod.namespace, q.pod.name) for q in queries if q.pod and q.pod.is_created}
+    for obj in objects:
+        metadata = obj["metadata"]
+        if (
+            metadata["uid"] in uids
+            or (obj["kind"], metadata.get("namespace", ""), metadata["name"]) in names
+        ):
+            yield Document("cluster", 0, obj)
+
+
 def _explain(cluster: ClusterState, query: _Query) -> list[Explanation]:
     if query.pod is not None and len(query.claims) > 1:
         return explain_pod(cluster, query.pod, query.claims)
@@ -109,12 +171,12 @@ def _explain(cluster: ClusterState, query: _Query) -> list[Explanation]:
 
 
 def _queries(
-    options: argparse.Namespace, objects: list[dict[str, Any]]
+    options: argparse.Namespace, objects: list[dict[str, Any]], others: list[dict[str, Any]]
 ) -> tuple[ClusterState, list[_Query]]:
     files = read_cluster(objects)
-    cluster = files
-    if options.kind or not files.slices:
-        cluster = read_cluster([*_cluster_objects(options.kubeconfig), *objects])
+    # The files come first, so that they win over an older version in the cluster.
+    cluster = read_cluster([*objects, *others]) if others else files
+    cluster = replace(cluster, classes={**cluster.classes, **files.classes})
     if not options.kind:
         return cluster, _queries_in_files(files, cluster)
     if options.kind == "claim":
@@ -172,48 +234,6 @@ def _only_pod(cluster: ClusterState, claim: ResourceClaim) -> Pod | None:
         if pod.namespace == namespace and any(entry.claim == name for entry in pod.claims)
     ]
     return pods[0] if len(pods) == 1 else None
-
-
-def _cluster_objects(kubeconfig: str | None) -> list[dict[str, Any]]:
-    import asyncio
-
-    from draplugin.kube import ApiError, NotConfigured
-
-    if kubeconfig is not None and not Path(kubeconfig).is_file():
-        raise UsageError(f"{kubeconfig} is not a kubeconfig file")
-    try:
-        return asyncio.run(_list_objects(kubeconfig))
-    except NotConfigured as error:
-        raise UsageError(f"cannot connect to a cluster: {error}") from None
-    except ApiError as error:
-        raise UsageError(f"cannot read from the cluster: {error}") from None
-
-
-async def _list_objects(kubeconfig: str | None) -> list[dict[str, Any]]:
-    from draplugin import kube
-
-    claims = (kube.RESOURCECLAIMS, kube.RESOURCECLAIMTEMPLATES)
-    kinds = (kube.DEVICECLASSES, kube.RESOURCESLICES, *claims, kube.NODES, kube.PODS)
-    objects: list[dict[str, Any]] = []
-    async with await kube.Api.connect(kubeconfig) as api:
-        for resource in kinds:
-            objects += await api.list(resource)
-        objects += await _list_taint_rules(api)
-    return objects
-
-
-async def _list_taint_rules(api: Api) -> list[dict[str, Any]]:
-    """List the DeviceTaintRules, if the server has them and the user may list them."""
-    from draplugin.kube import Forbidden, NotFound, Resource
-
-    rules = Resource(GROUP, "v1", "devicetaintrules", "DeviceTaintRule", namespaced=False)
-    try:
-        return await api.list(rules)
-    except NotFound:
-        return []
-    except Forbidden as error:
-        print(f"draplugin: DeviceTaintRules are ignored: {error}", file=sys.stderr)
-        return []
 
 
 def render(explanation: Explanation) -> str:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import argparse
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from draplugin.api.files import Document
 from draplugin.explain.lint import KINDS, Context, Report, is_checked, lint
+from draplugin.explain.matching import limited_cost
 from draplugin.validation import Cause
 
 from . import common
@@ -40,22 +42,33 @@ def run(options: argparse.Namespace) -> int:
     documents = [document for name in options.files for document in common.read_documents(name)]
     others = [document for name in options.slices for document in common.read_documents(name)]
     context = Context.of((document.object for document in [*documents, *others]), server)
-    reports = list(_reports(documents, context))
+    with limited_cost():
+        # Of --slices only what is wrong is reported, so that no file is ignored silently.
+        refused = (report for report in check(others, Context(server)) if not report.accepted)
+        reports = [*check(documents, context), *refused]
     if not reports:
         raise common.UsageError(f"the files contain no {', '.join(KINDS)} and no pod with claims")
     for report in reports:
-        print(_json(report) if options.json else _text(report))
+        print(_json(report) if options.json else render(report))
     failed = any(not r.accepted or (options.strict and r.warnings) for r in reports)
     return 1 if failed else 0
 
 
-def _reports(documents: list[Document], context: Context) -> Iterator[Report]:
+def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
+    """Check the documents that have checks. `draplugin explain` prints these reports too."""
     for document in documents:
         file, line = document.file, document.line
         if document.problem:
             yield Report(file, line, "", "", False, (Cause("", "Unreadable", document.problem),))
         elif is_checked(document.object):
-            yield lint(document.object, context, file=file, line=line)
+            report = lint(document.object, context, file=file, line=line)
+            twice = (
+                Cause(
+                    "", "DuplicateKey", f"line {at}: `{key}` occurs twice, and only the last counts"
+                )
+                for key, at in document.duplicates
+            )
+            yield replace(report, warnings=(*twice, *report.warnings))
 
 
 def _json(report: Report) -> str:
@@ -63,9 +76,12 @@ def _json(report: Report) -> str:
     return json.dumps(members | {"causes": members["errors"]}, ensure_ascii=False)  # deprecated
 
 
-def _text(report: Report) -> str:
+def render(report: Report) -> str:
+    """Format a report as text."""
     verdict = paint("accepted", "good") if report.accepted else paint("refused", "bad")
-    described = f"{report.kind} {clean(report.name) or '(no name)'}" if report.kind else "not read"
+    described = (
+        f"{clean(report.kind)} {clean(report.name) or '(no name)'}" if report.kind else "not read"
+    )
     lines = [f"{place(report)}: {described}: {verdict}"]
     lines += [f"  {paint('error', 'bad')} {_indented(error)}" for error in report.errors]
     lines += [f"  {paint('warning', 'warning')} {_indented(w)}" for w in report.warnings]

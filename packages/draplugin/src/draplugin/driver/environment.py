@@ -56,6 +56,9 @@ class NodeEnvironment:
         A DaemonSet sets NODE_NAME (required) and POD_UID through the downward API. KUBECONFIG,
         KUBELET_ROOT and CDI_DIR replace the defaults. Raises KeyError if NODE_NAME is not set.
         """
+        environment = {
+            name: value for name, value in environment.items() if value
+        }  # empty is unset
         if not environment.get("NODE_NAME"):
             raise KeyError("NODE_NAME is not set; in a pod, use a fieldRef to spec.nodeName")
         # These two variables are deprecated.

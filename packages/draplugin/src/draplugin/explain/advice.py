@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from itertools import chain
 
 from draplugin.api import ResourceClaim
@@ -15,6 +16,7 @@ from .cluster import ClusterState
 from .eviction import Eviction
 from .matching import Status
 from .rows import Row
+from .spelling import Known, compared, correct_selector
 
 #: The advice for a claim that is allocated or can be.
 NO_CHANGE = "none"
@@ -27,6 +29,7 @@ _CHANGES = {
     Status.BAD_POOL: "wait until the driver updates pool {pool}, which is {row.reason}",
     Status.OTHER_NODE: "run the pod on a node that can access {row.device}",
 }
+_LISTED = 5
 _MISSING_KEY = re.compile(r"no such key: (\S+)")
 
 
@@ -55,6 +58,18 @@ def advise_on_evictions(evictions: Sequence[Eviction]) -> str:
         f"in request {eviction.request}, add a toleration with effect: NoExecute for the taint"
         f" {eviction.taint}"
     )
+
+
+def published_values(cluster: ClusterState, rows: Sequence[Row]) -> Iterator[str]:
+    """If no device matches, iterate over what the devices have where a selector compares."""
+    if any(row.status is not Status.NO_MATCH for row in rows):
+        return
+    values = Known.of(cluster.slices).values
+    selectors = dict.fromkeys(row.selector for row in rows)
+    for path in dict.fromkeys(path for selector in selectors for path, _ in compared(selector)):
+        if texts := [json.dumps(value, ensure_ascii=False) for value in values.get(path, ())]:
+            more = f" and {len(texts) - _LISTED} more" if len(texts) > _LISTED else ""
+            yield f"the devices have {path.rpartition('.')[2]} {', '.join(texts[:_LISTED])}{more}"
 
 
 def count_devices(count: int) -> str:
@@ -126,7 +141,7 @@ def _unavailable(_: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str
     return ""
 
 
-def _no_match(_: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str:
+def _no_match(cluster: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str:
     if not rows or any(row.status is not Status.NO_MATCH for row in rows):
         return ""
     # Selectors of a request are evaluated last: the devices that fail there come closest.
@@ -135,7 +150,7 @@ def _no_match(_: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str:
         counts.items(), key=lambda item: (" of request " in item[0][0], item[1])
     )
     selector = reason.removesuffix(" is false")
-    text = " ".join(expression.split())
+    text = correct_selector(expression, Known.of(cluster.slices)) or " ".join(expression.split())
     return f"change {selector}, which is false for {count_devices(count)}: {text}"
 
 

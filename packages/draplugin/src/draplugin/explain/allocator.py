@@ -21,7 +21,7 @@ from draplugin.api.quantity import QuantityError
 from draplugin.api.slice import Device, DeviceAttribute
 
 from . import usage
-from .cluster import ClusterState, Node, claim_key
+from .cluster import ClusterState, Node
 from .matching import AllocatedDevice, DeviceId, untolerated_taint
 from .pools import OfferedDevice, Pool, pools
 from .usage import Amounts, Counters, Usage
@@ -61,8 +61,7 @@ class _Demand:
 
 def allocate(cluster: ClusterState, claim: ResourceClaim, node: Node) -> Outcome:
     """Allocate the claim on the node; an allocation that the claim already has is ignored."""
-    others = [other for other in cluster.claims if claim_key(other) != claim_key(claim)]
-    search = _Search(cluster, claim, node, Usage.of(others))
+    search = _Search(cluster, claim, node, Usage.besides(cluster, claim))
     try:
         search.prepare()
         return search.run()

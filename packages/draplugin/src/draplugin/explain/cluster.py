@@ -8,21 +8,29 @@ from functools import reduce
 from typing import Any
 
 from draplugin.api import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice, read
-from draplugin.api.claim import RequestOption
+from draplugin.api.claim import DeviceToleration, RequestOption
 from draplugin.api.codec import decode
 from draplugin.api.deviceclass import DeviceSelector
+from draplugin.api.nodes import NodeSelector
 from draplugin.api.slice import Device, DeviceTaint, ResourceSliceSpec
 from draplugin.api.versions import GROUP
 
+from . import workloads
 from .matching import DeviceId, SelectorResult, evaluate, selector_input
+from .workloads import items_at, mapping_at
 
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """A node's name and labels, by which slices and pods select it."""
+    """A node's name and labels, by which slices and pods select it.
+
+    Without `is_known`, only a slice has named it, and its labels and taints are missing.
+    """
 
     name: str
     labels: Mapping[str, str] = field(default_factory=dict, hash=False)
+    taints: tuple[DeviceTaint, ...] = ()
+    is_known: bool = True
 
     def can_access(self, selection: ResourceSliceSpec | Device) -> bool:
         """Whether a slice or device selects the node; the first field that is set decides."""
@@ -44,13 +52,27 @@ class PodClaim:
 
 @dataclass(frozen=True, slots=True)
 class Pod:
-    """The fields of a pod that decide where it can run and which claims it uses."""
+    """The fields of a pod that decide where it can run and which claims it uses.
+
+    `is_created`: it is in a cluster. `unscheduled` is the scheduler's reason for not placing it.
+    """
 
     namespace: str
     name: str
     node: str = ""
     node_selector: Mapping[str, str] = field(default_factory=dict, hash=False)
     claims: tuple[PodClaim, ...] = ()
+    affinity: NodeSelector | None = None
+    tolerations: tuple[DeviceToleration, ...] = ()
+    gates: tuple[str, ...] = ()
+    scheduler: str = ""
+    is_created: bool = False
+    is_starting: bool = False
+    unscheduled: str = ""
+
+
+# Driver and name of a pool -> its slices.
+_Pools = dict[tuple[str, str], list[ResourceSlice]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,6 +87,20 @@ class ClusterState:
     pods: tuple[Pod, ...] = ()
     # The results of selectors by expression and device, which copies with other claims share.
     results: dict[tuple[str, DeviceId], bool | str] = field(default_factory=dict, compare=False)
+    # What is derived from the slices, which those copies share too, and from the claims.
+    index: dict[str | None, _Pools] = field(default_factory=dict, compare=False, repr=False)
+    usage: dict[str, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
+
+    def pools_by_node(self) -> Mapping[str | None, _Pools]:
+        """Return the pools with a slice that names a node, and under None those with another."""
+        if not self.index:
+            pools: _Pools = {}
+            for resource_slice in self.slices:
+                spec = resource_slice.spec
+                slices = pools.setdefault(key := (spec.driver, spec.pool.name), [])
+                slices.append(resource_slice)
+                self.index.setdefault(spec.node_name or None, {})[key] = slices
+        return self.index
 
     def claim(self, namespace: str, name: str) -> ResourceClaim | None:
         """Find a claim by name."""
@@ -109,7 +145,7 @@ class ClusterState:
             return self.nodes
         names = {s.spec.node_name for s in self.slices if s.spec.node_name}
         names |= {d.node_name for s in self.slices for d in s.spec.devices or () if d.node_name}
-        return tuple(Node(str(name)) for name in sorted(map(str, names))) or (Node("any-node"),)
+        return tuple(Node(name, is_known=False) for name in sorted(map(str, names)) or ["any-node"])
 
 
 def claim_key(claim: ResourceClaim | ResourceClaimTemplate) -> str:
@@ -142,9 +178,11 @@ def read_cluster(
             items = getattr(value, "items", None)
             for item in items if isinstance(items, tuple) else (value,):
                 by_kind.setdefault(kind.removesuffix("List"), []).append(item)
-        elif obj.get("apiVersion") == "v1" and kind in ("Node", "Pod"):
-            by_kind.setdefault(kind, []).append(_READERS[kind](obj))
-    rules = sorted(by_kind.get("DeviceTaintRule", []), key=lambda rule: rule["metadata"]["name"])
+        elif obj.get("apiVersion") == "v1" and kind == "Node":
+            by_kind.setdefault(kind, []).append(_node(obj))
+        elif (obj.get("apiVersion"), kind) == ("v1", "Pod") or workloads.uses_claims(obj):
+            by_kind.setdefault("Pod", []).append(_pod(obj))
+    rules = sorted(by_kind.get("DeviceTaintRule", []), key=_name)
     return ClusterState(
         {c.metadata.name: c for c in by_kind.get("DeviceClass", [])},
         tuple(reduce(_tainted, rules, value) for value in by_kind.get("ResourceSlice", [])),
@@ -157,12 +195,12 @@ def read_cluster(
 
 def _tainted(resource_slice: ResourceSlice, rule: Mapping[str, Any]) -> ResourceSlice:
     """Add the taint of a DeviceTaintRule to the devices that it selects."""
-    rule_spec, spec = rule.get("spec") or {}, resource_slice.spec
+    rule_spec, spec = mapping_at(rule, "spec"), resource_slice.spec
     selector = rule_spec.get("deviceSelector")
 
     def selects(field_name: str, value: str) -> bool:
         # A rule without a selector selects no device; an empty selector selects all.
-        return selector is not None and selector.get(field_name) in (None, value)
+        return isinstance(selector, Mapping) and selector.get(field_name) in (None, value)
 
     if not selects("driver", spec.driver) or not selects("pool", spec.pool.name):
         return resource_slice
@@ -176,32 +214,49 @@ def _tainted(resource_slice: ResourceSlice, rule: Mapping[str, Any]) -> Resource
     return replace(resource_slice, spec=replace(spec, devices=tuple(devices)))
 
 
+def _name(obj: Mapping[str, Any]) -> str:
+    return str(mapping_at(obj, "metadata").get("name", ""))
+
+
 def _node(obj: Mapping[str, Any]) -> Node:
-    metadata = obj.get("metadata") or {}
-    return Node(str(metadata.get("name", "")), dict(metadata.get("labels") or {}))
+    spec = mapping_at(obj, "spec")
+    taints = [decode(DeviceTaint, taint)[0] for taint in items_at(spec, "taints")]
+    if spec.get("unschedulable"):
+        taints.insert(0, DeviceTaint("node.kubernetes.io/unschedulable", "NoSchedule"))
+    return Node(_name(obj), dict(mapping_at(obj, "metadata", "labels")), tuple(taints))
 
 
 def _pod(obj: Mapping[str, Any]) -> Pod:
-    metadata, spec = obj.get("metadata") or {}, obj.get("spec") or {}
-    generated = {
-        entry.get("name"): entry.get("resourceClaimName") or ""
-        for entry in (obj.get("status") or {}).get("resourceClaimStatuses") or []
-    }
+    """Read a pod, or the one that a workload creates. A member of a wrong type is missing."""
+    metadata, status = mapping_at(obj, "metadata"), mapping_at(obj, "status")
+    spec = mapping_at(obj, *workloads.POD_SPECS[obj["kind"]])
+    made = items_at(status, "resourceClaimStatuses")
+    generated = {str(entry.get("name")): entry.get("resourceClaimName") for entry in made}
     claims = tuple(
         PodClaim(
             str(entry.get("name", "")),
-            str(entry.get("resourceClaimName") or generated.get(entry.get("name")) or ""),
+            str(entry.get("resourceClaimName") or generated.get(str(entry.get("name"))) or ""),
             str(entry.get("resourceClaimTemplateName") or ""),
         )
-        for entry in spec.get("resourceClaims") or []
+        for entry in items_at(spec, "resourceClaims")
     )
+    required = mapping_at(spec, "affinity", "nodeAffinity", _REQUIRED)
+    tolerations = (decode(DeviceToleration, item)[0] for item in items_at(spec, "tolerations"))
+    waiting = (c for c in items_at(status, "conditions") if c.get("reason") == "Unschedulable")
     return Pod(
         str(metadata.get("namespace") or "default"),
-        str(metadata.get("name", "")),
+        _name(obj),
         str(spec.get("nodeName") or ""),
-        dict(spec.get("nodeSelector") or {}),
+        dict(mapping_at(spec, "nodeSelector")),
         claims,
+        affinity=decode(NodeSelector, required)[0] if required else None,
+        tolerations=tuple(replace(t, operator=t.operator or "Equal") for t in tolerations),
+        gates=tuple(str(gate.get("name")) for gate in items_at(spec, "schedulingGates")),
+        scheduler=str(spec.get("schedulerName") or ""),
+        is_created=bool(metadata.get("uid")) and obj["kind"] == "Pod",
+        is_starting=status.get("phase") == "Pending" and bool(spec.get("nodeName")),
+        unscheduled=next((str(condition.get("message", "")) for condition in waiting), ""),
     )
 
 
-_READERS = {"Node": _node, "Pod": _pod}
+_REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"

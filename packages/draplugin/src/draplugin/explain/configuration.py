@@ -25,9 +25,46 @@ def expected_configuration(
     return [_simplified(block, chosen) for block in blocks]
 
 
+def stored_configuration(claim: ResourceClaim, classes: Mapping[str, DeviceClass]) -> list[Block]:
+    """Return the configuration of an allocated claim, for the requests that a driver applies it to.
+
+    Servers before 1.35 store the block of a class without its requests. As
+    `draplugin.driver.claims` does, this finds the class by the block, or as the only one that has
+    been changed since.
+    """
+    assert claim.status.allocation is not None
+    devices = claim.status.allocation.devices
+    chosen, specs = _chosen(claim, devices.results), dict(claim.spec.devices.options)
+    class_of = {name: specs[name].device_class_name for name in chosen.values() if name in specs}
+    origins = [
+        {name for name in class_of.values() if _has(classes.get(name), block)}
+        for block in devices.config
+    ]
+    changed = set(class_of.values()).difference(*origins)
+    return [
+        _simplified(
+            replace(
+                block, requests=tuple(r for r in class_of if class_of[r] in (names or changed))
+            ),
+            chosen,
+        )
+        if block.source == "FromClass" and not block.requests
+        else block
+        for block, names in zip(devices.config, origins, strict=True)
+    ]
+
+
+def _has(device_class: DeviceClass | None, block: Block) -> bool:
+    own = (config.opaque for config in device_class.spec.config) if device_class else ()
+    wanted = block.opaque and (block.opaque.driver, block.opaque.parsed())
+    return any(opaque and (opaque.driver, opaque.parsed()) == wanted for opaque in own)
+
+
 def _chosen(claim: ResourceClaim, devices: Iterable[AllocatedDevice]) -> dict[str, str]:
     """Map the name of each request to that of the option which is used."""
-    chosen = {request.name: request.name for request in claim.spec.devices.requests}
+    # Without devices, the first option is the one that the scheduler prefers.
+    requests = claim.spec.devices.requests
+    chosen = {r.name: r.options[0].name if r.options else r.name for r in requests}
     for device in devices:
         chosen[device.request.partition("/")[0]] = device.request
     return chosen

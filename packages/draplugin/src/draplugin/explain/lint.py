@@ -18,6 +18,7 @@ from draplugin.api.codec import decode
 from draplugin.api.deviceclass import DeviceSelector
 from draplugin.api.formats import byte_count, subdomain_problems
 from draplugin.api.limits import MAX_DOMAIN_BYTES
+from draplugin.api.versions import GROUP
 from draplugin.cel import NEWEST, CompileError, Selector, UnavailableError, Version, compile_stored
 from draplugin.validation import Cause, validate
 
@@ -25,6 +26,7 @@ from . import guards, workloads
 from .cluster import ClusterState, read_cluster
 from .corrections import correct
 from .matching import evaluate, selector_input
+from .spelling import Known, correct_selector, similar_name
 
 # The devices that selectors are evaluated on, as selectors see them, by `driver/pool/name`.
 _Devices = Mapping[str, Mapping[str, Any]]
@@ -32,6 +34,7 @@ KINDS = ("DeviceClass", "ResourceClaim", "ResourceClaimTemplate", "ResourceSlice
 #: Entry points are named like a driver. Those of the first group refer to the type of its
 #: parameters, those of the second to the names of the attributes that all of its devices have.
 PARAMETERS, ATTRIBUTES = "draplugin.parameters", "draplugin.attributes"
+_OTHER_KINDS = ("DeviceTaintRule", "ResourcePoolStatusRequest", "PodSchedulingContext")
 _ADMIN_LABEL = "resource.kubernetes.io/admin-access"
 
 
@@ -59,6 +62,22 @@ class Context:
     server: Version = NEWEST
     cluster: ClusterState = field(default_factory=ClusterState)
     admin_namespaces: Mapping[str, bool] = field(default_factory=dict)
+    _derived: dict[str, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
+
+    def _about_devices(self) -> tuple[_Devices, Known]:
+        if "all" not in self._derived:
+            self._derived.update(all=(_devices(self.cluster.slices), Known.of(self.cluster.slices)))
+        devices, known = self._derived["all"]
+        return devices, known
+
+    def _check_request(self, path: str, spec: RequestSpec) -> Sequence[Cause]:
+        """The many claims of one template are evaluated on the devices only once."""
+        key = repr((path, spec.device_class_name, spec.selectors))
+        if spec.selectors and key not in self._derived:
+            devices, _ = self._about_devices()
+            in_class = _matching(self.cluster.class_selectors(spec.device_class_name), devices)
+            self._derived[key] = [*_check_selectors(path, spec.selectors, in_class, devices)]
+        return self._derived.get(key, ())
 
     @classmethod
     def of(cls, objects: Iterable[Mapping[str, Any]], server: Version = NEWEST) -> Context:
@@ -75,7 +94,26 @@ class Context:
 
 def is_checked(obj: Mapping[str, Any]) -> bool:
     """Whether `lint` has checks for the object: its kind is in `KINDS`, or its pods use claims."""
-    return obj.get("kind") in KINDS or workloads.uses_claims(obj)
+    return obj.get("kind") in KINDS or workloads.uses_claims(obj) or bool(_unknown_kind(obj))
+
+
+def _unknown_kind(obj: Mapping[str, Any]) -> str:
+    """Why kubectl would refuse an object that seems to be about devices; empty for any other."""
+    kind, version = obj.get("kind"), obj.get("apiVersion")
+    if kind == "Kustomization" or not obj.keys() & {"apiVersion", "kind", "metadata", "spec"}:
+        return ""  # a file for another tool, such as the values of a chart
+    if not (kind and version and isinstance(kind, str) and isinstance(version, str)):
+        return "an object needs apiVersion and kind"
+    group = version.rpartition("/")[0]
+    if group == GROUP or similar_name(group, [GROUP]):
+        known: Sequence[str] = (*KINDS, *_OTHER_KINDS)
+    elif group in ("", "apps", "batch") and "'resourceClaims':" in repr(obj.get("spec")):
+        known = (*workloads.POD_SPECS, "ReplicationController")
+    else:
+        return ""
+    meant = workloads.similar(kind[:100].lower(), map(str.lower, known))
+    hint = next((f"; did you mean `{name}`?" for name in known if name.lower() == meant), "")
+    return "" if kind in known else f"{version} has no kind {kind}{hint}"
 
 
 def lint(
@@ -92,10 +130,12 @@ def lint(
         raise ValueError(f"{obj.get('kind')} is not one of {kinds}, or a pod with claims")
     if obj.get("kind") in KINDS:
         errors, warnings = _check(obj, context)
+    elif problem := _unknown_kind(obj):
+        errors, warnings = (Cause("kind", "UnknownKind", problem),), ()
     else:
         errors = tuple(workloads.claim_errors(obj))
         warnings = tuple(_workload_warnings(obj, context))
-    return Report(file, line, str(obj["kind"]), _name(obj), not errors, errors, warnings)
+    return Report(file, line, str(obj.get("kind") or ""), _name(obj), not errors, errors, warnings)
 
 
 def _check(obj: Mapping[str, Any], context: Context) -> tuple[tuple[Cause, ...], tuple[Cause, ...]]:
@@ -131,7 +171,7 @@ def _workload_warnings(obj: Mapping[str, Any], context: Context) -> Iterator[Cau
         if (value.metadata.namespace or "default") == namespace:
             known.setdefault(value.kind, set()).add(value.metadata.name)
     yield from workloads.claim_warnings(obj, known)
-    devices = _devices(context.cluster.slices)
+    devices, _ = context._about_devices()
     for path, name, pods in workloads.surge_claims(obj):
         template = context.cluster.template(namespace, name)
         for _, spec in _request_specs(template):
@@ -147,7 +187,8 @@ def _workload_warnings(obj: Mapping[str, Any], context: Context) -> Iterator[Cau
 
 
 def _warnings(value: Any, context: Context) -> Iterator[Cause]:
-    devices = _devices(context.cluster.slices)
+    devices, known = context._about_devices()
+    yield from _misspellings(value, known)
     if isinstance(value, DeviceClass):
         yield from _check_selectors("spec.selectors", value.spec.selectors, devices)
         compiled = [_compiled(selector.expression) for selector in value.spec.selectors]
@@ -156,13 +197,47 @@ def _warnings(value: Any, context: Context) -> Iterator[Cause]:
             yield Cause("spec.selectors", "NoDriverCheck", text)
         return
     for path, spec in _request_specs(value):
-        in_class = _matching(context.cluster.class_selectors(spec.device_class_name), devices)
-        yield from _check_selectors(f"{path}.selectors", spec.selectors, in_class, devices)
+        yield from context._check_request(f"{path}.selectors", spec)
         yield from _check_tolerations(f"{path}.tolerations", spec.tolerations)
         namespace = value.metadata.namespace or "default"
         if getattr(spec, "admin_access", None) and namespace not in context.admin_namespaces:
             text = f'namespace {namespace} needs the label {_ADMIN_LABEL}: "true"'
             yield Cause(f"{path}.adminAccess", "AdminAccess", text)
+
+
+def _misspellings(value: Any, known: Known) -> Iterator[Cause]:
+    """Find values, drivers and taints that are almost those of the devices."""
+    path, claim = _device_claim(value)
+    owners: list[tuple[str, Any]] = [
+        *_request_specs(value),
+        *([] if claim else [(path, value.spec)]),
+    ]
+    for at, owner in owners:
+        for index, selector in enumerate(getattr(owner, "selectors", ())):
+            field = f"{at}.selectors[{index}].cel.expression"
+            if correction := correct_selector(selector.expression, known):
+                yield Cause(field, "NeverEqual", str(correction))
+            compiled = _compiled(selector.expression)
+            for domain in (
+                dict.fromkeys(n[1] for n in guards.names_read(compiled.root)) if compiled else ()
+            ):
+                # With slices, `_check_names` reports it.
+                if not known.values and (driver := similar_name(domain, known.drivers)):
+                    yield Cause(
+                        field,
+                        "Misspelt",
+                        f"no device has the domain {domain}; did you mean `{driver}`?",
+                    )
+        for index, toleration in enumerate(getattr(owner, "tolerations", ())):
+            if key := similar_name(toleration.key, known.taints):
+                text = f"no device has the taint {toleration.key}; did you mean `{key}`?"
+                yield Cause(f"{at}.tolerations[{index}].key", "Misspelt", text)
+    for index, config in enumerate(claim.config if claim else getattr(value.spec, "config", ())):
+        if config.opaque and (driver := similar_name(config.opaque.driver, known.drivers)):
+            text = (
+                f"no driver {config.opaque.driver} reads these parameters; did you mean `{driver}`?"
+            )
+            yield Cause(f"{path}.config[{index}].opaque.driver", "Misspelt", text)
 
 
 def _parameter_errors(value: Any) -> Iterator[Cause]:
@@ -174,7 +249,19 @@ def _parameter_errors(value: Any) -> Iterator[Cause]:
         if opaque is not None and kind is not None:
             field, parameters = f"{path}.config[{index}].opaque.parameters", opaque.parsed()
             problems = decode(kind, parameters, field, strict=True, null_is_unset=False)[1]
-            yield from (Cause(p.path, "InvalidParameters", p.message) for p in problems)
+            for problem in problems:
+                hint = _as_list(kind, parameters, problem.path.removeprefix(f"{field}."))
+                yield Cause(problem.path, "InvalidParameters", problem.message + hint)
+
+
+def _as_list(kind: Any, parameters: Any, name: str) -> str:
+    """Return the correction of a parameter that is right once it is in brackets."""
+    value = parameters.get(name) if isinstance(parameters, Mapping) else None
+    if not isinstance(value, str):
+        return ""
+    items = [item.strip() for item in value.split(",")]
+    problems = decode(kind, {name: items}, "", strict=True, null_is_unset=False)[1]
+    return "" if problems else f"; write `{name}: [{', '.join(items)}]`"
 
 
 def _device_claim(value: Any) -> tuple[str, DeviceClaim | None]:

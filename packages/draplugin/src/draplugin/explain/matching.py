@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from contextvars import ContextVar
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
@@ -11,9 +13,14 @@ from draplugin.api.claim import DeviceRequestAllocationResult, RequestSpec
 from draplugin.api.codec import encode
 from draplugin.api.slice import Device, DeviceTaint
 from draplugin.cel import AbortedError, CompileError, EvaluationError, compile_stored
+from draplugin.cel.environment import COST_LIMIT
+from draplugin.cel.metering import Meter
 
 #: A device of a claim, as in the claim's status.
 AllocatedDevice = DeviceRequestAllocationResult
+#: Of each evaluation only what exceeds the cost of a long ordinary selector counts.
+MAX_TOTAL_COST, _ORDINARY_COST = 3_000_000, 300
+_left: ContextVar[int | None] = ContextVar("cost that is left", default=None)
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -72,12 +79,38 @@ def selector_input(driver: str, device: Device) -> Mapping[str, Any]:
 
 def evaluate(expression: str, device: Mapping[str, Any]) -> bool | str:
     """Return the selector's result, or the text of the error that would abort an allocation."""
+    meter = Meter(COST_LIMIT)
     try:
-        return compile_stored(expression).matches(device)
+        return compile_stored(expression)._matches(device, meter)
     except CompileError as error:
         return f"does not compile: {error}"
     except (EvaluationError, AbortedError) as error:
         return str(error)
+    finally:
+        _spend(meter.cost - _ORDINARY_COST)
+
+
+class TooCostlyError(Exception):
+    """The selectors together cost more than `limited_cost` allows."""
+
+
+@contextmanager
+def limited_cost() -> Iterator[None]:
+    """Limit the cost of all evaluations in this block, since each alone can take seconds."""
+    token = _left.set(MAX_TOTAL_COST)
+    try:
+        yield
+    finally:
+        _left.reset(token)
+
+
+def _spend(cost: int) -> None:
+    if cost > 0 and (left := _left.get()) is not None:
+        _left.set(left - cost)
+        if left < cost:
+            raise TooCostlyError(
+                f"the selectors take more than {MAX_TOTAL_COST} steps in all; simplify them"
+            )
 
 
 def untolerated_taint(device: Device, spec: RequestSpec) -> str:

@@ -10,7 +10,7 @@ from draplugin.api.claim import AllocationResult, DeviceAllocationResult
 
 from .allocator import allocate
 from .cluster import ClusterState, Node, Pod
-from .report import Explanation, candidate_nodes, class_names, explain
+from .report import Explanation, candidate_nodes, class_names, explain, explain_on
 
 _EXPLAINED_SEPARATELY = (
     "no node has the devices for all claims of the pod; each claim is explained as if it were"
@@ -28,10 +28,8 @@ def explain_pod(
     for node in candidate_nodes(cluster, pod):
         states = _allocate_in_order(cluster, claims, node)
         if states is not None:
-            on_node = replace(pod, node=node.name)
-            return [
-                explain(state, claim, on_node) for state, claim in zip(states, claims, strict=True)
-            ]
+            pairs = zip(states, claims, strict=True)
+            return [explain_on(state, claim, pod, [node]) for state, claim in pairs]
     explanations = [explain(cluster, claim, pod) for claim in claims]
     if all(explanation.verdict in ("possible", "allocated") for explanation in explanations):
         explanations = [_without_common_node(explanation) for explanation in explanations]
@@ -64,11 +62,13 @@ def _allocate_in_order(
             if selector is not None and not selector.matches(node.name, node.labels):
                 return None
             continue
-        if not class_names(claim) <= set(cluster.classes):
+        if not class_names(claim) <= cluster.classes.keys():
             return None
         outcome = allocate(cluster, claim, node)
         if outcome.devices is None:
             return None
+        if claim is claims[-1]:
+            break
         allocation = AllocationResult(DeviceAllocationResult(outcome.devices))
         allocated = replace(claim, status=replace(claim.status, allocation=allocation))
         others = (other for other in cluster.claims if other is not claim)

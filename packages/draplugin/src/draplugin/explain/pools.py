@@ -6,6 +6,7 @@ slices or has two devices of the same name (structured/internal/incubating at v0
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass
 
 from draplugin.api import ResourceSlice
@@ -41,13 +42,9 @@ class Pool:
 
 def pools(cluster: ClusterState, node: Node) -> list[Pool]:
     """Return the pools of a node by driver and name; those with binding conditions come last."""
-    slices_by_pool: dict[tuple[str, str], list[ResourceSlice]] = {}
-    for resource_slice in cluster.slices:
-        spec = resource_slice.spec
-        slices_by_pool.setdefault((spec.driver, spec.pool.name), []).append(resource_slice)
-    accessible = [
-        pool for key, slices in slices_by_pool.items() if (pool := _pool(*key, slices, node))
-    ]
+    index = cluster.pools_by_node()
+    candidates = {**index.get(None, {}), **index.get(node.name, {})}
+    accessible = [pool for key, slices in candidates.items() if (pool := _pool(*key, slices, node))]
     return sorted(accessible, key=lambda pool: (_has_binding(pool), pool.driver, pool.name))
 
 
@@ -80,8 +77,8 @@ def _problem(accessible: list[ResourceSlice], current: list[ResourceSlice]) -> s
     expected = accessible[0].spec.pool.resource_slice_count
     if expected not in (len(accessible), len(current)):
         return f"incomplete: {len(current)} of {expected} slices"
-    names = [device.name for s in accessible for device in s.spec.devices or ()]
-    duplicate = next((name for name in names if names.count(name) > 1), None)
+    names = Counter(device.name for s in accessible for device in s.spec.devices or ())
+    duplicate = next((name for name, count in names.items() if count > 1), None)
     return f"invalid: two devices are named {duplicate}" if duplicate else ""
 
 

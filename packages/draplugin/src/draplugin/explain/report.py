@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
@@ -10,13 +10,23 @@ from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceAllocationConfiguration
 from draplugin.api.codec import encode
 
-from . import advice
+from . import advice, placement
 from .allocator import Outcome, allocate
 from .cluster import ClusterState, Node, Pod, claim_key
-from .configuration import expected_configuration
+from .configuration import expected_configuration, stored_configuration
 from .eviction import Eviction, evictions
 from .matching import DeviceId, Status
+from .placement import candidate_nodes
 from .rows import Row, device_rows
+
+__all__ = [
+    "Explanation",
+    "RequestSummary",
+    "candidate_nodes",
+    "class_names",
+    "explain",
+    "explain_on",
+]
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,23 +72,60 @@ class Explanation:
 
 def explain(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None = None) -> Explanation:
     """Explain the allocation of a claim; with `pod`, only on nodes where that pod can run."""
+    return explain_on(cluster, claim, pod, candidate_nodes(cluster, pod))
+
+
+def explain_on(
+    cluster: ClusterState, claim: ResourceClaim, pod: Pod | None, nodes: Sequence[Node]
+) -> Explanation:
+    """Explain the allocation of a claim on these nodes."""
     if claim.status.allocation is not None:
-        explanation = _explain_allocated(cluster, claim, pod)
+        explanation = _explain_allocated(cluster, claim, pod, nodes)
     else:
-        explanation = _explain_pending(cluster, claim, pod)
+        explanation = _explain_pending(cluster, claim, nodes)
+    obstacle = next(placement.obstacles(claim, pod), None)
+    if obstacle is None and pod is not None and explanation.verdict == "waiting":
+        obstacle = _excluded_node(cluster, claim, pod, has_nodes=bool(nodes))
+    if obstacle is not None:
+        what = (
+            "cannot be allocated"
+            if claim.status.allocation is None
+            else "is allocated, but not usable"
+        )
+        summary = f"{what}: {obstacle.reason}"
+        explanation = replace(
+            explanation, verdict="waiting", summary=summary, change=obstacle.change, node=""
+        )
+    notes = (*explanation.notes, *placement.notes(cluster, claim, pod))
     requests = [
         RequestSummary(name, spec.device_class_name, spec.allocation_mode, spec.count)
         for name, spec in claim.spec.devices.options
     ]
-    return replace(explanation, requests=tuple(requests))
+    return replace(explanation, requests=tuple(requests), notes=notes)
 
 
-def _explain_pending(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Explanation:
-    nodes = candidate_nodes(cluster, pod)
+def _excluded_node(
+    cluster: ClusterState, claim: ResourceClaim, pod: Pod, *, has_nodes: bool
+) -> placement.Obstacle | None:
+    """Return why the pod cannot run on a node that has the devices, or on any node at all."""
+    allocation = claim.status.allocation
+    excluded = [(n, why) for n in cluster.known_nodes() if (why := placement.exclusion(pod, n))]
+    for node, why in excluded:
+        if allocation is None:
+            has_devices = allocate(cluster, claim, node).devices is not None
+        else:
+            selector = allocation.node_selector
+            has_devices = selector is None or selector.matches(node.name, node.labels)
+        if has_devices:
+            return why._replace(reason=f"{why.reason}, and no other node has the devices")
+    return excluded[0][1] if excluded and not has_nodes else None
+
+
+def _explain_pending(
+    cluster: ClusterState, claim: ResourceClaim, nodes: Sequence[Node]
+) -> Explanation:
     if not nodes:
-        summary = "cannot be allocated: no node matches the pod's nodeSelector"
-        change = "label a node, or change the pod's nodeSelector"
-        return Explanation(claim_key(claim), "waiting", summary, change)
+        return Explanation(claim_key(claim), "waiting", "cannot be allocated on any node", "")
     missing = sorted(class_names(claim) - set(cluster.classes))
     if missing:
         # For the scheduler this is no error: it tries again when a class is created.
@@ -89,6 +136,8 @@ def _explain_pending(cluster: ClusterState, claim: ResourceClaim, pod: Pod | Non
     rows = tuple(device_rows(cluster, claim, nodes, outcomes))
     explanation = _explain_outcomes(cluster, claim, outcomes, rows)
     notes = tuple(_notes(cluster, claim))
+    if explanation.verdict == "waiting":
+        notes += tuple(advice.published_values(cluster, rows))
     return replace(explanation, rows=rows, notes=notes)
 
 
@@ -133,36 +182,28 @@ def _refusal(outcomes: Mapping[str, Outcome], aborted: Outcome | None) -> str:
     return f"cannot be allocated: {nodes} the devices for request {', '.join(requests)}"
 
 
-def candidate_nodes(cluster: ClusterState, pod: Pod | None) -> tuple[Node, ...]:
-    """Return the nodes that match nodeName and nodeSelector of the pod; without a pod, all."""
-    nodes = cluster.known_nodes()
-    if pod is None:
-        return nodes
-    if pod.node:
-        return tuple(n for n in nodes if n.name == pod.node) or (Node(pod.node),)
-    labels = pod.node_selector.items()
-    return tuple(n for n in nodes if all(n.labels.get(k) == v for k, v in labels))
-
-
-def _explain_allocated(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Explanation:
+def _explain_allocated(
+    cluster: ClusterState, claim: ResourceClaim, pod: Pod | None, nodes: Sequence[Node]
+) -> Explanation:
     allocation = claim.status.allocation
     assert allocation is not None
     results = allocation.devices.results
     rows = tuple(Row(r.request, "", str(DeviceId.of(r)), Status.ALLOCATED) for r in results)
     summary = f"is allocated: {', '.join(row.device for row in rows) or 'no devices'}"
-    change = advice.NO_CHANGE
-    selector = allocation.node_selector
-    if selector is not None and pod is not None:
-        nodes = candidate_nodes(cluster, pod)
-        if not any(selector.matches(n.name, n.labels) for n in nodes):
-            summary += "; the pod cannot run on a node that can access these devices"
-            change = "delete the pod and the claim, so that the claim is allocated again"
+    verdict, change, selector = "allocated", advice.NO_CHANGE, allocation.node_selector
+    is_reachable = selector is None or any(selector.matches(n.name, n.labels) for n in nodes)
+    if pod is not None and not is_reachable:
+        summary += "; the pod cannot run on a node that can access these devices"
+        verdict, change = (
+            "waiting",
+            "delete the pod and the claim, so that the claim is allocated again",
+        )
     conditions = [condition for r in results for condition in r.binding_conditions]
     waits = f"the scheduler waits for the binding conditions {', '.join(conditions)}"
     return Explanation(
-        *(claim_key(claim), "allocated", summary, change),
+        *(claim_key(claim), verdict, summary, change),
         rows=rows,
-        configuration=allocation.devices.config,
+        configuration=tuple(stored_configuration(claim, cluster.classes)),
         notes=(waits,) if conditions else (),
         evictions=tuple(evictions(cluster, results)),
     )

@@ -7,16 +7,17 @@ allocator_incubating.go (`checkAvailableCounters`) at v0.37.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping
+from collections import ChainMap
+from collections.abc import Iterable, Mapping, MutableMapping
 from dataclasses import dataclass, field
 from fractions import Fraction
 
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import RequestSpec
-from draplugin.api.quantity import QuantityError, parse
+from draplugin.api.quantity import QuantityError, amount
 from draplugin.api.slice import CapacityRequestPolicy, Device, DeviceCapacity
 
-from .cluster import claim_key
+from .cluster import ClusterState, claim_key
 from .matching import DeviceId
 from .pools import Pool
 
@@ -29,8 +30,7 @@ _MAX_STEPPED = Fraction(2**63 - 1, 1000)
 
 def parse_amount(text: str) -> Fraction:
     """Parse a quantity into a number; raises QuantityError."""
-    value = parse(str(text).strip() or "0")
-    return value.unscaled * Fraction(10) ** value.exponent
+    return amount(text)
 
 
 @dataclass(slots=True)
@@ -38,7 +38,7 @@ class Usage:
     """The claim that uses each device, and the consumed capacity of shared devices."""
 
     claims: dict[DeviceId, str] = field(default_factory=dict)
-    consumed: dict[DeviceId, Amounts] = field(default_factory=dict)
+    consumed: MutableMapping[DeviceId, Amounts] = field(default_factory=dict)
 
     @staticmethod
     def of(claims: Iterable[ResourceClaim]) -> Usage:
@@ -58,9 +58,18 @@ class Usage:
                     )
         return usage
 
+    @staticmethod
+    def besides(cluster: ClusterState, claim: ResourceClaim) -> Usage:
+        """Return what the other claims use. It is summed up once; each caller gets a copy."""
+        key = claim_key(claim)
+        if key not in cluster.usage:
+            cluster.usage[key] = Usage.of(c for c in cluster.claims if claim_key(c) != key)
+        return Usage(cluster.usage[key].claims, ChainMap({}, cluster.usage[key].consumed))
+
     def consume(self, device_id: DeviceId, amounts: Mapping[str, Fraction], sign: int = 1) -> None:
         """Consume capacity of a shared device; `sign` -1 returns it."""
-        consumed = self.consumed.setdefault(device_id, {})
+        # A copy, because `besides` shares the amounts.
+        consumed = self.consumed[device_id] = dict(self.consumed.get(device_id, {}))
         for name, number in amounts.items():
             consumed[name] = consumed.get(name, Fraction(0)) + sign * number
 

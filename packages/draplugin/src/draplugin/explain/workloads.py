@@ -31,7 +31,7 @@ def claim_errors(obj: Mapping[str, Any]) -> Iterator[Cause]:
     """Find refused claims of a pod (pkg/apis/core/validation `validatePodResourceClaims`)."""
     path, spec = _pod_spec(obj)
     names = set()
-    for index, entry in enumerate(_items(spec, "resourceClaims")):
+    for index, entry in enumerate(items_at(spec, "resourceClaims")):
         field = f"{path}.resourceClaims[{index}]"
         names.add(str(entry.get("name")))
         if sum(bool(entry.get(name)) for name in _REFERENCES) != 1:
@@ -47,7 +47,7 @@ def claim_warnings(obj: Mapping[str, Any], known: Mapping[str, set[str]]) -> Ite
     """Find claims that no container gets, and misspelt references; `known` has names by kind."""
     path, spec = _pod_spec(obj)
     used = {name for _, name in _container_claims(spec)}
-    for index, entry in enumerate(_items(spec, "resourceClaims")):
+    for index, entry in enumerate(items_at(spec, "resourceClaims")):
         field, name = f"{path}.resourceClaims[{index}]", entry.get("name")
         if name not in used:
             text = f"no container lists this claim; add `claims: [{{name: {name}}}]` to `resources`"
@@ -92,7 +92,7 @@ def surge_claims(obj: Mapping[str, Any]) -> Iterator[tuple[str, str, int]]:
         return
     replicas = deployment.get("replicas")
     count = replicas if isinstance(replicas, int) else 1
-    for entry in _items(_pod_spec(obj)[1], "resourceClaims"):
+    for entry in items_at(_pod_spec(obj)[1], "resourceClaims"):
         if entry.get("resourceClaimTemplateName") and count > 0:
             yield "spec.strategy", str(entry["resourceClaimTemplateName"]), count + 1
 
@@ -104,8 +104,8 @@ def _pod_spec(obj: Mapping[str, Any]) -> tuple[str, Mapping[str, Any]]:
 
 def _container_claims(spec: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     for group in _CONTAINERS:
-        for index, container in enumerate(_items(spec, group)):
-            claims = _items(mapping_at(container, "resources"), "claims")
+        for index, container in enumerate(items_at(spec, group)):
+            claims = items_at(mapping_at(container, "resources"), "claims")
             for position, claim in enumerate(claims):
                 field = f"{group}[{index}].resources.claims[{position}].name"
                 yield field, str(claim.get("name"))
@@ -118,6 +118,7 @@ def mapping_at(obj: Any, *steps: str) -> Mapping[str, Any]:
     return obj if isinstance(obj, Mapping) else {}
 
 
-def _items(obj: Mapping[str, Any], name: str) -> list[Mapping[str, Any]]:
+def items_at(obj: Mapping[str, Any], name: str) -> list[Mapping[str, Any]]:
+    """Return the mappings in a list; none if there is no list."""
     items = obj.get(name)
     return [i if isinstance(i, Mapping) else {} for i in items] if isinstance(items, list) else []

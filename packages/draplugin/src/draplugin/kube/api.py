@@ -47,6 +47,8 @@ class Api:
         self._transport = transport
         self.manager = manager
         self.timeout = timeout
+        #: The namespace of the kubeconfig's context or of the pod, and the cluster in words.
+        self.namespace, self.origin = "default", "the cluster"
         self._dra_version: str | None = None
         self._negotiating = asyncio.Lock()
 
@@ -57,13 +59,17 @@ class Api:
         *,
         manager: str = "draplugin",
         timeout: float = 30.0,
+        context: str | None = None,
     ) -> Api:
         """Create a client from a kubeconfig, the pod's service account, or the user's kubeconfig.
 
-        This sends no request. Raises NotConfigured if there are no credentials.
+        `context` names one of the kubeconfig, and "" its current one; then no service account is
+        used. This sends no request. Raises NotConfigured if there are no credentials.
         """
-        credentials = await _find_credentials(kubeconfig)
-        return cls(Transport(credentials, manager), manager=manager, timeout=timeout)
+        credentials, proxy, namespace, origin = await _find_credentials(kubeconfig, context)
+        api = cls(Transport(credentials, manager, proxy), manager=manager, timeout=timeout)
+        api.namespace, api.origin = namespace, origin
+        return api
 
     async def __aenter__(self) -> Api:
         return self
@@ -348,25 +354,27 @@ class Api:
         await self.patch(EVENTS, metadata["name"], {"series": series}, metadata["namespace"])
 
 
-async def _find_credentials(kubeconfig: str | Path | None) -> Credentials:
+async def _find_credentials(
+    kubeconfig: str | Path | None, context: str | None
+) -> tuple[Credentials, str | None, str, str]:
+    """Return the credentials, their proxy, their namespace, and their origin in words."""
     problem = ""
-    if kubeconfig is None:
+    if kubeconfig is None and context is None:
         try:
-            return ServiceAccount.find()
+            account = ServiceAccount.find()
+            return account, None, account.namespace, "the cluster of this pod"
         except NotConfigured as error:
             problem = f"not in a pod ({error}), and "
-    # Only a kubeconfig needs the package `kubernetes`, and an image for pods can do without it.
-    try:
-        from .kubeconfig import Kubeconfig
-    except ModuleNotFoundError as error:
-        raise NotConfigured(f"{problem}reading one needs the package {error.name}") from error
+    from .kubeconfig import Kubeconfig
 
-    credentials = Kubeconfig(kubeconfig)
+    credentials = Kubeconfig(kubeconfig, context)
     try:
-        await credentials.endpoint()
+        endpoint = await credentials.endpoint()
     except NotConfigured as error:
         raise NotConfigured(f"{problem}{error}") from error
-    return credentials
+    assert credentials.context is not None
+    origin = f"context {credentials.context.name}, {endpoint.server.rpartition('@')[2]}"
+    return credentials, endpoint.proxy, credentials.context.namespace, origin
 
 
 def selectors(label_selector: str | None, field_selector: str | None) -> list[tuple[str, str]]:

@@ -41,6 +41,12 @@ class ServiceAccount:
         # An IPv6 address needs brackets.
         return cls(f"https://{f'[{host}]' if ':' in host else host}:{port}", mount)
 
+    @property
+    def namespace(self) -> str:
+        """The namespace of the pod."""
+        file = self._mount / "namespace"
+        return file.read_text().strip() if file.is_file() else "default"
+
     async def endpoint(self, _: Endpoint | None = None, /) -> Endpoint:
         """Read the token and the authority; see Credentials."""
         authority = (self._mount / "ca.crt").read_text()

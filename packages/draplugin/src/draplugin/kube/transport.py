@@ -1,22 +1,23 @@
 """HTTP requests to the API server.
 
-Inside a pod, aiohttp and the files of the service account are all that this needs. The package
-`kubernetes` is loaded only for a kubeconfig: importing it takes 19 MiB and a third of a second.
+Inside a pod, aiohttp and the files of the service account are all that this needs. What only a
+kubeconfig needs is loaded when one is read.
 """
 
 from __future__ import annotations
 
 import json
+import re
 import ssl
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from types import MappingProxyType
 from typing import Any, Protocol
 
 import aiohttp
 
-from .errors import Unavailable, error_from
+from .errors import NotConfigured, Unavailable, error_from
 
 Query = Sequence[tuple[str, str]]
 _JSON = "application/json"
@@ -37,10 +38,11 @@ class Endpoint:
     """
 
     server: str
-    authorization: str | None = None
+    authorization: str | None = field(default=None, repr=False)
     tls: ssl.SSLContext | None = None
     server_name: str | None = None
-    proxy: str | None = None
+    proxy: str | None = field(default=None, repr=False)
+    headers: tuple[tuple[str, str], ...] = ()
 
 
 class Credentials(Protocol):
@@ -56,15 +58,20 @@ class Credentials(Protocol):
 
 
 class Transport:
-    """Sends requests with the current credentials. Create it in a running event loop."""
+    """Sends requests with the current credentials. Create it in a running event loop.
 
-    def __init__(self, credentials: Credentials, user_agent: str = "draplugin") -> None:
+    `proxy` is that of the endpoint. One for SOCKS has to be known before the first connection.
+    """
+
+    def __init__(
+        self, credentials: Credentials, user_agent: str = "draplugin", proxy: str | None = None
+    ) -> None:
         self._credentials = credentials
         headers = {"User-Agent": user_agent, "Accept": _JSON}
-        connector = aiohttp.TCPConnector(limit=MAX_CONNECTIONS, keepalive_timeout=_KEEP_OPEN)
+        connector = _connector(proxy, limit=MAX_CONNECTIONS, keepalive_timeout=_KEEP_OPEN)
         self._session = aiohttp.ClientSession(connector=connector, headers=headers)
         # A watch occupies its connection for minutes.
-        self._watches = aiohttp.ClientSession(headers=headers)
+        self._watches = aiohttp.ClientSession(connector=_connector(proxy), headers=headers)
 
     async def request(
         self,
@@ -87,7 +94,7 @@ class Transport:
             response = await self._send(self._session, method, path, **options)
             async with response:
                 return json.loads(await _body(response) or b"{}")
-        except (aiohttp.ClientError, OSError) as error:
+        except (aiohttp.ClientError, OSError, json.JSONDecodeError, UnicodeDecodeError) as error:
             raise _unavailable(method, path, error) from error
 
     @asynccontextmanager
@@ -123,14 +130,16 @@ class Transport:
         """Send a request, and once more if the server refuses credentials that can be renewed."""
 
         async def send(endpoint: Endpoint) -> aiohttp.ClientResponse:
-            authorization = endpoint.authorization
+            authorization = (
+                [("Authorization", endpoint.authorization)] if endpoint.authorization else []
+            )
             return await session.request(
                 method,
                 endpoint.server + path,
-                headers={**headers, **({"Authorization": authorization} if authorization else {})},
+                headers=[*headers.items(), *endpoint.headers, *authorization],
                 ssl=endpoint.tls or True,
                 server_hostname=endpoint.server_name,
-                proxy=endpoint.proxy,
+                proxy=None if _is_socks(endpoint.proxy) else endpoint.proxy,
                 **options,
             )
 
@@ -142,6 +151,20 @@ class Transport:
                 response.close()
                 return await send(renewed)
         return response
+
+
+def _is_socks(proxy: str | None) -> bool:
+    return (proxy or "").startswith("socks")
+
+
+def _connector(proxy: str | None, **options: Any) -> aiohttp.TCPConnector:
+    if proxy is None or not _is_socks(proxy):
+        return aiohttp.TCPConnector(**options)
+    try:
+        from ._socks import connector
+    except ModuleNotFoundError as error:
+        raise NotConfigured(f"a SOCKS proxy needs the package {error.name}") from None
+    return connector(proxy, **options)
 
 
 async def _body(response: aiohttp.ClientResponse) -> bytes:
@@ -180,5 +203,6 @@ def _abort(response: aiohttp.ClientResponse) -> None:
 
 
 def _unavailable(method: str, path: str, error: BaseException) -> Unavailable:
-    text = str(error) or type(error).__name__
+    # The URL of a proxy can have a password.
+    text = re.sub(r"//[^/@\s]*@", "//", str(error)) or type(error).__name__
     return Unavailable(f"{method} {path}: {text}", reason=type(error).__name__)

@@ -8,13 +8,14 @@ from draplugin.api.formats import (
     C_IDENTIFIER,
     byte_count,
     key_problems,
+    label_problems,
     subdomain_problems,
     value_problems,
 )
 from draplugin.api.limits import MAX_DOMAIN_BYTES, MAX_ID_BYTES
 from draplugin.api.meta import ObjectMeta, OwnerReference
 
-from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, TYPE_INVALID, Field
+from .findings import INVALID, REQUIRED, TOO_LONG, TYPE_INVALID, Field
 
 _MAX_ANNOTATIONS_BYTES = 256 * 1024
 # Finalizers without a domain that Kubernetes itself uses (pkg/apis/core/helper).
@@ -83,9 +84,9 @@ def check_metadata(field: Field, meta: ObjectMeta, *, namespaced: bool) -> None:
         field.at("name").invalid(subdomain_problems(meta.name))
     elif not meta.generate_name:
         field.at("name").add(REQUIRED, "must have a name or generateName")
-    if not namespaced and meta.namespace:
-        text = "must be empty, because this kind is cluster-scoped"
-        field.at("namespace").add(FORBIDDEN, text)
+    # The server removes the namespace of a kind that has none (rest.EnsureObjectNamespaceMatches).
+    if namespaced and meta.namespace:
+        field.at("namespace").invalid(label_problems(meta.namespace))
     check_labels_and_annotations(field, meta)
     _check_finalizers(field.at("finalizers"), meta.finalizers)
     # The server removes duplicates first (dedupOwnerReferences).

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from functools import partial
 
 from draplugin.api import formats, limits
+from draplugin.api.codec import encode
 from draplugin.api.slice import (
     Counter,
     Device,
@@ -19,13 +20,16 @@ from draplugin.api.slice import (
     ResourceSliceSpec,
 )
 
+from .capacity import check_request_policy
 from .devices import check_effect, check_node_selector
-from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, Field
+from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, TOO_MANY, UNKNOWN, Field
 from .names import check_driver_name, check_metadata, check_qualified_name
 
-_MAX_VALUES = 48
+_MAX_VALUES, _MAX_COUNTERS = 48, 32
 _MAX_COUNTER_SETS, _MAX_CONSUMED_COUNTER_SETS = 8, 2
 _MAX_BINDING_CONDITIONS = 4
+#: The kinds of attribute that are lists, and the first Kubernetes that has them.
+LIST_KINDS, LISTS_SINCE = frozenset({"ints", "bools", "strings", "versions"}), (1, 36)
 _MAX_POOL_NAME_BYTES = 253
 
 
@@ -108,15 +112,18 @@ def _check_device(per_device: bool, field: Field, device: Device) -> None:
     most = limits.MAX_ATTRIBUTES_AND_CAPACITIES
     if count > most:
         field.add(INVALID, f"must have at most {most} attributes and capacities together")
-    if sum(_count_values(attribute) for attribute in device.attributes.values()) > _MAX_VALUES:
+    # Lists are dropped, so each attribute has one value.
+    if len(device.attributes) > _MAX_VALUES:
         field.add(INVALID, f"must have at most {_MAX_VALUES} attribute values")
     for name, attribute in device.attributes.items():
         check_qualified_name(field.at("attributes"), name)
         _check_attribute(field.at("attributes", f"[{name}]"), attribute)
     for name, capacity in device.capacity.items():
         check_qualified_name(field.at("capacity"), name)
-        if capacity.request_policy is not None and not device.allow_multiple_allocations:
-            policy = field.at("capacity", f"[{name}]", "requestPolicy")
+        policy = field.at("capacity", f"[{name}]", "requestPolicy")
+        if capacity.request_policy is not None and device.allow_multiple_allocations:
+            check_request_policy(policy, capacity.request_policy, capacity.value)
+        elif capacity.request_policy is not None:
             policy.add(FORBIDDEN, "needs allowMultipleAllocations")
     taints = field.at("taints")
     taints.check_items(device.taints, limits.MAX_TAINTS, _check_taint, declarative=False)
@@ -130,16 +137,10 @@ def _check_device(per_device: bool, field: Field, device: Device) -> None:
     _check_binding_conditions(field, device)
 
 
-def _count_values(attribute: DeviceAttribute) -> int:
-    lists = (
-        *(attribute.int_values, attribute.bool_values),
-        *(attribute.string_values, attribute.version_values),
-    )
-    return sum(len(items or ()) for items in lists) or 1
-
-
 def _check_attribute(field: Field, attribute: DeviceAttribute) -> None:
     # The feature gate for lists is off by default: the server drops them before validation.
+    for name in encode(attribute).keys() & LIST_KINDS if field.server < LISTS_SINCE else ():
+        field.at(name).add(UNKNOWN, "unknown field; lists exist since Kubernetes 1.36")
     string, version = attribute.string_value, attribute.version_value
     singles = (attribute.int_value, attribute.bool_value, string, version)
     if sum(value is not None for value in singles) != 1:
@@ -169,6 +170,9 @@ def _check_counters(field: Field, name: str, value: str, counters: Mapping[str, 
         field.at(name).add(REQUIRED, "must be set", declarative=True)
     if not counters:
         field.at("counters").add(REQUIRED, "must not be empty", declarative=True)
+    if len(counters) > _MAX_COUNTERS:
+        field.at("counters").add(TOO_MANY, f"must have at most {_MAX_COUNTERS} items")
+        return
     for counter in counters:
         field.at("counters").invalid(formats.label_problems(counter), declarative=True)
 

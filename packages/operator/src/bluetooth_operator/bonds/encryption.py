@@ -13,12 +13,16 @@ from __future__ import annotations
 
 import base64
 import binascii
+import logging
 import os
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Self, cast
+
+from draplugin.api import files
 
 from .. import names
 from ..kinds.bond_secret import StoredBond, parse_secret
@@ -30,8 +34,13 @@ PLAIN = "plain"
 _NONCE, _KEY = 12, 32  # bytes
 # The name of a key is also the value of a label.
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?")
-_MARKER = re.compile(r"# *format +(\d+) *")
+_MARKER = re.compile(r"# *format +(\d{1,9}) *")
 _REMEDY = "Add the key to the key file of the node. If it is lost, see docs/encryption.md."
+_NAME_TWICE = (
+    "%s:%d: an earlier key also has the name %s. Both are tried; keep both until a key with a new "
+    "name has encrypted all Secrets"
+)
+_log = logging.getLogger(__name__)
 
 
 class KeyFileError(ValueError):
@@ -40,10 +49,14 @@ class KeyFileError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Keyring:
-    """The keys of a key file by their names; `current` encrypts, and "" encrypts nothing."""
+    """The keys of a key file by their names; `current` encrypts, and "" encrypts nothing.
+
+    `namesakes` are further keys with a name that is taken. They only decrypt.
+    """
 
     current: str = ""
     keys: Mapping[str, bytes] = field(default_factory=dict, repr=False)
+    namesakes: tuple[tuple[str, bytes], ...] = field(default=(), repr=False)
 
     @classmethod
     def read(cls, path: Path | None) -> Self:
@@ -51,16 +64,22 @@ class Keyring:
 
         Raises KeyFileError or OSError.
         """
-        lines = path.read_text(errors="replace").splitlines() if path else []
+        lines = _lines(path) if path else []
         for marker in filter(None, map(_MARKER.fullmatch, lines)):
             if problem := format_problem(marker[1]):
                 raise KeyFileError(f"{path} cannot be read: {problem}")
-        entries = [line.split() for line in lines if line.strip() and not line.startswith("#")]
-        is_plain = entries[:1] == [[PLAIN]]
-        keys = dict(_parse(number, entry) for number, entry in enumerate(entries[is_plain:], 1))
+        entries = [(n, line) for n, line in enumerate(lines, 1) if line and line[0] != "#"]
         if path and not entries:
             raise KeyFileError(f"{path} has no key")
-        return cls("" if is_plain else next(iter(keys), ""), keys)
+        is_plain = bool(entries) and entries[0][1] == PLAIN
+        keys: dict[str, bytes] = {}
+        namesakes = []
+        for count, (number, line) in enumerate(entries[is_plain:], 1):
+            name, key = _parse(f"{path}:{number}: key {count} of the key file", line.split())
+            if keys.setdefault(name, key) != key:
+                namesakes.append((name, key))
+                _log.warning(_NAME_TWICE, path, number, name)
+        return cls("" if is_plain else next(iter(keys), ""), keys, tuple(namesakes))
 
     def encrypt(self, bond: StoredBond, manifest: dict[str, Any]) -> dict[str, Any]:
         """The manifest of a bond's Secret with encrypted data, if a key is set."""
@@ -95,11 +114,11 @@ class Keyring:
 
     def decrypt(self, bond: StoredBond, data: Mapping[str, str]) -> Mapping[str, str]:
         """The data of a Secret that was encrypted for this bond. Raises ValueError."""
-        key = self.keys.get(bond.key)
-        if key is None:
+        keys = [key for name, key in (*self.keys.items(), *self.namesakes) if name == bond.key]
+        if not keys:
             raise ValueError(f"it is encrypted with the key {bond.key}, which this node lacks")
         place = _place(bond.key, bond)
-        data_key = _decrypt(key, data.get(DATA_KEY, ""), place + DATA_KEY)
+        data_key = _decrypt_with_any(keys, data.get(DATA_KEY, ""), place + DATA_KEY)
         return {
             name: _encode(_decrypt(data_key, value, place + name))
             for name, value in data.items()
@@ -110,14 +129,22 @@ class Keyring:
 NO_KEYS = Keyring()
 
 
-def _parse(number: int, entry: list[str]) -> tuple[str, bytes]:
+def _lines(path: Path) -> list[str]:
+    with path.open("rb") as file:
+        try:
+            return [line.strip() for line in files.read_text(file).splitlines()]
+        except files.FileError as error:
+            raise KeyFileError(f"{path} {error}") from None
+
+
+def _parse(place: str, entry: list[str]) -> tuple[str, bytes]:
     try:
         name, text = entry
         key = base64.b64decode(text, validate=True)
     except (ValueError, binascii.Error):
         name, key = "", b""
     if len(key) != _KEY or not _NAME.fullmatch(name):
-        raise KeyFileError(f"key {number} of the key file is not a name and 32 bytes in base64")
+        raise KeyFileError(f"{place} is not a name and 32 bytes in base64")
     return name, key
 
 
@@ -135,6 +162,13 @@ def _encrypt(key: bytes, data: bytes, place: str) -> bytes:
 
     nonce = os.urandom(_NONCE)
     return nonce + AESGCM(key).encrypt(nonce, data, place.encode())
+
+
+def _decrypt_with_any(keys: list[bytes], text: str, place: str) -> bytes:
+    for key in keys[:-1]:
+        with suppress(ValueError):
+            return _decrypt(key, text, place)
+    return _decrypt(keys[-1], text, place)
 
 
 def _decrypt(key: bytes, text: str, place: str) -> bytes:

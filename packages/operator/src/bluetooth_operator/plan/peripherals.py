@@ -97,7 +97,9 @@ def _unpair(world: World, peripheral: Peripheral, controller: Controller) -> Ite
     status = _facts(world, peripheral, controller)
     claims = ", ".join(status.claims)
     message = "The device is being unpaired."
-    if claims:
+    if claims and world.taints_kept:
+        message = f"The device is in use. The pods that use these claims have to end: {claims}."
+    elif claims:
         message = f"The device is in use. Delete the pods that use these claims: {claims}."
     ready = condition("Ready", False, Reason.UNPAIRING, message)
     _, *others = _conditions(world, peripheral, controller)

@@ -1,0 +1,81 @@
+# Lets kubectl apply warn about a claim that is valid but can never match, because its pod would only stay Pending.
+# A policy sees a selector as text. `draplugin lint` finds more, and prints the corrected selector.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: spelling.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [resource.k8s.io]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [resourceclaims, resourceclaimtemplates, deviceclasses]
+        scope: "*"
+  matchConditions:
+    - name: has-another-spec
+      expression: oldObject == null || oldObject.spec != object.spec
+  variables:
+    # What has the selectors and the configuration: a class, or the devices of a claim or template.
+    - name: spec
+      expression: >-
+        request.resource.resource == 'deviceclasses' ? object.spec :
+        request.resource.resource == 'resourceclaims' ? object.spec.?devices.orValue({}) :
+        object.spec.spec.?devices.orValue({})
+    - name: requests
+      expression: >-
+        variables.spec.?requests.orValue([]).map(r, has(r.exactly) ? [r.exactly] :
+        r.?firstAvailable.orValue([])).flatten()
+    - name: selectors
+      expression: >-
+        (variables.requests + [variables.spec]).map(r, r.?selectors.orValue([])).flatten().map(s, s.cel.expression)
+    - name: own
+      expression: variables.selectors.filter(e, e.contains('bluetooth.liken.sh')).join(' ')
+    - name: addresses
+      expression: >-
+        variables.own.contains('Ascii()') || !variables.own.contains('address') ? [] :
+        variables.own.findAll('["\']([0-9A-Fa-f]{2}[:-]){5}[0-9A-Fa-f]{2}["\']')
+        .filter(a, a != a.upperAscii().replace('-', ':'))
+    - name: drivers
+      expression: >-
+        (variables.spec.?config.orValue([]).map(c, c.?opaque.?driver.orValue('')) +
+        variables.selectors.map(e, e.findAll('["\'][^"\']*["\']')).flatten().map(t, t.substring(1, size(t) - 1)))
+        .filter(d, d != 'bluetooth.liken.sh' && d.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}([._-][a-z]{1,4})?$'))
+    - name: keys
+      expression: >-
+        variables.requests.map(r, r.?tolerations.orValue([])).flatten().map(t, t.?key.orValue(''))
+        .filter(k, k.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}[a-z._-]*/|^disconnected$') &&
+        !k.matches('^bluetooth[.]liken[.]sh/(disconnected|no-input-node|node-moved)$'))
+  validations:
+    - expression: size(variables.addresses) == 0
+      messageExpression: >-
+        'no device has the address ' + variables.addresses[0] + '; write '
+        + variables.addresses[0].upperAscii().replace('-', ':')
+      message: write an address in upper case with colons
+    - expression: >-
+        !variables.own.matches('(majorClass|minorClass|addressType)\\s*[=!]=\\s*["\'][a-z-]*[A-Z _]')
+      message: >-
+        the values of majorClass, minorClass and addressType are in lower case with dashes, such as
+        "gamepad" and "remote-control"
+    - expression: "!variables.own.matches('(?i)[=!]=\\\\s*[\"\\'](true|false)[\"\\']')"
+      message: an attribute such as connected is true or false without quotes
+    - expression: size(variables.drivers) == 0
+      messageExpression: "'there is no driver ' + variables.drivers[0] + '; write bluetooth.liken.sh'"
+      message: the name of the driver is bluetooth.liken.sh
+    - expression: size(variables.keys) == 0
+      messageExpression: >-
+        'the driver has no taint ' + variables.keys[0] + '; its keys are bluetooth.liken.sh/ with '
+        + 'disconnected, no-input-node or node-moved'
+      message: the driver has no such taint
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: spelling.bluetooth.liken.sh
+spec:
+  policyName: spelling.bluetooth.liken.sh
+  validationActions: [Warn]

@@ -1,0 +1,96 @@
+"""What keeps a pod from its claims although devices are free: the pod itself, and its nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from draplugin.api import ResourceClaim
+
+from .cluster import ClusterState, Node, Pod
+
+# ResourceClaimReservedForMaxSize in k8s.io/api/resource/v1.
+_MAX_CONSUMERS = 256
+
+
+class Obstacle(NamedTuple):
+    """Why a pod does not get a claim, and what to change."""
+
+    reason: str
+    change: str
+
+
+def candidate_nodes(cluster: ClusterState, pod: Pod | None) -> tuple[Node, ...]:
+    """Return the nodes on which the pod can run, apart from its claims; without a pod, all."""
+    nodes = cluster.known_nodes()
+    if pod is None:
+        return nodes
+    if pod.node:
+        return tuple(n for n in nodes if n.name == pod.node) or (Node(pod.node),)
+    return tuple(node for node in nodes if exclusion(pod, node) is None)
+
+
+def exclusion(pod: Pod, node: Node) -> Obstacle | None:
+    """Return why the scheduler does not put a pod on a node. It needs the Node object to know."""
+    if not node.is_known:
+        return None
+    if any(node.labels.get(key) != value for key, value in pod.node_selector.items()):
+        change = "label a node, or change the pod's nodeSelector"
+        return Obstacle(f"node {node.name} does not match the pod's nodeSelector", change)
+    if pod.affinity is not None and not pod.affinity.matches(node.name, node.labels):
+        change = "label a node, or change the pod's nodeAffinity"
+        return Obstacle(f"node {node.name} does not match the pod's nodeAffinity", change)
+    for taint in node.taints:
+        if taint.effect == "PreferNoSchedule" or any(t.tolerates(taint) for t in pod.tolerations):
+            continue
+        if taint.key == "node.kubernetes.io/unschedulable":
+            return Obstacle(f"node {node.name} is cordoned", f"run: kubectl uncordon {node.name}")
+        change = f"remove the taint {taint.key} from node {node.name}, or tolerate it in the pod"
+        return Obstacle(f"node {node.name} has the taint {taint.key}:{taint.effect}", change)
+    return None
+
+
+def obstacles(claim: ResourceClaim, pod: Pod | None) -> Iterator[Obstacle]:
+    """Iterate over what keeps the scheduler from giving a claim to a pod, whatever is free."""
+    consumers = {consumer.name for consumer in claim.status.reserved_for}
+    is_reserved = pod is not None and pod.name in consumers
+    if claim.metadata.deletion_timestamp and not is_reserved:
+        yield Obstacle(
+            "the claim is being deleted", "end the pods that use it, and create it again"
+        )
+    if pod is None or is_reserved:
+        return
+    if pod.node:
+        yield Obstacle(
+            f"pod {pod.name} has spec.nodeName, so the scheduler never sees it",
+            f"replace nodeName with nodeSelector: {{kubernetes.io/hostname: {pod.node}}}",
+        )
+    if pod.gates:
+        gates = ", ".join(pod.gates)
+        yield Obstacle(
+            f"pod {pod.name} has the scheduling gates {gates}", "remove spec.schedulingGates"
+        )
+    if len(consumers) >= _MAX_CONSUMERS:
+        yield Obstacle(
+            f"{len(consumers)} pods use the claim, the most that can", "use another claim"
+        )
+
+
+def notes(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Iterator[str]:
+    """Iterate over what else may be in the way, and cannot be decided from these objects."""
+    if pod is None:
+        is_used = any(
+            e.claim == claim.metadata.name for other in cluster.pods for e in other.claims
+        )
+        if claim.metadata.uid and claim.status.allocation is None and not is_used:
+            yield "no pod uses this claim, and the scheduler allocates it only for a pod"
+        return
+    if pod.scheduler not in ("", "default-scheduler"):
+        yield f"the pod is for the scheduler {pod.scheduler}, which has to support claims"
+    if pod.unscheduled:
+        yield f"the scheduler says: {pod.unscheduled}"
+    describe = f"kubectl describe pod {pod.name} -n {pod.namespace}"
+    if pod.is_created and not claim.metadata.uid:
+        yield f"the claim was not made from its template, perhaps because of a quota: {describe}"
+    elif pod.is_starting and claim.status.allocation is not None:
+        yield f"the pod has not started; its events say if the driver refuses the claim: {describe}"

@@ -1,0 +1,99 @@
+"""Validation rules of a capacity's requestPolicy.
+
+Source: k8s.io/kubernetes/pkg/apis/resource/validation at v1.37, `validateRequestPolicy`.
+"""
+
+from __future__ import annotations
+
+import math
+from fractions import Fraction
+from itertools import pairwise
+
+from draplugin.api.quantity import QuantityError, amount
+from draplugin.api.slice import CapacityRequestPolicy, CapacityRequestPolicyRange
+
+from .findings import FORBIDDEN, INVALID, REQUIRED, Field
+
+_MAX_VALUES = 10
+
+
+def check_request_policy(field: Field, policy: CapacityRequestPolicy, capacity: str) -> None:
+    """Validate the policy of a capacity with this value."""
+    if policy.valid_values and policy.valid_range is not None:
+        field.add(FORBIDDEN, "must have only one of validValues and validRange")
+    elif policy.default is None and (policy.valid_values or policy.valid_range is not None):
+        field.at("default").add(REQUIRED, "must be set with validValues or validRange")
+    elif policy.default is not None:
+        try:
+            default, most = amount(policy.default), amount(capacity)
+            if policy.valid_range is not None:
+                _check_range(field.at("validRange"), policy.valid_range, default, most)
+            elif policy.valid_values:
+                _check_values(
+                    field.at("validValues"), [*map(amount, policy.valid_values)], default, most
+                )
+        except QuantityError as error:
+            field.add(INVALID, str(error))
+
+
+def _check_values(field: Field, values: list[Fraction], default: Fraction, most: Fraction) -> None:
+    for index, (before, value) in enumerate(pairwise(values), 1):
+        if before > value:
+            field.at(index).add(INVALID, "must not be less than the value before it")
+
+    def check(at: Field, value: Fraction) -> None:
+        if value > most:
+            at.add(INVALID, "must not be more than the capacity")
+
+    key = Fraction if field.server >= (1, 37) else math.ceil
+    field.check_items(values, _MAX_VALUES, check, key=key, declarative=False)
+    if default not in values or len(values) > _MAX_VALUES:
+        field.add(INVALID, "must contain the default")
+
+
+def _check_range(
+    field: Field, valid: CapacityRequestPolicyRange, default: Fraction, most: Fraction
+) -> None:
+    if valid.min is None:
+        field.at("min").add(REQUIRED, "must be set")
+        return
+    texts = {"min": valid.min, "max": valid.max, "step": valid.step}
+    numbers = {"default": default, **{n: amount(t) for n, t in texts.items() if t is not None}}
+    low, high = numbers["min"], numbers.get("max")
+    for name, is_wrong, message in (
+        ("min", low > most, "must not be more than the capacity"),
+        ("default", default < low, "must not be less than min"),
+        ("max", high is not None and low > high, "must not be less than min"),
+        ("max", high is not None and high > most, "must not be more than the capacity"),
+        ("default", high is not None and default > high, "must not be more than max"),
+    ):
+        if is_wrong:
+            field.at(name).add(INVALID, message)
+    has_fractions = field.server >= (1, 37) and any(n.denominator > 1 for n in numbers.values())
+    unit = 1000 if has_fractions else 1
+    inexact = [
+        name for name, n in numbers.items() if has_fractions and not _fits(n * unit, -(2**63))
+    ]
+    for name in inexact:
+        field.at(name).add(INVALID, "must be a whole number of thousandths")
+    if "step" in numbers and not inexact:
+        _check_step(field, numbers, most, unit)
+
+
+def _check_step(field: Field, numbers: dict[str, Fraction], most: Fraction, unit: int) -> None:
+    if numbers["step"] <= 0:
+        field.at("step").add(INVALID, "must be greater than zero")
+        return
+    if numbers["min"] + numbers["step"] > most:
+        field.at("step").add(INVALID, "one step from min must not be more than the capacity")
+    whole = {name: math.ceil(number * unit) for name, number in numbers.items()}
+    outside = [name for name, number in whole.items() if unit == 1 and not _fits(number, 0)]
+    for name in outside:
+        field.at(name).add(INVALID, "must be from 0 to 2^63 - 1")
+    for name in () if outside else ("default", "max"):
+        if name in whole and (whole[name] - whole["min"]) % whole["step"]:
+            field.at("step").add(INVALID, f"{name} must be a whole number of steps from min")
+
+
+def _fits(number: Fraction | int, least: int) -> bool:
+    return number.denominator == 1 and least <= number < 2**63

@@ -1,0 +1,93 @@
+"""A file has the values that kubectl reads from it, or both refuse it."""
+
+import io
+import json
+import subprocess
+
+import pytest
+from draplugin.api import files
+from hypothesis import given
+from hypothesis import strategies as st
+
+HEAD = "apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: a}\n"
+JSON = '{"apiVersion": "example.com/v1", "kind": "Thing", "metadata": {"name": "a"}, "v": %s}'
+SCALARS = """
+    y n Y on OFF yEs ~ null Null nUll 0 -0 +1 010 0o10 08 0x1F -0x1f 0b11 1_000 _1 1_ 1:30 190:20:30
+    1e3 1E3 1e+3 1.0 1. .5 -.5 +.5 1.5e3 1_0.5 0.1e-2 1e400 9223372036854775807 9223372036854775808
+    18446744073709551616 2020-01-01 2020-01-01T10:00:00Z = << . - 1.2.3 00:11:22:33:44:55 12e03 0x
+"""
+VALUES = [
+    *("!!str 1", "!!int '1'", "!!float 1", "!!bool yes", "!!null ''", "!!binary aGk=", "!own 1"),
+    *("!!int a", "!!binary '*'", ".inf", ".nan", "'a''b'", r'"\u00e9\x41"', '"a\\qb"'),
+    *("{1: a, true: b, 1.5: c}", "{a: 1, a: 2}", "{[a]: 1}", "{~: 1}", "[a, b,]", "{a, b}"),
+    *("|\n  a\n  b\n", ">-\n  a\n\n  b\n", "|+\n  a\n\n", "a\n  b", "a: b", "@a", "a # c", "a#c"),
+    *("[&a {x: 1}, *a]", "*missing", "[&a 1, &a 2, *a]", "\ta", "a\t", "Пульт 🎮", "a\x07"),
+    *("[&a {x: 1}, {<<: *a, x: 2}]", "[&a {x: 1}, {x: 2, <<: *a}]", "{<<: [{x: 1}, {x: 2}]}"),
+    *("{<<: 1}", "{'<<': 1}", "\n\t- a", "[a"),
+]
+TEXTS = [
+    *(f"{HEAD}v: {value}\n" for value in VALUES),
+    HEAD + "v:\n" + "".join(f"- {value}\n" for value in SCALARS.split() if value != "-"),
+    *(JSON % value for value in ("1.0", "1e2", r'"\ud83c\udfae"', r'"\ud800"', "[1,]", "NaN")),
+    *(JSON % 1 + between + JSON % 2 for between in ("", "\n", "\n---\n", ",")),
+    JSON.replace(", ", ",\n\t") % '{"a": 1, "a": 2}',
+    JSON % 1 + "\n# a comment\n",
+    f"[{JSON % 1}]",
+    *(HEAD + line + HEAD for line in ("---\n", "--- # c\n", "---\t\n", "--- a\n", "---\n---\n")),
+    *(f"---\n{HEAD}...\n", f"# only\n---\n{HEAD}---\n# this\n", HEAD.replace("\n", "\r\n")),
+    HEAD.replace("\n", "\t\n"),
+    HEAD.replace("\n", "\r"),
+    f"apiVersion: v1\nkind: List\nitems: [{JSON % 1}, {JSON % 2}]",
+    f"{HEAD}---\napiVersion: v1\nkind: List\nitems: []",
+    "apiVersion: example.com/v1\nkind: ThingList\nitems: [{metadata: {name: a}}]",
+]
+ENCODED = [
+    ("\ufeff" + text).encode(encoding)
+    for text in (f"{HEAD}v: é\r\n---\r\n{HEAD}", JSON % 1)
+    for encoding in ("utf-8", "utf-16-le", "utf-16-be", "utf-32-be")
+]
+
+
+def own(data):
+    try:
+        found = list(files.read_documents(files.read_text(io.BytesIO(data))))
+    except files.FileError:
+        return None
+    return None if any(it.problem for it in found) else [it.object for it in found]
+
+
+def as_go(digits):
+    return int(digits) if abs(int(digits)) < 2**63 else float(digits)
+
+
+def of_kubectl(program, file):
+    command = [program, "label", "--local", "--kubeconfig=/dev/null", "-o=json", "-f", file, "x=y"]
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    if result.returncode:
+        return None
+    objects = json.loads("[" + result.stdout.replace("}\n{", "},{") + "]", parse_int=as_go)
+    for obj in objects:
+        del obj["metadata"]["labels"]
+    return objects
+
+
+@pytest.mark.parametrize(
+    "data",
+    [*(text.encode() for text in TEXTS), *ENCODED, HEAD.encode() + b"v: \xe9 # \xff"],
+    ids=lambda data: ascii(data.removeprefix(HEAD.encode())[-40:]),
+)
+def test_a_file_has_the_values_that_kubectl_reads(data, real_kubectl, tmp_path):
+    (tmp_path / "file").write_bytes(data)
+    assert own(data) == of_kubectl(real_kubectl, tmp_path / "file")
+
+
+PIECES = [*"{}[],:-?&*!|>'\"#%\\ \t\n\r\0", "---\n", "<<", "!!int ", "items", "kind: List\n", "a: "]
+
+
+@given(st.lists(st.sampled_from([*PIECES, *SCALARS.split()]) | st.text(max_size=3)).map("".join))
+def test_any_text_gives_json_objects_or_a_problem_with_its_line(text):
+    for document in files.read_documents(text):
+        assert document.line >= 1
+        json.dumps(
+            [document.object, document.problem], allow_nan=False, ensure_ascii=False
+        ).encode()

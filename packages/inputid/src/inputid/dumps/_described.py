@@ -1,0 +1,43 @@
+"""A device in the formats that list event types and codes as numbers."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .. import bitmap
+from ..capabilities import Capabilities
+from ..device import Device
+from ..sources import IDS
+from ._pasted import Line
+
+_BITMAPS = {event_type: name for name, event_type in bitmap.TYPES.items()}
+
+
+class Described:
+    """What has been read about one device, from the line ``first`` on."""
+
+    def __init__(self, first: Line, name: str = "", node: str = "") -> None:
+        self.first, self.name, self.node = first, name, node
+        self.ids = [0, 0, 0, 0]
+        self.codes: dict[int, list[int]] = {}
+        self.axes: dict[int, tuple[int, int, int]] = {}
+        self.props: list[int] = []
+        self.is_complete = False
+
+    def device(self) -> Device:
+        """Return the device; raises DumpError."""
+        codes = {_BITMAPS[kind]: codes for kind, codes in self.codes.items() if kind in _BITMAPS}
+        codes.update(ev=list(self.codes), props=self.props)
+        fields: dict[str, Any] = {
+            name: bitmap.from_codes(n for n in numbers if 0 <= n < bitmap.WIDTHS[name])
+            for name, numbers in codes.items()
+        }
+        if self.axes:  # like the kernel's ioctl, with zeros for an axis that the device lacks
+            fields.update(x=self.axes.get(0, (0, 0, 0)), y=self.axes.get(1, (0, 0, 0)))
+        try:
+            capabilities = Capabilities(**fields, **dict(zip(IDS, self.ids, strict=True)))
+        except ValueError as error:
+            raise self.first.error(f"{error}, for the device that begins") from None
+        if not self.is_complete:
+            raise self.first.error("the end is missing of the device that begins")
+        return Device(capabilities, name=self.name, node=self.node)

@@ -1,0 +1,55 @@
+"""The lines of a dump, without what terminals, grep, mail and forums add to them."""
+
+from __future__ import annotations
+
+import codecs
+import re
+from typing import NamedTuple
+
+#: A recording of libinput grows by about 1 MB in a minute of use.
+MAX_BYTES = 32 * 2**20
+_COLOUR = re.compile(r"\x1b\[[0-9;]*[mK]")
+# Quotes of mail; the file and the line number from grep -H and -n; the number from cat -n.
+_PREFIX = re.compile(r"(?: {0,8}>)*(?:\S{0,99}/devices[-:])?(?:\d{1,9}[-:](?=\D|$)| *\d{1,9}\t)?")
+_SPACES = str.maketrans({"\xa0": " ", "\u200b": "", "\ufeff": "", "\u201c": '"', "\u201d": '"'})
+
+
+class DumpError(ValueError):
+    """The text is in none of the supported formats, or one of its lines is invalid."""
+
+
+class Line(NamedTuple):
+    """A line that is not empty. ``raw`` has everything but the quotes of mail."""
+
+    number: int
+    text: str
+    raw: str
+
+    def error(self, problem: str) -> DumpError:
+        """Return the error for a problem in this line."""
+        return DumpError(f"line {self.number}: {problem} in {self.text[:80]!r}")
+
+    def integer(self, word: str, base: int = 10) -> int:
+        """Return a number of this line; raises DumpError."""
+        if not re.fullmatch("[0-9a-fA-F]{1,16}" if base == 16 else "-?[0-9]{1,10}", word):
+            raise self.error("not a number")
+        return int(word, base)
+
+
+def decode(data: bytes) -> str:
+    """Return the text of a file in UTF-8, or in UTF-16 as PowerShell writes it."""
+    if len(data) > MAX_BYTES:
+        raise DumpError(f"has more than {MAX_BYTES >> 20} MiB; the beginning is enough")
+    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    return data.decode("utf-16" if is_wide else "utf-8", "replace")
+
+
+def lines_of(text: str) -> list[Line]:
+    """Split a text. Only CR and LF end a line, because a device chooses its name."""
+    lines = []
+    plain = _COLOUR.sub("", text).translate(_SPACES).replace("&quot;", '"')
+    for number, line in enumerate(re.split(r"\r{0,2}\n|\r", plain), 1):
+        prefix = _PREFIX.match(line)
+        if rest := line[prefix.end() if prefix else 0 :].strip():
+            lines.append(Line(number, rest, re.sub("^(?: {0,8}>)+", "", line).rstrip()))
+    return lines

@@ -1,0 +1,37 @@
+"""A speaker has no input node. A sound server plays to it through the media bus of its radio."""
+
+from __future__ import annotations
+
+from .kubectl import Kubectl, KubectlError, Object
+from .objects import GROUP, Peripheral
+
+DEVICE_CLASS = "bluetooth-media"
+_ATTRIBUTES = f'device.attributes["{GROUP}"]'
+CLASS_SELECTOR = (
+    f'device.driver == "{GROUP}" && has({_ATTRIBUTES}.kind) && {_ATTRIBUTES}.kind == "mediaBus"'
+)
+ADVICE = (
+    "This is an audio device. The claim gives its radio to a sound server such as PipeWire; "
+    "deploy/samples/speaker has the pod."
+)
+
+
+def is_speaker(kubectl: Kubectl, peripheral: Peripheral) -> bool:
+    """Whether the device has audio and is no input device, as far as the user may see."""
+    if "joystick" in peripheral.inputs or "keyboard" in peripheral.inputs:
+        return False
+    try:
+        slices = kubectl.items(
+            "resourceslices.resource.k8s.io", f"--field-selector=spec.driver={GROUP}"
+        )
+    except KubectlError:
+        return False
+    devices = (device for item in slices for device in item["spec"].get("devices") or ())
+    has = next((it.get("attributes", {}) for it in devices if it["name"] == peripheral.name), {})
+    return "input" not in has and bool(has.keys() & {"audioSink", "handsfree", "headset"})
+
+
+def request(peripheral: Peripheral) -> Object:
+    """Return the request for the media bus of the speaker's radio."""
+    expression = f'{_ATTRIBUTES}.address == "{peripheral.radio}"'
+    return {"deviceClassName": DEVICE_CLASS, "selectors": [{"cel": {"expression": expression}}]}

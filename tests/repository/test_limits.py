@@ -1,0 +1,98 @@
+"""The limits of docs/limits.md give one clear line, under a cap on memory and on CPU time."""
+
+import json
+import os
+import resource
+import subprocess
+import sys
+
+import pytest
+
+CLASS = "apiVersion: resource.k8s.io/v1\nkind: DeviceClass\nmetadata: {name: x}\n"
+LIST = str(list(range(15)))
+COSTLY = f"{LIST}.all(a, {LIST}.all(b, {LIST}.all(c, {LIST}.all(d, a + b + c + d >= 0))))"
+
+
+def with_selector(expression):
+    return CLASS + json.dumps({"spec": {"selectors": [{"cel": {"expression": expression}}]}})[1:-1]
+
+
+def slice_with(devices):
+    pool = {"name": "n", "generation": 1, "resourceSliceCount": 1}
+    spec = {"driver": "d.example.com", "nodeName": "n", "pool": pool, "devices": devices}
+    head = {"apiVersion": "resource.k8s.io/v1", "kind": "ResourceSlice", "metadata": {"name": "n"}}
+    return json.dumps({**head, "spec": spec})
+
+
+def cap():
+    resource.setrlimit(resource.RLIMIT_DATA, (2**29, 2**29))
+    resource.setrlimit(resource.RLIMIT_CPU, (50, 50))
+
+
+def run(*arguments, **variables):
+    result = subprocess.run(
+        [sys.executable, "-m", *arguments],
+        preexec_fn=cap,
+        env=os.environ | variables,
+        capture_output=True,
+        text=True,
+        errors="replace",
+        check=False,
+    )
+    assert "Traceback" not in result.stderr
+    return result.returncode, result.stdout + result.stderr
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "draplugin lint",
+        "draplugin explain -f",
+        "draplugin cel -e true -d",
+        "draplugin explain pod p --kubeconfig",
+        "inputid --from",
+        "bluetooth_operator restore --node n --kubeconfig /dev/null --bond-keys",
+    ],
+)
+def test_a_file_of_two_gigabytes_is_refused(command, tmp_path):
+    with (tmp_path / "large").open("w") as file:
+        file.truncate(2**31)
+    status, output = run(*command.split(), file.name)
+    assert status in (1, 2)
+    assert "has more than" in output
+
+
+FILES = {
+    "nested more than 100 levels": CLASS + "spec: " + "[" * 100_000,
+    "more than 100 levels": '{"a": ' * 100_000,
+    "aliases stand for more": "a0: &a0 1\n"
+    + "".join(f"a{i + 1}: &a{i + 1} [*a{i}, *a{i}]\n" for i in range(99)),
+    "a number is larger": '{"a": ' + "9" * 100_000 + "}",
+    "digits": slice_with([{"name": "a", "capacity": {"m": {"value": "9" * 100_000}}}]),
+    "250": with_selector("(" * 4000 + "true" + ")" * 4000),
+    "steps in all": with_selector(COSTLY)
+    + "\n---\n"
+    + slice_with([{"name": f"d{n}"} for n in range(128)]),
+}
+
+
+@pytest.mark.timeout(300)
+@pytest.mark.parametrize("words", FILES)
+def test_lint_names_the_limit_that_a_file_exceeds(words, tmp_path):
+    (tmp_path / "file").write_text(FILES[words])
+    status, output = run("draplugin", "lint", tmp_path / "file")
+    assert status in (1, 2)
+    assert words in output[:2000]
+
+
+@pytest.mark.parametrize(
+    ("command", "text"),
+    [
+        ("draplugin lint", CLASS + "Пульт: 1"),
+        ("draplugin lint --json", CLASS + "Пульт: 1"),
+        ("inputid --from", 'N: Name="Пульт"\nB: EV=1'),
+    ],
+)
+def test_an_output_in_ascii_gives_no_traceback(command, text, tmp_path):
+    (tmp_path / "file").write_text(text)
+    assert run(*command.split(), tmp_path / "file", PYTHONIOENCODING="ascii")[1]

@@ -38,6 +38,7 @@ nav:
       - Install with Helm: docs/helm.md
       - Coming from the Go operator: docs/migrating.md
       - From the box to a pod that prints buttons: docs/first-controller.md
+      - Pair from a phone: docs/web.md
       - Share a controller, or decide who gets it: docs/sharing.md
       - Which controllers work: docs/controllers.md
       - Games, media players and browsers: docs/programs.md
@@ -91,6 +92,7 @@ nav:
       - Testing: docs/testing.md
       - Architecture: docs/architecture.md
       - The operator: packages/operator/README.md
+      - The web page: packages/web/README.md
       - The demo: docs/demo.md
       - The virtual machine of the tests: harness/vm/README.md
       - The cluster of the tests: harness/cluster/README.md

@@ -40,6 +40,7 @@ PACKAGES: dict[str, tuple[str, ...]] = {
     "draplugin": (),
     "operator": ("inputid", "bluezclient", "uinputrelay", "draplugin"),
     "kubectl-bluetooth": (),
+    "web": ("draplugin",),
 }
 # Folder of a package -> the optional dependencies that its tests need.
 EXTRAS: dict[str, str] = {"draplugin": "[cel,metrics,testing]", "uinputrelay": "[rumble]"}
@@ -283,7 +284,7 @@ def image_tests(session: nox.Session) -> None:
 
 
 # Names of this repository's packages, which are not on PyPI.
-OWN = ("bluetooth-operator", *(name for name in PACKAGES if name != "operator"))
+OWN = ("bluetooth-operator", "bluetooth-web", *(name for name in PACKAGES if name != "operator"))
 
 
 @nox.session(default=False, venv_backend="none")

@@ -15,6 +15,7 @@ from pathlib import Path
 
 from demo import keys
 from harness.cluster.controlplane import ControlPlane
+from harness.scenario.web import invite, web_page
 from harness.vm import guest_pytest, qemu
 
 _END_SECONDS = 120.0
@@ -38,14 +39,23 @@ def stay_up(demo: Demo) -> None:
     path = shlex.quote(f"{demo.cluster.binaries}:{Path(sys.executable).parent}")
     print("\nThe cluster stays up. To use kubectl and kubectl bluetooth, run in another shell:\n")
     print(f"export KUBECONFIG={demo.cluster.kubeconfig} PATH={path}:$PATH")
+    with web_page(demo.cluster) as url:
+        print(f"\nThe page for the household is at {url}. This is an invitation:\n", flush=True)
+        print(invite(demo.cluster.kubeconfig, "you", url, quiet=False))
+        key = _pass_keys(demo)
+    if key == keys.TESTS:
+        _remove_product(demo)
+        _run_tests(demo)
+
+
+def _pass_keys(demo: Demo) -> str:
+    """Return the key that ends it."""
     print(f"\nKeys:\n{keys.HELP}\n", flush=True)
     with _single_keys():
         while (key := _read_key()) not in (keys.TESTS, keys.QUIT, _CTRL_D):
             demo.cluster.check()
             demo.controllers.write(key.encode())
-    if key == keys.TESTS:
-        _remove_product(demo)
-        _run_tests(demo)
+    return key
 
 
 def _read_key() -> str:

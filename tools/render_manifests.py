@@ -26,6 +26,7 @@ COPIES = {
     "trusted-sound-server.yaml": "components/trusted-sound-server/operator.yaml",
     "prepare-node.yaml": "components/prepare-node/operator.yaml",
     "prepare-node.sh": "components/prepare-node/prepare-node.sh",
+    **{f"web-{name}": f"components/web/{name}" for name in ("page.yaml", "access.yaml")},
     "metrics.yaml": "monitoring/operator.yaml",
     **{name: f"monitoring/{name}" for name in ("alerts.yaml", "podmonitor.yaml", "dashboard.json")},
 }

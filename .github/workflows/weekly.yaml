@@ -48,6 +48,7 @@ jobs:
           - long kubernetes-1.36
           - long without-taints
           - long migration
+          - long web
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:

@@ -31,6 +31,24 @@ likenStatus: false
 # Pods with a claim on the media bus may set a speaker's own volume and use headsets: docs/threat-model.md.
 trustedSoundServer: false
 
+# A page on which a household pairs controllers, in the namespace bluetooth-web: docs/web.md.
+web:
+  enabled: false
+  # The namespace of its PairingRequests. It has to exist.
+  household: default
+  # Names from "kubectl get adapters", or "*" for all.
+  radios: []
+  # Any of block and unpair.
+  allow: []
+  # Where a phone reaches the page. The default is the host of the Ingress.
+  url: ""
+  # There is an Ingress if it has a host.
+  ingress:
+    host: ""
+    className: ""
+    tlsSecret: ""
+    annotations: {}
+
 # The DeviceClass bluetooth-input, with which pods can claim any paired input device.
 deviceClass: true
 # The CRDs. Helm never deletes them, because that would delete all pairings.

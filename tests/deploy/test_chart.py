@@ -44,6 +44,8 @@ def comparable(text):
             for container in manifests.containers(pod).values():
                 container["volumeMounts"].sort(key=lambda mount: mount["mountPath"])
             pod["volumes"].sort(key=lambda volume: volume["name"])
+        if item["kind"] == "Deployment":
+            item["spec"]["template"]["metadata"].pop("annotations", None)
         objects[item["kind"], item["metadata"]["name"]] = item
     return objects
 
@@ -66,6 +68,7 @@ EVERYTHING = dict.fromkeys(
         ({"monitoring": True}, "base", ["../monitoring"]),
         ({"prepareNode": True}, "base", ["prepare-node"]),
         ({"selinux": True}, "base", ["selinux"]),
+        ({"web": {"enabled": True}}, "base", ["web"]),
         (
             {**EVERYTHING, "liken": True},
             "overlays/liken",
@@ -134,10 +137,31 @@ def test_a_value_arrives_in_the_pod(name):
     assert expected in json.dumps(comparable(rendered(values))["DaemonSet", "uinputrelay"])
 
 
+def test_the_values_of_the_page_arrive_and_restart_it(deployed):
+    ingress = {"host": "pads.home", "className": "c", "tlsSecret": "s", "annotations": {"a": "b"}}
+    web = {"enabled": True, "household": "den", "radios": ["*"], "allow": ["block", "unpair"]}
+    text = rendered({"web": {**web, "ingress": ingress}, "images": {"pullSecrets": ["p"]}})
+    objects = comparable(text)
+    assert objects["ConfigMap", "bluetooth-web"]["data"] == {
+        "HOUSEHOLD": "den",
+        "RADIOS": "*",
+        "ALLOW": "block,unpair",
+        "URL": "https://pads.home",
+    }
+    assert objects["RoleBinding", "bluetooth-web-household"]["metadata"]["namespace"] == "den"
+    assert '[{"name": "p"}]' in json.dumps(objects["Deployment", "bluetooth-web"])
+    made = objects["Ingress", "bluetooth-web"]
+    assert (made["metadata"]["annotations"], made["spec"]["ingressClassName"]) == ({"a": "b"}, "c")
+    assert made["spec"]["tls"] == [{"hosts": ["pads.home"], "secretName": "s"}]
+    made["metadata"]["namespace"] = "default"
+    deployed.kubectl(*APPLY, "--dry-run=server", "-f", "-", stdin=json.dumps(made))
+    assert re.search("checksum/settings: .*", text)[0] not in rendered({"web": web})
+
+
 def test_every_value_is_tested_and_documented():
     defaults = yaml.safe_load((CHART / "values.yaml").read_text())
     names = {*defaults, *(f"images.{name}" for name in defaults["images"])} - {"images"}
-    compared = {*EVERYTHING, "liken", "labeledNodes", "kubeletRoot", "crds", "deviceClass"}
+    compared = {*EVERYTHING, "liken", "labeledNodes", "kubeletRoot", "crds", "deviceClass", "web"}
     assert names == compared | set(OWN_VALUES)
     assert [name for name in names if f"`{name}`" not in PAGE] == []
 

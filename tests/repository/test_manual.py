@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import bluetooth_operator.__main__
+import bluetooth_web.__main__
 import bluezclient.cli
 import draplugin.cli
 import inputid.cli
@@ -36,6 +37,7 @@ FENCE = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 PROGRAMS: dict[str, Callable[[list[str]], int]] = {
     "kubectl bluetooth": kubectl_bluetooth.__main__.main,
     "bluetooth-operator": bluetooth_operator.__main__.main,
+    "bluetooth-web": bluetooth_web.__main__.main,
     "bluezclient": bluezclient.cli.main,
     "draplugin": draplugin.cli.main,
     "inputid": inputid.cli.main,

@@ -11,7 +11,15 @@ from packaging.requirements import Requirement
 from packaging.version import Version
 
 PACKAGES = Path(__file__).parents[2] / "packages"
-FOLDERS = ("inputid", "bluezclient", "uinputrelay", "draplugin", "operator", "kubectl-bluetooth")
+FOLDERS = (
+    "inputid",
+    "bluezclient",
+    "uinputrelay",
+    "draplugin",
+    "operator",
+    "kubectl-bluetooth",
+    "web",
+)
 
 
 def project(folder: str) -> dict[str, object]:
@@ -70,7 +78,7 @@ def test_a_requirement_allows_the_current_version_and_no_incompatible_one(
 
 def test_the_operator_depends_on_all_libraries() -> None:
     dependencies = {dependency for dependency, _ in internal_dependencies("operator")}
-    assert dependencies == set(FOLDERS) - {"operator", "kubectl-bluetooth"}
+    assert dependencies == set(FOLDERS) - {"operator", "kubectl-bluetooth", "web"}
 
 
 @pytest.mark.parametrize("folder", FOLDERS)

@@ -43,7 +43,7 @@ BONDS = {
         DeviceDescription(address_type="public"),
     ),
     "an empty file": (b"", DeviceDescription(address_type="public")),
-    "not a key file": (b"\x00\x01 no sections", DeviceDescription()),
+    "not a key file": (b"\x01 no sections", DeviceDescription()),
     "a key without a value": (b"[General]\nName\n x", DeviceDescription()),
 }
 

@@ -276,7 +276,7 @@ REFUSED = {
     ],
     "[PeripheralLongTermKey] has no Rand": [remote("Rand=0\n")],
     "info has no key": [bond(PAD_INFO.partition("[LinkKey]")[0]), bond("")],
-    "info is not a key file (MissingSectionHeaderError)": [bond("no section")],
+    "info is not a key file (line 1)": [bond("no section")],
     "AddressType is neither public nor static": [
         remote("AddressType=static", "AddressType=random"),
         remote("AddressType=static", "AddressType=random", device=PUBLIC),

@@ -81,6 +81,12 @@ def parser() -> argparse.ArgumentParser:
     rename = add("rename", "Give a paired device a name", formats=())
     rename.add_argument("device", metavar="DEVICE", help="its address or name")
     rename.add_argument("name", metavar="NAME", help="the new name; empty for its own")
+    invite = add("invite", "Print a link that logs one browser in to the web page", formats=())
+    invite.add_argument("name", metavar="NAME", help="whose it is")
+    invite.add_argument("--url", default="", help="where a phone reaches the page")
+    add("logins", "List who may use the web page", formats=())
+    revoke = add("revoke", "End the logins of somebody", formats=())
+    revoke.add_argument("name", metavar="NAME", help="the name or the ID of a login")
     commands.add_parser("version", help="Print the version of the plugin")
     add("doctor", "Find out why something does not work", formats=("json", "yaml"))
     migrate = add("migrate", "Take the pairings of liken's Go operator over", formats=())
@@ -218,6 +224,8 @@ def run(options: argparse.Namespace) -> int:
 
             wanted = (options.device, options.name, options.template, options.output)
             return print_claim(kubectl, terminal, *wanted, _parameters(options))
+        case "invite" | "logins" | "revoke":
+            return _run_for_logins(options, kubectl, terminal)
         case "migrate":
             from .migrate import migrate
 
@@ -227,6 +235,16 @@ def run(options: argparse.Namespace) -> int:
             from .doctor import doctor
 
             return doctor(kubectl, terminal, options.output)
+
+
+def _run_for_logins(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
+    from . import logins
+
+    if options.command == "invite":
+        return logins.invite(kubectl, terminal, options.name, options.url)
+    if options.command == "revoke":
+        return logins.revoke(kubectl, terminal, options.name)
+    return logins.list_logins(kubectl, terminal)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -60,6 +60,10 @@ class Kubectl:
         """Return kubectl for calls that name their own namespace."""
         return Kubectl(*(text for text in self._options if not text.startswith("--namespace=")))
 
+    def with_namespace(self, name: str) -> Kubectl:
+        """Return kubectl for this namespace."""
+        return Kubectl(*self._options, f"--namespace={name}")
+
     def run(self, *arguments: str, stdin: str = "") -> str:
         """Run kubectl to its end and return its output. Raises KubectlError if it fails.
 

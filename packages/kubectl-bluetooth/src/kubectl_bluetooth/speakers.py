@@ -27,7 +27,9 @@ def is_speaker(kubectl: Kubectl, peripheral: Peripheral) -> bool:
     except KubectlError:
         return False
     devices = (device for item in slices for device in item["spec"].get("devices") or ())
-    has = next((it.get("attributes", {}) for it in devices if it["name"] == peripheral.name), {})
+    has: Object = next(
+        (it.get("attributes", {}) for it in devices if it["name"] == peripheral.name), {}
+    )
     return "input" not in has and bool(has.keys() & {"audioSink", "handsfree", "headset"})
 
 

@@ -41,7 +41,9 @@ def cluster(*aliases):
     items = [{**READY, "metadata": {"name": it}, "spec": {"alias": it}} for it in aliases]
     one = "get peripherals.bluetooth.liken.sh"
     answers = {f"{one} {NAME}": READY, f"{one} 00": refused("NotFound"), "patch": ""}
-    return RecordedKubectl({**answers, "get": {"items": items}})
+    return RecordedKubectl(
+        {**answers, "get resourceclaims": {"items": []}, "get": {"items": items}}
+    )
 
 
 @pytest.mark.parametrize(
@@ -118,7 +120,7 @@ def silent_after(monkeypatch, first):
             assert now[0] < 200
             yield None
 
-    return RecordedKubectl({**ANSWERS, "delete": ""}, events())
+    return RecordedKubectl({**ANSWERS, "delete": "", "get resourceclaims": {"items": []}}, events())
 
 
 OPEN = REQUESTS["Open WindowOpen"]

@@ -83,14 +83,16 @@ def _parser() -> argparse.ArgumentParser:
             "--log-format",
             choices=logs.FORMATS,
             type=_log_format,
-            default=config.variable("LOG_FORMAT") or "text",
+            default=config.from_environment("LOG_FORMAT") or "text",
             help="the format of the log (default: $LOG_FORMAT, else text)",
         )
     for command in (running, diagnosing):
         config.add_run_arguments(command)
     _deprecated.add_flags(running, restoring)
     # Outside a pod: the kubelet names its node after the host, if it has no other name.
-    diagnosing.set_defaults(node=config.variable("NODE_NAME") or socket.gethostname().lower())
+    diagnosing.set_defaults(
+        node=config.from_environment("NODE_NAME") or socket.gethostname().lower()
+    )
     return parser
 
 

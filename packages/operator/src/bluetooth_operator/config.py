@@ -39,7 +39,7 @@ class Config:
     liken_status: bool = False
 
 
-def variable(name: str) -> str | None:
+def from_environment(name: str) -> str | None:
     """A variable of the environment. An empty one is unset, as templates write that.
 
     As the default of an option, argparse checks it with the option's `type`, but not `choices`.
@@ -52,13 +52,13 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--node",
         type=_name,
-        default=variable("NODE_NAME"),
+        default=from_environment("NODE_NAME"),
         help="the name of this node (default: $NODE_NAME)",
     )
     parser.add_argument(
         "--namespace",
         type=_name,
-        default=variable("POD_NAMESPACE") or Config.namespace,
+        default=from_environment("POD_NAMESPACE") or Config.namespace,
         help="the namespace of the bond Secrets (default: $POD_NAMESPACE, else %(default)s)",
     )
     parser.add_argument(
@@ -70,7 +70,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--bond-keys",
         type=Path,
-        default=variable("BOND_KEYS"),
+        default=from_environment("BOND_KEYS"),
         help="the file with the keys that encrypt the Secrets (default: $BOND_KEYS, else none)",
     )
 
@@ -86,7 +86,7 @@ def add_run_arguments(parser: argparse.ArgumentParser) -> None:
         "--metrics-address",
         type=_address,
         metavar="HOST:PORT",
-        default=variable("METRICS_ADDRESS"),
+        default=from_environment("METRICS_ADDRESS"),
         help="serve metrics for Prometheus there (default: $METRICS_ADDRESS, else no metrics)",
     )
     parser.add_argument(
@@ -95,7 +95,7 @@ def add_run_arguments(parser: argparse.ArgumentParser) -> None:
         nargs="?",
         const=True,
         metavar="true|false",
-        default=variable("LIKEN_STATUS") or "false",
+        default=from_environment("LIKEN_STATUS") or "false",
         help="write status and metrics as liken's Go operator does (default: $LIKEN_STATUS)",
     )
 

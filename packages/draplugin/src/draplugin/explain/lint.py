@@ -77,7 +77,7 @@ class Context:
             devices, _ = self._about_devices()
             in_class = _matching(self.cluster.class_selectors(spec.device_class_name), devices)
             self._derived[key] = [*_check_selectors(path, spec.selectors, in_class, devices)]
-        return self._derived.get(key, ())
+        return tuple(self._derived.get(key, ()))
 
     @classmethod
     def of(cls, objects: Iterable[Mapping[str, Any]], server: Version = NEWEST) -> Context:

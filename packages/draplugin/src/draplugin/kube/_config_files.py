@@ -77,7 +77,9 @@ def read_object(path: Path) -> Section:
             document = next(files.read_documents(files.read_text(file)), files.Document("", 0))
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
-        raise NotConfigured(f"the kube-config {path} cannot be read: {reason}") from None
+        raise NotConfigured(
+            f"the kubeconfig cannot be used: kube-config {path}: {reason}"
+        ) from None
     if document.problem:
         raise NotConfigured(
             f"the kubeconfig cannot be used: {path}:{document.line}: {document.problem}"

@@ -35,7 +35,7 @@ class Described:
         if self.axes:  # like the kernel's ioctl, with zeros for an axis that the device lacks
             fields.update(x=self.axes.get(0, (0, 0, 0)), y=self.axes.get(1, (0, 0, 0)))
         try:
-            capabilities = Capabilities(**fields, **dict(zip(IDS, self.ids, strict=True)))
+            capabilities = Capabilities(**(fields | dict(zip(IDS, self.ids, strict=True))))
         except ValueError as error:
             raise self.first.error(f"{error}, for the device that begins") from None
         if not self.is_complete:

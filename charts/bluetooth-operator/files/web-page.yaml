@@ -1,0 +1,98 @@
+# It has the logins, so only administrators may write here. It has no bond.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: bluetooth-web
+  labels:
+    pod-security.kubernetes.io/enforce: restricted
+---
+# The page reads these values when it starts, the admission policy at once, and the plugin reads the URL.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: bluetooth-web
+  namespace: bluetooth-web
+data:
+  # The namespace of the PairingRequests, and of the RoleBinding bluetooth-web-household.
+  HOUSEHOLD: default
+  # Names from "kubectl get adapters" with commas between them, or "*" for all.
+  RADIOS: ""
+  # "block", "unpair", or "block,unpair".
+  ALLOW: ""
+  # Where a phone reaches the page.
+  URL: ""
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: bluetooth-web
+  namespace: bluetooth-web
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: bluetooth-web
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: bluetooth-web
+    spec:
+      serviceAccountName: bluetooth-web
+      enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
+      affinity:
+        nodeAffinity:
+          # An image that was imported is only on the nodes with a radio.
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              preference:
+                matchExpressions:
+                  - key: bluetooth.liken.sh/radio
+                    operator: Exists
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: web
+          image: bluetooth-operator
+          command: [bluetooth-web, "--listen=:8080"]
+          envFrom:
+            - configMapRef:
+                name: bluetooth-web
+          ports:
+            - name: http
+              containerPort: 8080
+              protocol: TCP
+          readinessProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            timeoutSeconds: 5
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          resources:
+            requests:
+              cpu: 10m
+              memory: 48Mi
+            limits:
+              memory: 128Mi
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: bluetooth-web
+  namespace: bluetooth-web
+spec:
+  selector:
+    app.kubernetes.io/name: bluetooth-web
+  ports:
+    - name: http
+      port: 80
+      targetPort: http
+      protocol: TCP

@@ -1,0 +1,44 @@
+"""The page for the household, and its logins as `kubectl bluetooth` makes them."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from harness.cluster.controlplane import ControlPlane
+
+
+def plugin(kubeconfig: Path, *arguments: str, quiet: bool = True) -> str:
+    """Run `kubectl bluetooth`, and return its output."""
+    command = [sys.executable, "-m", "kubectl_bluetooth", *arguments, f"--kubeconfig={kubeconfig}"]
+    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+    errors = subprocess.DEVNULL if quiet else None
+    return subprocess.check_output(
+        command, stderr=errors, text=True, env=os.environ | {"PATH": path}
+    )
+
+
+def invite(kubeconfig: Path, name: str, url: str, quiet: bool = True) -> str:
+    """Return the link of a new invitation."""
+    return plugin(kubeconfig, "invite", name, f"--url={url}", quiet=quiet).strip()
+
+
+@contextmanager
+def web_page(cluster: ControlPlane) -> Iterator[str]:
+    """Serve the page on this machine's loopback, as an administrator does; yield its URL."""
+    cluster.kubectl("create", "namespace", "bluetooth-web")
+    options = (f"--kubeconfig={cluster.kubeconfig}", "--listen=127.0.0.1:0", "--allow=block,unpair")
+    command = [sys.executable, "-m", "bluetooth_web", *options]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdout is not None
+        try:
+            found = re.search(r"is at (\S+)\.", process.stdout.readline())
+            assert found, "bluetooth-web has not started"
+            yield found[1]
+        finally:
+            process.terminate()

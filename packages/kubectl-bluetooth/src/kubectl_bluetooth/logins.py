@@ -1,0 +1,119 @@
+"""`kubectl bluetooth invite`, `logins` and `revoke`: who may use the web page.
+
+Each login is a Secret that has only a hash. The page replaces `invitation` with `session`.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import re
+import secrets
+from datetime import UTC, datetime, timedelta
+from typing import NamedTuple
+
+from .kubectl import Kubectl, KubectlError, Object
+from .objects import GROUP, readable
+from .problem import OK, Problem
+from .terminal import Terminal
+
+NAMESPACE = "bluetooth-web"
+_TYPE, _NAME = f"{GROUP}/login", f"{GROUP}/name"
+_VALID_FOR = timedelta(minutes=10)
+
+
+class Login(NamedTuple):
+    """One browser, or an invitation for one."""
+
+    id: str
+    name: str
+    state: str
+    invited: str
+
+    @classmethod
+    def parse(cls, item: Object, now: datetime) -> Login:
+        """Parse a Secret."""
+        metadata = item["metadata"]
+        invited = metadata["creationTimestamp"]
+        state = "expired" if now > datetime.fromisoformat(invited) + _VALID_FOR else "invited"
+        name = readable(metadata.get("annotations", {}).get(_NAME, ""))
+        is_used = "session" in item.get("data", {})
+        return cls(metadata["name"], name, "logged in" if is_used else state, invited)
+
+
+def _in_own_namespace(kubectl: Kubectl) -> Kubectl:
+    return kubectl if kubectl.namespace else kubectl.with_namespace(NAMESPACE)
+
+
+def _logins(kubectl: Kubectl) -> list[Login]:
+    items = kubectl.items("secrets", f"--field-selector=type={_TYPE}")
+    return [Login.parse(item, datetime.now(UTC)) for item in items]
+
+
+def invite(kubectl: Kubectl, terminal: Terminal, name: str, url: str) -> int:
+    """Print a link and its QR code. Returns the exit status."""
+    import segno
+
+    terminal.wait()
+    kubectl = _in_own_namespace(kubectl)
+    url = (url or _configured_url(kubectl)).rstrip("/")
+    if not re.fullmatch(r"https?://[^\s/#?@]+", url):
+        raise Problem(
+            "Say where a phone reaches the page, such as --url https://pads.home.example, or set "
+            f"URL in the ConfigMap {NAMESPACE}."
+        )
+    code = secrets.token_urlsafe(16)
+    kubectl.create(
+        {
+            "apiVersion": "v1",
+            "kind": "Secret",
+            "type": _TYPE,
+            "metadata": {"generateName": "login-", "annotations": {_NAME: name}},
+            "stringData": {"invitation": hashlib.sha256(code.encode()).hexdigest()},
+        }
+    )
+    link, picture = f"{url}/login#{code}", io.StringIO()
+    segno.make_qr(link).terminal(picture, compact=True, border=2)
+    # The blocks are the light squares, whatever the colours of the terminal are.
+    terminal.say(picture.getvalue().rstrip("\n"), "bright_white on black")
+    terminal.say(f"This logs one browser of {readable(name)} in, within ten minutes:")
+    print(link)
+    return OK
+
+
+def _configured_url(kubectl: Kubectl) -> str:
+    try:
+        return str(kubectl.get("configmap", NAMESPACE).get("data", {}).get("URL", ""))
+    except KubectlError as error:
+        if error.reason not in ("NotFound", "Forbidden"):
+            raise
+        return ""
+
+
+def list_logins(kubectl: Kubectl, terminal: Terminal) -> int:
+    """Print the logins and invitations. Returns the exit status."""
+    from .tables import NARROW, device_table
+
+    terminal.wait()
+    if found := _logins(_in_own_namespace(kubectl)):
+        terminal.result(device_table(NARROW, ("ID", "NAME", "STATE", "INVITED"), found))
+    else:
+        terminal.say(
+            'Nobody is logged in. To invite somebody, run "kubectl bluetooth invite NAME".'
+        )
+    return OK
+
+
+def revoke(kubectl: Kubectl, terminal: Terminal, name: str) -> int:
+    """End all logins and invitations with this name or ID. Returns the exit status."""
+    terminal.wait()
+    kubectl = _in_own_namespace(kubectl)
+    known = _logins(kubectl)
+    found = [it for it in known if name.casefold() in (it.id, it.name.casefold())]
+    if not found:
+        listed = ", ".join(sorted({it.name or it.id for it in known})) or "none"
+        raise Problem(f"There is no login {name}. Logins: {listed}.")
+    for login in found:
+        kubectl.delete("secret", login.id)
+        terminal.say(f"The login {login.id} of {login.name} is revoked.")
+    return OK

@@ -1,0 +1,98 @@
+"""The command `bluetooth-web`."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import logging
+import os
+import re
+import signal
+import sys
+from collections.abc import Callable, Sequence
+
+from draplugin.kube import Api, ApiError
+
+from . import __version__
+from .server import serve
+from .settings import ACTIONS, ALL_RADIOS, Settings
+
+
+def parser() -> argparse.ArgumentParser:
+    """Return the parser of the command line."""
+    result = argparse.ArgumentParser(
+        prog="bluetooth-web",
+        description="Serve the page on which a household pairs controllers.",
+    )
+    add, variable = result.add_argument, os.environ.get
+    add("--version", action="version", version=f"%(prog)s {__version__}")
+    add("--kubeconfig", help="default: the pod's account, else the kubeconfig that kubectl uses")
+    add("--context", help="the context of the kubeconfig")
+    text = "where to serve (default: %(default)s)"
+    add("--listen", type=_address, default="127.0.0.1:8080", metavar="HOST:PORT", help=text)
+    text = "the namespace of the logins (default: %(default)s)"
+    add("--namespace", default=Settings.namespace, help=text)
+    text = "the namespace of the PairingRequests (default: $HOUSEHOLD, else that of the context)"
+    add("--household", default=variable("HOUSEHOLD"), metavar="NAMESPACE", help=text)
+    radios = _words(r"\*|([0-9a-f]{2}-){5}[0-9a-f]{2}", "* or a name from: kubectl get adapters")
+    text = "the Adapters to offer (default: $RADIOS, else all)"
+    # An empty variable is an empty list here, as it is for the admission policy.
+    add("--radios", type=radios, default=variable("RADIOS", ALL_RADIOS), help=text)
+    actions = _words("|".join(ACTIONS), " or ".join(ACTIONS))
+    text = "what to offer besides pairing and renaming (default: $ALLOW)"
+    add("--allow", type=actions, default=variable("ALLOW", ""), metavar="block,unpair", help=text)
+    return result
+
+
+def _words(pattern: str, expected: str) -> Callable[[str], frozenset[str]]:
+    def parse(text: str) -> frozenset[str]:
+        words = text.replace(",", " ").split()
+        for word in words:
+            if not re.fullmatch(pattern, word):
+                raise argparse.ArgumentTypeError(f"{word!r} is not {expected}")
+        return frozenset(words)
+
+    return parse
+
+
+def _address(text: str) -> tuple[str, int]:
+    match = re.fullmatch(r"\[?(.*?)\]?:([0-9]{1,5})", text)
+    if not match or int(match[2]) > 65535:
+        raise argparse.ArgumentTypeError(f"{text!r} is not HOST:PORT, such as 127.0.0.1:8080")
+    return match[1], int(match[2])
+
+
+async def _run(options: argparse.Namespace) -> None:
+    stop = asyncio.Event()
+    for number in (signal.SIGTERM, signal.SIGINT):
+        asyncio.get_running_loop().add_signal_handler(number, stop.set)
+    connection = Api.connect(
+        options.kubeconfig, manager="bluetooth-web", timeout=10, context=options.context
+    )
+    async with await connection as api:
+        settings = Settings(
+            household=options.household or api.namespace,
+            namespace=options.namespace,
+            radios=options.radios,
+            allowed=options.allow,
+        )
+        async with serve(api, settings, *options.listen) as url:
+            print(f"The page for {api.origin} is at {url}. To log in, run:", flush=True)
+            print(f"kubectl bluetooth invite NAME --url {url}", flush=True)
+            await stop.wait()
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Serve until SIGTERM or Ctrl-C, and return the exit status."""
+    options = parser().parse_args(arguments)
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
+    try:
+        asyncio.run(_run(options))
+    except (ApiError, OSError, ValueError) as error:
+        print(f"bluetooth-web: {error}", file=sys.stderr)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,110 @@
+"""What every request passes: the origin, the login, the limits, and the headers of the answer."""
+
+from __future__ import annotations
+
+import logging
+from collections import deque
+from dataclasses import dataclass, field
+from urllib.parse import urlsplit
+
+from aiohttp import web
+from aiohttp.typedefs import Handler
+from draplugin.kube import ApiError, Forbidden, Invalid, NotFound, Object
+
+from . import logins
+from .pages import CLUSTER, Refusal, page
+
+COOKIE = "bluetooth-login"
+MAX_BODY = 4096  # bytes
+HEADERS = {
+    "Content-Security-Policy": (
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+        "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+    ),
+    "X-Content-Type-Options": "nosniff",
+    # With no-referrer, browsers send "Origin: null" for forms (Fetch standard, 3.2).
+    "Referrer-Policy": "same-origin",
+    "Cache-Control": "no-store",
+}
+_log = logging.getLogger(__name__)
+
+
+@dataclass
+class Limit:
+    """At most `each` events in a minute for one key, and `total` for all keys together."""
+
+    each: int
+    total: int
+    _events: deque[tuple[float, str]] = field(default_factory=deque)
+
+    def count(self, key: str, now: float) -> None:
+        """Count an event, or raise Refusal."""
+        while self._events and not 0 <= now - self._events[0][0] < 60:
+            self._events.popleft()
+        own = sum(other == key for _, other in self._events)
+        if own >= self.each or len(self._events) >= self.total:
+            raise Refusal(429, "Too many attempts", "Wait a minute, and try again.")
+        self._events.append((now, key))
+
+
+ATTEMPTS, WRITES = web.AppKey("attempts", Limit), web.AppKey("writes", Limit)
+
+
+def login_of(request: web.Request) -> Object | None:
+    """Return the Secret of the request's cookie, as long as it exists."""
+    known = request.app[CLUSTER].logins.items.values()
+    return logins.find(known, "session", request.cookies.get(COOKIE, ""))
+
+
+@web.middleware
+async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
+    """Let a request through, and turn each error into a page."""
+    try:
+        await _check(request)
+        return await handler(request)
+    except ApiError as error:
+        _log.warning("%s %s: %s", request.method, request.raw_path, error)
+        refusal = _explained(error)
+    except web.HTTPClientError as error:
+        refusal = Refusal(error.status, error.reason, "The page cannot use this address or form.")
+    except Refusal as error:
+        refusal = error
+    return page(request, "refusal", {"refusal": refusal}, refusal.status)
+
+
+async def _check(request: web.Request) -> None:
+    cluster, is_write = request.app[CLUSTER], request.method not in ("GET", "HEAD")
+    if is_write and not _is_same_origin(request):
+        raise Refusal(403, "This came from another site", "Open the page itself, and try again.")
+    if (request.match_info.route.name or "").startswith("public"):
+        if is_write:
+            request.app[ATTEMPTS].count(request.remote or "", cluster.clock())
+        return
+    login = login_of(request)
+    if login is None and not cluster.logins.synced:
+        raise Refusal(503, "The cluster does not answer", "This page tries again by itself.")
+    if login is not None and is_write:
+        request.app[WRITES].count(login["metadata"]["name"], cluster.clock())
+        if await logins.is_still_valid(cluster, login, request.cookies[COOKIE]):
+            _log.info("%s: %s %s", login["metadata"]["name"], request.method, request.raw_path)
+            return
+    if login is None or is_write:
+        raise Refusal(401, "You need an invitation", "")
+
+
+def _is_same_origin(request: web.Request) -> bool:
+    try:
+        origin = urlsplit(request.headers.get("Origin", ""))
+    except ValueError:
+        return False
+    is_secure = request.secure or request.headers.get("X-Forwarded-Proto") == "https"
+    schemes = ("https",) if is_secure else ("http", "https")
+    return origin.scheme in schemes and origin.netloc.lower() == request.host.lower()
+
+
+def _explained(error: ApiError) -> Refusal:
+    if isinstance(error, NotFound):
+        return Refusal(404, "It is gone", "Somebody has removed it in the meantime.")
+    if isinstance(error, Forbidden | Invalid):
+        return Refusal(403, "The cluster has refused this", str(error))
+    return Refusal(502, "The cluster does not answer", "Go back, and try again in a moment.")

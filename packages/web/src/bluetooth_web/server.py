@@ -1,0 +1,43 @@
+"""Put the parts together, and listen."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+
+from aiohttp import web
+from draplugin.kube import Api
+
+from .cluster import Cluster
+from .guard import ATTEMPTS, HEADERS, MAX_BODY, WRITES, Limit, guard
+from .pages import CLUSTER
+from .routes import routes
+from .settings import Settings
+from .streams import STREAMS
+
+
+@asynccontextmanager
+async def serve(
+    api: Api, settings: Settings, host: str, port: int, clock: Callable[[], float] = time.time
+) -> AsyncIterator[str]:
+    """Serve the page within this context, and yield its URL. An empty host is every address."""
+    app = web.Application(middlewares=[guard], client_max_size=MAX_BODY)
+    app[CLUSTER] = cluster = Cluster(api, settings, clock)
+    app[ATTEMPTS], app[WRITES], app[STREAMS] = Limit(10, 100), Limit(60, 300), {}
+    app.add_routes(routes)
+    app.on_response_prepare.append(_add_headers)
+    runner = web.AppRunner(app, access_log=None, shutdown_timeout=0.2, keepalive_timeout=75)
+    await runner.setup()
+    try:
+        async with cluster.running():
+            await cluster.until(lambda: cluster.answers)
+            await web.TCPSite(runner, host or None, port).start()
+            shown = f"[{host}]" if ":" in host else host or "localhost"
+            yield f"http://{shown}:{runner.addresses[0][1]}"
+    finally:
+        await runner.cleanup()
+
+
+async def _add_headers(_: web.Request, response: web.StreamResponse) -> None:
+    response.headers.update(HEADERS)

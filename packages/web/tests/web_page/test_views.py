@@ -1,0 +1,80 @@
+"""What the page says in each state, and the settings that it refuses."""
+
+import pytest
+from bluetooth_web import __main__
+from bluetooth_web.pages import live_parts
+from bluetooth_web.settings import Settings
+from bluetooth_web.views import Controller, Pairing
+
+PAD, ATTACK = "A0:AB:51:33:B7:12", "<img src=x onerror=alert(1)>\u202e"
+
+
+def shown(template, **values):
+    empty = {"radios": {}, "controllers": {}, "pairings": {}, "allowed": {"unpair"}, "name": "it"}
+    answers = {"cluster_answers": True, "operator_answers": True}
+    html = "".join(live_parts(template, empty | answers | values).values())
+    assert "<img" not in html
+    assert "\u202e" not in html
+    return html
+
+
+@pytest.mark.parametrize(
+    ("phase", "reason", "device", "words"),
+    [
+        ("Pending", "AdapterBlocked", "", "It says why."),
+        ("Open", "WindowOpen", "", "Which one is yours?"),
+        ("Open", "WindowOpen", "", "1:05"),
+        ("Open", "Pairing", PAD, "This takes a few seconds."),
+        ("Open", "PasskeyShown", PAD, "2 of 6 digits are typed."),
+        ("Open", "ConfirmationRequired", PAD, 'name="value" value="004711"'),
+        ("Open", "PasskeyRequired", PAD, "The number that it shows"),
+        ("Open", "PinRequired", PAD, "The PIN in its manual"),
+        ("Open", "AReasonOfALaterRelease", PAD, "It says why."),
+        ("Paired", "Paired", PAD, "is paired"),
+        ("Expired", "WindowClosed", PAD, "It says why.</p>"),
+    ],
+)
+def test_each_step_of_a_pairing_is_shown_with_names_as_text(phase, reason, device, words):
+    status = {
+        "observedGeneration": 1,
+        "phase": phase,
+        "conditions": [{"type": "Complete", "reason": reason}],
+        "message": f"{ATTACK} It says why. Create another PairingRequest.",
+        "seen": [{"address": PAD, "name": ATTACK, "kind": "gamepad"}],
+        "passkey": {"digits": "004711", "entered": 2},
+        "windowClosesAt": "1970-01-01T00:01:05Z",
+    }
+    spec = {"adapter": "radio", "device": device}
+    item = {"metadata": {"name": "it", "generation": 1}, "spec": spec, "status": status}
+    assert words in shown("pairing", pairings={"it": Pairing.of(item, 0)})
+
+
+@pytest.mark.parametrize("battery", [9, {"percentage": 9}])
+def test_a_controller_has_its_battery_its_users_and_the_words_of_its_condition(battery):
+    ready = {"type": "Ready", "status": "False", "message": "It has no driver."}
+    status = {"deviceName": ATTACK, "battery": battery, "claims": ["a/b"], "conditions": [ready]}
+    values = {"controllers": {"it": Controller.of({"metadata": {"name": "it"}, "status": status})}}
+    for template in ("controllers", "controller"):
+        assert all(it in shown(template, **values) for it in ("9 %", "a/b", "It has no driver."))
+    assert "Used by a/b" in shown("question", action="unpair", **values)
+
+
+@pytest.mark.parametrize("template", ["controller", "question", "pairing"])
+def test_a_page_says_that_its_object_is_gone(template):
+    assert "All controllers" in shown(template, action="unpair")
+
+
+def test_the_logins_are_never_in_the_namespace_of_the_household():
+    with pytest.raises(ValueError, match="another namespace"):
+        Settings(household="bluetooth-web")
+
+
+@pytest.mark.parametrize("option", ["--radios=04:4A:69:66:92:27", "--allow=all", "--listen=80"])
+def test_a_wrong_option_is_refused(option):
+    with pytest.raises(SystemExit, match="2"):
+        __main__.main([option])
+
+
+def test_an_empty_list_of_radios_is_none_of_them(monkeypatch):
+    monkeypatch.setenv("RADIOS", "")
+    assert __main__.parser().parse_args([]).radios == frozenset()

@@ -372,9 +372,10 @@ def bench(session: nox.Session) -> None:
         ("draplugin", "prepare"),
         ("draplugin", "idle"),
         ("operator", "load"),
+        ("operator", "passes"),
     ):
         run(session, "python", f"packages/{package}/benchmarks/{name}.py", *session.posargs)
-    for name in ("relay", "rumble"):
+    for name in ("relay", "wake", "rumble"):
         command = ("python", f"packages/uinputrelay/benchmarks/bench_{name}.py")
         # CPU time then does not depend on what else the host does.
         run(session, "python", "-m", "harness.vm", "run", "--", *command, LAB_ACCEL="icount")

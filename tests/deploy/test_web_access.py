@@ -13,7 +13,7 @@ from bluetooth_web.server import serve
 from bluetooth_web.settings import Settings
 from draplugin.kube import Api
 
-from harness.cluster.client import DRY_RUN, check_error
+from harness.cluster.client import DRY_RUN
 from harness.scenario import web
 from tools.manifests import DEPLOY
 
@@ -127,7 +127,7 @@ def test_what_the_account_may_do(client, account, actions, method, path, body, e
     allow(client, account, actions)
     query = {"GET": "", "DELETE": "?dryRun=All"}.get(method, DRY_RUN)
     answer = account.call(method, path + query, body, MERGE if method == "PATCH" else None)
-    check_error(answer.error, error)
+    assert error in str(answer.error) if error else answer.error is None, answer.error
 
 
 class Browser:

@@ -159,15 +159,15 @@ class Node:
         broker = LoopbackBroker()
         return cls(name, server, folder / name, broker, await broker.connect())
 
-    def store_bond(self, **more: bytes) -> None:
+    def store_bond(self, pad: Address = PAD, /, **more: bytes) -> None:
         """Store the pad's bond in a Secret, as after an earlier pairing."""
         folder = self.bluetoothd.root / RADIO.colons
-        files = {"info": folder / PAD.colons / "info", "cache": folder / "cache" / PAD.colons}
+        files = {"info": folder / pad.colons / "info", "cache": folder / "cache" / pad.colons}
         content = {**{name: file.read_bytes() for name, file in files.items()}, **more}
         data = {name: base64.b64encode(value) for name, value in content.items()}
         labels = {names.ADAPTER_LABEL: RADIO.dashes, names.NAMESPACE_LABEL: "games"}
         secret = {
-            "metadata": {"name": f"bluetooth-bond-{PAD.dashes}", "labels": labels},
+            "metadata": {"name": f"bluetooth-bond-{pad.dashes}", "labels": labels},
             "type": names.SECRET_TYPE,
             "data": {name: value.decode() for name, value in data.items()},
         }

@@ -1,6 +1,7 @@
 """Validation rules of a capacity's requestPolicy.
 
 Source: k8s.io/kubernetes/pkg/apis/resource/validation at v1.37, `validateRequestPolicy`.
+Fractions are rounded up, because the gate DRAFractionalCapacityRange is off by default.
 """
 
 from __future__ import annotations
@@ -45,8 +46,7 @@ def _check_values(field: Field, values: list[Fraction], default: Fraction, most:
         if value > most:
             at.add(INVALID, "must not be more than the capacity")
 
-    key = Fraction if field.server >= (1, 37) else math.ceil
-    field.check_items(values, _MAX_VALUES, check, key=key, declarative=False)
+    field.check_items(values, _MAX_VALUES, check, key=math.ceil, declarative=False)
     if default not in values or len(values) > _MAX_VALUES:
         field.add(INVALID, "must contain the default")
 
@@ -69,31 +69,20 @@ def _check_range(
     ):
         if is_wrong:
             field.at(name).add(INVALID, message)
-    has_fractions = field.server >= (1, 37) and any(n.denominator > 1 for n in numbers.values())
-    unit = 1000 if has_fractions else 1
-    inexact = [
-        name for name, n in numbers.items() if has_fractions and not _fits(n * unit, -(2**63))
-    ]
-    for name in inexact:
-        field.at(name).add(INVALID, "must be a whole number of thousandths")
-    if "step" in numbers and not inexact:
-        _check_step(field, numbers, most, unit)
+    if "step" in numbers:
+        _check_step(field, numbers, most)
 
 
-def _check_step(field: Field, numbers: dict[str, Fraction], most: Fraction, unit: int) -> None:
+def _check_step(field: Field, numbers: dict[str, Fraction], most: Fraction) -> None:
     if numbers["step"] <= 0:
         field.at("step").add(INVALID, "must be greater than zero")
         return
     if numbers["min"] + numbers["step"] > most:
         field.at("step").add(INVALID, "one step from min must not be more than the capacity")
-    whole = {name: math.ceil(number * unit) for name, number in numbers.items()}
-    outside = [name for name, number in whole.items() if unit == 1 and not _fits(number, 0)]
+    whole = {name: math.ceil(number) for name, number in numbers.items()}
+    outside = [name for name, number in numbers.items() if not 0 <= number < 2**63]
     for name in outside:
         field.at(name).add(INVALID, "must be from 0 to 2^63 - 1")
     for name in () if outside else ("default", "max"):
         if name in whole and (whole[name] - whole["min"]) % whole["step"]:
             field.at("step").add(INVALID, f"{name} must be a whole number of steps from min")
-
-
-def _fits(number: Fraction | int, least: int) -> bool:
-    return number.denominator == 1 and least <= number < 2**63

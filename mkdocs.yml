@@ -4,21 +4,18 @@ site_name: bluetooth.liken.sh
 site_description: Pair a Bluetooth controller with kubectl, and give it to exactly one pod
 site_url: !ENV [MANUAL_URL, ""]
 copyright: MIT License
-# A copy of the pages, which tools/manual.py makes.
-docs_dir: !ENV MANUAL_SOURCE
+# tools/manual.py copies the pages there, beside a copy of this file.
+docs_dir: pages
 theme:
-  name: material
   font: false
   icon: {logo: material/bluetooth}
   features: [navigation.top, navigation.footer, search.suggest, content.code.copy, toc.integrate]
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
-      primary: indigo
       toggle: {icon: material/weather-night, name: Switch to dark mode}
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
-      primary: indigo
       toggle: {icon: material/weather-sunny, name: Switch to light mode}
 extra_css: [docs/manual.css]
 plugins: [search]
@@ -66,6 +63,7 @@ nav:
       - Update programs and manifests: docs/upgrading.md
       - Settings of bluetoothd: docs/settings.md
       - Encrypt the Bluetooth keys: docs/encryption.md
+      - Speed, memory and size: docs/performance.md
       - Metrics and a dashboard: docs/metrics.md
       - What to do about each alert: docs/alerts.md
       - Threat model: docs/threat-model.md
@@ -84,6 +82,7 @@ nav:
       - bluezclient: packages/bluezclient/README.md
       - D-Bus properties in bluezclient: packages/bluezclient/PROPERTIES.md
       - uinputrelay: packages/uinputrelay/README.md
+      - How uinputrelay behaves: packages/uinputrelay/BEHAVIOUR.md
       - draplugin: packages/draplugin/README.md
       - Write a DRA driver: docs/driver.md
       - The example driver: packages/draplugin/examples/fortune-driver/README.md

@@ -199,13 +199,13 @@ def repository(session: nox.Session) -> None:
 @nox.session(venv_backend="none", tags=["units"])
 def docs(session: nox.Session) -> None:
     """Build the manual as a website, and fail if a link is broken. `-- serve` shows it."""
-    source, site = ROOT / ".nox" / "manual", CACHE / "manual"
+    source = ROOT / ".nox" / "manual"
     shutil.rmtree(source, ignore_errors=True)
     run(session, "python", "-m", "tools.manual", source)
-    build = ("build", "--site-dir", str(site))
-    run(session, "mkdocs", *(session.posargs or build), "--strict", MANUAL_SOURCE=str(source))
+    command = session.posargs or ("build", "--strict")
+    run(session, "zensical", *command, f"--config-file={source}/mkdocs.yml")
     if not session.posargs:
-        session.log(f"The first page is {site}/index.html")
+        session.log(f"The first page is {source}/site/index.html")
 
 
 @nox.session(venv_backend="none", tags=["api"])

@@ -1,8 +1,8 @@
-"""Copy the Markdown pages of this repository for MkDocs.
+"""Copy the Markdown pages of this repository for Zensical.
 
 python -m tools.manual FOLDER
 
-MkDocs differs from GitHub in two points, which this program changes in the copy: a link to a folder
+Zensical differs from GitHub in two points, which this program changes in the copy: a link to a folder
 has to name a page, and text in a list item has to be indented by four spaces. Files and folders to
 which the pages link are copied too, so that all links work on the website.
 """
@@ -87,7 +87,9 @@ def write(path: Path, content: bytes) -> None:
 
 
 def main(folder: Path) -> None:
-    """Copy all pages, and everything to which they link."""
+    """Copy the settings to this folder, and all pages with what they link to into `pages`."""
+    write(folder / "mkdocs.yml", (ROOT / "mkdocs.yml").read_bytes())
+    folder /= "pages"
     copy(Path("docs/manual.css"), folder)
     for page in pages():
         for target in linked(page):

@@ -25,7 +25,8 @@ def plugin(kubeconfig: Path, *arguments: str, quiet: bool = True) -> str:
 
 def invite(kubeconfig: Path, name: str, url: str, quiet: bool = True) -> str:
     """Return the link of a new invitation."""
-    return plugin(kubeconfig, "invite", name, f"--url={url}", quiet=quiet).strip()
+    options = (f"--url={url}", *(["--link-only"] if quiet else []))
+    return plugin(kubeconfig, "invite", name, *options, quiet=quiet).strip()
 
 
 @contextmanager

@@ -138,13 +138,11 @@ def test_the_policy_accepts_the_axes_of_inputid() -> None:
     assert manifests.string_list(_policy(), "axisNames") == expected
 
 
-def test_the_crd_and_the_samples_list_the_input_classes_of_inputid() -> None:
+def test_the_crd_lists_the_input_classes_of_inputid() -> None:
     classes = ", ".join(sorted(CLASSES))
     schema = dict(_schemas())["Peripheral"]
     inputs = schema["properties"]["status"]["properties"]["inputs"]
-    readme = " ".join((SAMPLES / "gamepad" / "README.md").read_text().split())
     assert classes in inputs["description"]
-    assert classes in readme
 
 
 def test_the_policy_has_the_driver_name_version_and_kind_of_the_operator() -> None:

@@ -47,7 +47,7 @@ def product(dist: Path, locations: Locations, architectures: Sequence[str]) -> N
 def _manual(folder: Path, locations: Locations) -> None:
     source = folder.with_name("manual-source")
     subprocess.run([sys.executable, "-m", manual.__name__, source], check=True)
-    settings = {"MANUAL_SOURCE": str(source), "MANUAL_URL": locations.manual}
-    command = ["mkdocs", "build", "--quiet", "--strict", f"--site-dir={folder}"]
-    subprocess.run(command, cwd=ROOT, env=os.environ | settings, check=True)
+    environment = os.environ | {"MANUAL_URL": locations.manual}
+    subprocess.run(["zensical", "build", "--strict"], cwd=source, env=environment, check=True)
+    shutil.move(source / "site", folder)
     shutil.rmtree(source)

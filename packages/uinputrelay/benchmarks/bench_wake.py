@@ -31,7 +31,7 @@ def _drain(fd: int) -> None:
 
 
 def _wake(mirror: int) -> tuple[float, float]:
-    """Return the milliseconds from the input node's creation to an event there and in the mirror."""
+    """Return the ms from the input node's creation to an event there, and in the mirror."""
     with _device(PHYS) as source, ExitStack() as stack:
         began, arrived = time.monotonic(), dict[int, float]()
         direct = os.open(source.path, os.O_RDONLY | os.O_NONBLOCK)

@@ -84,6 +84,7 @@ def parser() -> argparse.ArgumentParser:
     invite = add("invite", "Print a link that logs one browser in to the web page", formats=())
     invite.add_argument("name", metavar="NAME", help="whose it is")
     invite.add_argument("--url", default="", help="where a phone reaches the page")
+    invite.add_argument("--link-only", action="store_true", help="print no QR code")
     add("logins", "List who may use the web page", formats=())
     revoke = add("revoke", "End the logins of somebody", formats=())
     revoke.add_argument("name", metavar="NAME", help="the name or the ID of a login")
@@ -241,7 +242,7 @@ def _run_for_logins(options: argparse.Namespace, kubectl: Kubectl, terminal: Ter
     from . import logins
 
     if options.command == "invite":
-        return logins.invite(kubectl, terminal, options.name, options.url)
+        return logins.invite(kubectl, terminal, options.name, options.url, options.link_only)
     if options.command == "revoke":
         return logins.revoke(kubectl, terminal, options.name)
     return logins.list_logins(kubectl, terminal)

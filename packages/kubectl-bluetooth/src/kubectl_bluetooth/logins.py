@@ -50,10 +50,10 @@ def _logins(kubectl: Kubectl) -> list[Login]:
     return [Login.parse(item, datetime.now(UTC)) for item in items]
 
 
-def invite(kubectl: Kubectl, terminal: Terminal, name: str, url: str) -> int:
+def invite(
+    kubectl: Kubectl, terminal: Terminal, name: str, url: str, link_only: bool = False
+) -> int:
     """Print a link and its QR code. Returns the exit status."""
-    import segno
-
     terminal.wait()
     kubectl = _in_own_namespace(kubectl)
     url = (url or _configured_url(kubectl)).rstrip("/")
@@ -72,13 +72,21 @@ def invite(kubectl: Kubectl, terminal: Terminal, name: str, url: str) -> int:
             "stringData": {"invitation": hashlib.sha256(code.encode()).hexdigest()},
         }
     )
-    link, picture = f"{url}/login#{code}", io.StringIO()
-    segno.make_qr(link).terminal(picture, compact=True, border=2)
-    # The blocks are the light squares, whatever the colours of the terminal are.
-    terminal.say(picture.getvalue().rstrip("\n"), "bright_white on black")
+    link = f"{url}/login#{code}"
+    if not link_only:
+        # The blocks are the light squares, whatever the colours of the terminal are.
+        terminal.say(_qr_code(link), "bright_white on black")
     terminal.say(f"This logs one browser of {readable(name)} in, within ten minutes:")
     print(link)
     return OK
+
+
+def _qr_code(link: str) -> str:
+    import segno
+
+    picture = io.StringIO()
+    segno.make_qr(link).terminal(picture, compact=True, border=2)
+    return picture.getvalue().rstrip("\n")
 
 
 def _configured_url(kubectl: Kubectl) -> str:

@@ -202,7 +202,7 @@ async def test_it_says_what_does_not_answer_and_recovers(system, phone, api, log
         await phone.press("Cancel")
         await system.gone(PAIRINGREQUESTS, request["metadata"]["name"], system.namespace)
 
-        system.bluez.add_adapter(Address("04:4A:69:66:92:28"))
+        system.bluez.add_adapter(Address("04:4A:69:66:92:28"), 1)
         await phone.page.locator("a#pair").click()
         await phone.screen("radios", "Where will you use it?")
         system.turn_on().outcomes = ["AuthenticationRejected"] * 9

@@ -45,6 +45,7 @@ def _read(lines: list[Line], word_bits: int | None) -> list[Device]:
                 return module.read(lines)  # type: ignore[no-any-return]
     for line in lines:
         if _UDEVADM.match(line.text):
-            raise line.error(f"udevadm's output is not read; the bitmaps are in {_FORMATS}")
+            problem = f"this is udevadm's output; the bitmaps are in {_FORMATS} and libinput record"
+            raise DumpError(f"line {line.number}: {problem}")
     first = lines[0].text[:60] if lines else ""
     raise DumpError(f"neither {_FORMATS} nor libinput record: {first!r}")

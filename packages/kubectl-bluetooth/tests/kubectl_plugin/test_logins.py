@@ -1,0 +1,47 @@
+"""`invite`, `logins` and `revoke`."""
+
+import hashlib
+
+import pytest
+import segno
+from kubectl_bluetooth import logins, problem
+
+from .conftest import RecordedKubectl, refused
+
+
+def cluster(answers):
+    return RecordedKubectl(answers, options=["--namespace=bluetooth-web"])
+
+
+def test_the_qr_code_has_the_link_and_the_cluster_only_its_hash(terminal, capsys):
+    kubectl = cluster({"get configmap": {"data": {"URL": "https://pads.home/"}}, "create": {}})
+    assert logins.invite(kubectl, terminal, "Anna", "") == problem.OK
+    link, shown = capsys.readouterr()
+    page, code = link.strip().split("#")
+    assert page == "https://pads.home/login"
+    assert code not in kubectl.calls[-1]
+    assert hashlib.sha256(code.encode()).hexdigest() in kubectl.calls[-1]
+    lines = shown.splitlines()[:-1]
+    dark = [[int(it not in light) for it in line[2:-2]] for line in lines for light in ("▀█", "▄█")]
+    expected = [list(row) for row in segno.make_qr(link.strip()).matrix]
+    assert dark[2 : 2 + len(expected)] == expected
+
+
+@pytest.mark.parametrize("url", ["", "pads.home", "https://pads.home/a/path"])
+def test_nobody_is_invited_without_the_address_of_the_page(url, terminal):
+    with pytest.raises(problem.Problem, match="--url"):
+        logins.invite(cluster({"get configmap": refused("NotFound")}), terminal, "Anna", url)
+
+
+def test_an_old_invitation_is_listed_as_expired_and_an_unknown_name_revokes_nothing(
+    terminal, capsys
+):
+    annotations = {"bluetooth.liken.sh/name": "Anna"}
+    metadata = {"name": "login-a", "creationTimestamp": "2020-01-01T00:00:00Z"}
+    kubectl = cluster(
+        {"get secrets": {"items": [{"metadata": {**metadata, "annotations": annotations}}]}}
+    )
+    logins.list_logins(kubectl, terminal)
+    assert "login-a  Anna  expired" in capsys.readouterr().out
+    with pytest.raises(problem.Problem, match="Logins: Anna"):
+        logins.revoke(kubectl, terminal, "Ann")

@@ -282,7 +282,8 @@ def explain(error: KubectlError) -> str:
     if "the server doesn't have a resource type" in str(error):
         return f'{error}\nThe operator is not installed. "kubectl bluetooth doctor" says more.'
     if error.reason == "Forbidden":
-        return f"{error}\nAn admin can allow it; deploy/samples/access allows pairing and reading."
+        sample = "deploy/samples/access allows reading and pairing, and no other change"
+        return f"{error}\nA cluster admin can allow it; {sample}."
     return str(error)
 
 

@@ -18,9 +18,8 @@ def build(package: Path, folder: Path, architectures: Iterable[str]) -> None:
     for architecture in architectures:
         subprocess.run([*command, "--wheel", source], env=_environment(architecture), check=True)
         for wheel in folder.glob("*-linux_*.whl"):
-            # PyPI refuses the tag linux_x86_64. glibc 2.17 is the oldest with a tag for arm64.
-            tag = f"--plat=manylinux_2_17_{MACHINES[architecture]}"
-            subprocess.run(["auditwheel", "repair", tag, "-w", folder, wheel], check=True)
+            # PyPI refuses the tag linux_x86_64. --plat accepts only this machine's architecture.
+            subprocess.run(["auditwheel", "repair", "-w", folder, wheel], check=True)
             wheel.unlink()
 
 

@@ -1,0 +1,43 @@
+"""What a tag releases, apart from the images: the shard `release` installs those."""
+
+import hashlib
+import subprocess
+import sys
+import tarfile
+
+import pytest
+import yaml
+
+from tools import release
+from tools.publishing.locations import Locations
+from tools.publishing.package import package
+
+pytestmark = pytest.mark.timeout(600)
+LOCATIONS = Locations("https://example.org/o/r", "localhost:5000", "https://example.org/manual")
+
+
+def packaged(name, folder, *architectures):
+    package(f"{name}-{release.versions()[name]}", folder, LOCATIONS, architectures)
+
+
+@pytest.mark.long("arm64")
+def test_the_relay_gets_a_wheel_that_pypi_accepts_for_each_architecture(tmp_path):
+    packaged("uinputrelay", tmp_path, "amd64", "arm64")
+    names = [wheel.name for wheel in tmp_path.glob("wheels/*.whl")]
+    assert len(names) == 2
+    for machine in ("x86_64", "aarch64"):
+        assert any(f"manylinux_2_17_{machine}" in name for name in names)
+
+
+@pytest.mark.long("installs")
+def test_the_archive_for_krew_has_its_checksum_and_runs_without_other_packages(tmp_path):
+    packaged("kubectl-bluetooth", tmp_path, "amd64")
+    (platform,) = yaml.safe_load((tmp_path / "files/bluetooth.yaml").read_text())["spec"][
+        "platforms"
+    ]
+    archive = tmp_path / "files" / platform["uri"].rpartition("/")[2]
+    assert hashlib.sha256(archive.read_bytes()).hexdigest() == platform["sha256"]
+    with tarfile.open(archive) as content:
+        content.extractall(tmp_path, filter="data")
+    command = [sys.executable, "-IS", tmp_path / platform["bin"], "version"]
+    assert release.versions()["kubectl-bluetooth"] in subprocess.check_output(command, text=True)

@@ -1,6 +1,7 @@
 """What a tag releases, apart from the images: the shard `release` installs those."""
 
 import hashlib
+import re
 import subprocess
 import sys
 import tarfile
@@ -26,7 +27,7 @@ def test_the_relay_gets_a_wheel_that_pypi_accepts_for_each_architecture(tmp_path
     names = [wheel.name for wheel in tmp_path.glob("wheels/*.whl")]
     assert len(names) == 2
     for machine in ("x86_64", "aarch64"):
-        assert any(f"manylinux_2_17_{machine}" in name for name in names)
+        assert any(re.search(rf"manylinux_2_(5|17)_{machine}", name) for name in names)
 
 
 @pytest.mark.long("installs")

@@ -16,6 +16,7 @@ import json
 import os
 import sys
 import tempfile
+from collections import Counter
 from collections.abc import AsyncIterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
@@ -40,6 +41,7 @@ from harness.scenario.system import NAMESPACE, account_token, install
 
 NODE, RADIO = "desk", Address("04:4A:69:66:92:27")
 DISCOVERY = 20.0  # seconds in which the fake bluetoothd finds the advertisers
+IDLE = 60.0  # seconds, which is the period of its passes
 SETTLE = 5.0  # seconds in which the operator handles what has changed
 # The files of the service account are not at their usual path, which belongs to the host.
 OPERATOR = """
@@ -174,6 +176,24 @@ async def open_window(api: Api, bluez: FakeBluez, pid: int) -> None:
     bluez.crash()
 
 
+async def report_wakeups(pid: int) -> None:
+    """Print how often each kind of thread wakes up while nothing happens."""
+
+    def switches() -> Counter[str]:
+        found: Counter[str] = Counter()
+        for task in Path(f"/proc/{pid}/task").iterdir():
+            fields = dict(line.split(":", 1) for line in (task / "status").read_text().splitlines())
+            name = "main" if task.name == str(pid) else fields["Name"].strip()
+            found[name] += int(fields["voluntary_ctxt_switches"])
+        return found
+
+    before = switches()
+    await asyncio.sleep(IDLE)
+    new = switches() - before
+    parts = ", ".join(f"{name} {count / IDLE:.1f}" for name, count in new.most_common())
+    print(f"idle: {new.total() / IDLE:.1f} wake-ups a second ({parts})")
+
+
 async def measure(plane: ControlPlane, folder: Path, bus: str) -> None:
     """Run the operator with the load, and print its memory after each step."""
     async with AsyncExitStack() as stack:
@@ -193,6 +213,7 @@ async def measure(plane: ControlPlane, folder: Path, bus: str) -> None:
         await kubelet.registered(names.DRIVER, timeout=60)
         report("started", pid)
         await wait_for_controllers(api, pid)
+        await report_wakeups(pid)
         await open_window(api, bluez, pid)
 
 

@@ -404,8 +404,9 @@ spec:
     messageExpression: '''the driver has no taint '' + variables.keys[0] + ''; its
       keys are bluetooth.liken.sh/ with '' + ''disconnected, no-input-node or node-moved'''
   variables:
-  - expression: 'request.resource.resource == ''deviceclasses'' ? object.spec : request.resource.resource
-      == ''resourceclaims'' ? object.spec.?devices.orValue({}) : object.spec.spec.?devices.orValue({})'
+  - expression: 'request.resource.resource == ''deviceclasses'' ? dyn(object.spec)
+      : request.resource.resource == ''resourceclaims'' ? dyn(object.spec).?devices.orValue({})
+      : dyn(object.spec).spec.?devices.orValue({})'
     name: spec
   - expression: 'variables.spec.?requests.orValue([]).map(r, has(r.exactly) ? [r.exactly]
       : r.?firstAvailable.orValue([])).flatten()'

@@ -23,9 +23,9 @@ spec:
     # What has the selectors and the configuration: a class, or the devices of a claim or template.
     - name: spec
       expression: >-
-        request.resource.resource == 'deviceclasses' ? object.spec :
-        request.resource.resource == 'resourceclaims' ? object.spec.?devices.orValue({}) :
-        object.spec.spec.?devices.orValue({})
+        request.resource.resource == 'deviceclasses' ? dyn(object.spec) :
+        request.resource.resource == 'resourceclaims' ? dyn(object.spec).?devices.orValue({}) :
+        dyn(object.spec).spec.?devices.orValue({})
     - name: requests
       expression: >-
         variables.spec.?requests.orValue([]).map(r, has(r.exactly) ? [r.exactly] :

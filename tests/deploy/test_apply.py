@@ -70,7 +70,7 @@ def test_an_overlay_can_replace_all_images(deployed: ControlPlane, tmp_path: Pat
 
 def test_the_policies_compile_without_warnings(deployed: ControlPlane) -> None:
     policies = deployed.kubectl.get("validatingadmissionpolicies")["items"]
-    assert len(policies) == 3
+    assert len(policies) == 4
     for policy in policies:
         deployed.kubectl(
             "wait",

@@ -39,7 +39,7 @@ def kubectl(monkeypatch: pytest.MonkeyPatch) -> Iterator[Kubectl]:
 
 
 def install(kubectl: Kubectl) -> None:
-    for command in commands("### With kubectl", "The last file"):
+    for command in commands("### With kubectl", "`deviceclass.yaml` has"):
         kubectl(*command)
 
 

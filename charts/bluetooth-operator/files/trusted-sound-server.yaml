@@ -7,6 +7,8 @@ spec:
   template:
     spec:
       containers:
+        # kustomize puts the containers of a patch first, and kubectl logs shows the first one.
+        - name: operator
         - name: media-bus
           env:
             - name: TRUSTED_SOUND_SERVER

@@ -71,7 +71,10 @@ CASES: dict[str, tuple[Object, str | None]] = {
     "another kind": ({"kind": "Parameters"}, KIND),
     "a kind that is null": ({"kind": None}, KIND),
     "no class": ({"inputs": []}, INPUTS),
-    "a class without its list": ({"inputs": "joystick"}, "inputs must be a list; write inputs: [joystick]"),
+    "a class without its list": (
+        {"inputs": "joystick"},
+        "inputs must be a list; write inputs: [joystick]",
+    ),
     "classes as an object": ({"inputs": {"joystick": True}}, INPUTS),
     "classes that are null": ({"inputs": None}, INPUTS),
     "an unknown class": ({"inputs": ["joystick", "gamepad"]}, UNKNOWN_CLASS),

@@ -209,4 +209,17 @@ async def test_it_says_what_does_not_answer_and_recovers(system, phone, api, log
         await phone.press(RADIO.dashes)
         await phone.sees("Which one is yours?")
         await phone.press("Gamepad")
-        await phone.screen("failed", "Nothing was paired")
+        await phone.screen("rejected", "failed: AuthenticationRejected")
+        await phone.press("Cancel")
+
+        # As the page makes it, but with the shortest window.
+        labels = request["metadata"]["labels"]
+        metadata = {"name": "short", "namespace": system.namespace, "labels": labels}
+        spec = {"adapter": RADIO.dashes, "windowSeconds": 15}
+        short = {**request, "metadata": metadata, "spec": spec}
+        await phone.sees("Your controllers")
+        await system.api.create(PAIRINGREQUESTS, short)
+        await phone.page.goto(f"{url}/pair/short")
+        await phone.screen("expired", "Nothing was paired")
+        await phone.press("Try again")
+        await phone.sees("The radio listens for")

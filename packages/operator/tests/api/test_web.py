@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
+from bluetooth_web.cluster import OWN
 from bluetooth_web.server import serve
 from bluetooth_web.settings import Settings
 from bluezclient import Address
@@ -213,8 +214,7 @@ async def test_it_says_what_does_not_answer_and_recovers(system, phone, api, log
         await phone.press("Cancel")
 
         # As the page makes it, but with the shortest window.
-        labels = request["metadata"]["labels"]
-        metadata = {"name": "short", "namespace": system.namespace, "labels": labels}
+        metadata = {"name": "short", "namespace": system.namespace, "labels": {OWN: ""}}
         spec = {"adapter": RADIO.dashes, "windowSeconds": 15}
         short = {**request, "metadata": metadata, "spec": spec}
         await phone.sees("Your controllers")

@@ -58,7 +58,7 @@ def read_documents(name: str) -> Iterator[Document]:
 
 
 def standard_input() -> IO[bytes]:
-    """Return standard input as bytes, also if it is closed or was replaced with text."""
+    """Return standard input as bytes, even if it is closed or was replaced with text."""
     if hasattr(sys.stdin, "buffer"):
         return sys.stdin.buffer
     return io.BytesIO(sys.stdin.read().encode() if sys.stdin else b"")

@@ -56,6 +56,12 @@ class Kubectl:
         given = [text for text in self._options if text.startswith(option)]
         return given[-1].removeprefix(option) if given else ""
 
+    @property
+    def place(self) -> list[str]:
+        """The options that select the cluster, for a command that is printed. None is a secret."""
+        names = ("--context=", "--kubeconfig=", "--cluster=")
+        return [text for text in self._options if text.startswith(names)]
+
     def without_namespace(self) -> Kubectl:
         """Return kubectl for calls that name their own namespace."""
         return Kubectl(*(text for text in self._options if not text.startswith("--namespace=")))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import secrets
+import shlex
 import signal
 import time
 from collections.abc import Callable, Iterator
@@ -83,7 +84,9 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     claims.print_yaml(kubectl, terminal, manifest)
     namespace = f" -n {kubectl.namespace}" if kubectl.namespace else ""
     terminal.say(f"\n{paired.label} is paired. To create the claim, run:")
-    terminal.say(f"kubectl bluetooth claim {paired.address}{namespace} | kubectl apply -f -")
+    place = "".join(f" {shlex.quote(option)}" for option in kubectl.place)
+    printing = f"kubectl bluetooth claim {paired.address}{namespace}{place}"
+    terminal.say(f"{printing} | kubectl apply{place} -f -")
     return OK
 
 
@@ -188,7 +191,7 @@ class _Pairing:
         waited = time.monotonic() - self._started_at
         is_over = self._opened_at and time.monotonic() > self._opened_at + self._seconds + _OVERDUE
         is_busy = bool(request.digits) or request.reason == "Pairing"
-        # bluetoothd gives a pairing that has begun a minute of its own.
+        # A pairing that has begun can outlast the window, for example while a passkey is typed.
         is_over = is_over and (not is_busy or waited > self._seconds + 60)
         self._patience.check(request.is_answered and not is_over)
         is_late = request.is_answered and self._opened_at is None and waited > self._seconds

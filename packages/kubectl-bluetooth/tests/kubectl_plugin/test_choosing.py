@@ -145,3 +145,12 @@ def test_pair_ends_when_the_operator_does_not_answer(last, monkeypatch, terminal
 def test_unpair_ends_when_the_operator_does_not_answer(monkeypatch, terminal):
     with pytest.raises(problem.Problem, match="unpairs the device when it runs again"):
         unpair(silent_after(monkeypatch, READY), terminal, PAD, force=True)
+
+
+def test_the_next_step_is_for_the_same_cluster_and_has_no_token(terminal, capsys):
+    events = [Event("MODIFIED", REQUESTS["Paired Paired"])]
+    kubectl = RecordedKubectl(ANSWERS, events, ["--context=home", "--token=secret"])
+    pair(kubectl, terminal, Options(adapter=RADIO))
+    assert capsys.readouterr().err.splitlines()[-1] == (
+        f"kubectl bluetooth claim {PAD} --context=home | kubectl apply --context=home -f -"
+    )

@@ -423,7 +423,7 @@ class Machine:
             *("-drive", f"file={rootfs.image},format=raw,if=virtio,readonly=on,cache=unsafe"),
             *("-device", "virtio-rng-pci", "-device", "virtio-serial-pci"),
             *("-chardev", f"socket,id=agent,path={self._work}/agent,server=on,wait=off"),
-            *("-device", "virtserialport,chardev=agent,name=lab.agent"),
+            *("-device", "virtserialport,chardev=agent,nr=1,name=lab.agent"),
             *("-netdev", "user,id=net", "-device", "virtio-net-pci,netdev=net,romfile="),
         ]
         for disk in self.options.disks:

@@ -30,9 +30,11 @@ import sys
 import termios
 import threading
 import time
+from pathlib import Path
 from typing import Any, BinaryIO
 
-PORT = "/dev/virtio-ports/lab.agent"
+# The only port, as the kernel names it. udev's link to it can be missing on a busy host.
+PORT = "vport*p1"
 PORT_SECONDS = 60.0
 ALIVE_SECONDS = 3.0
 # A child process that left the session may keep a pipe open. The agent waits this long for its end.
@@ -42,10 +44,12 @@ DRAIN_SECONDS = 5.0
 class Port:
     """The connection to the host. Any thread can send messages."""
 
-    def __init__(self, path: str) -> None:
-        # On a busy host the port and its udev link may appear late.
+    def __init__(self) -> None:
+        # The driver adds a port when QEMU has announced it, which is after modprobe has returned.
         end = time.monotonic() + PORT_SECONDS
-        while not os.path.exists(path) and time.monotonic() < end:  # noqa: PTH110
+        while not (path := next(Path("/dev").glob(PORT), None)):
+            if time.monotonic() > end:
+                sys.exit(f"lab: the kernel has no /dev/{PORT}")
             time.sleep(0.05)
         self._fd = os.open(path, os.O_RDWR)
         self._lock = threading.Lock()
@@ -195,7 +199,7 @@ def send_alive(port: Port) -> None:
 
 
 def main() -> None:
-    port = Port(PORT)
+    port = Port()
     port.send(
         event="ready",
         kernel=platform.release(),

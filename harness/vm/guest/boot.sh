@@ -34,8 +34,7 @@ for online in /sys/devices/system/cpu/cpu[1-9]*/online; do
 done
 /usr/lib/systemd/systemd-udevd --daemon
 # Only the subsystems that tests need. A full coldplug takes half a minute under TCG.
-udevadm trigger --action=add --subsystem-match=virtio-ports --subsystem-match=misc \
-    --subsystem-match=input --subsystem-match=net
+udevadm trigger --action=add --subsystem-match=misc --subsystem-match=input --subsystem-match=net
 udevadm settle --timeout=30
 
 # The addresses of QEMU's user network are fixed, so no DHCP client is needed.
@@ -48,11 +47,6 @@ if [ -n "$card" ]; then
     echo "nameserver 10.0.2.3" > /etc/resolv.conf
 fi
 
-# On a busy host the port of the agent appears only after udev has settled.
-for _ in $(seq 300); do
-    [ -e /dev/virtio-ports/lab.agent ] && break
-    sleep 0.1
-done
 python3 /lab/agent.py &
 wait $!
 echo "lab: the agent exited with status $?"

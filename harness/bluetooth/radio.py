@@ -90,6 +90,26 @@ class Bus(_Service):
         self.daemon.wait_until(lambda: listens(self._socket), "connection")
 
 
+class Trace(_Service):
+    """btmon, which writes the traffic of all radios to NAME.log."""
+
+    def __init__(self, logs: Path, name: str = "btmon") -> None:
+        self.daemon = Daemon(name, ["stdbuf", "-oL", "btmon", "--time", "--color=never"], logs)
+
+    def start(self) -> None:
+        """Start btmon and wait until it listens."""
+        # The kernel drops packets for a full socket, and btmon falls seconds behind when it writes
+        # to the host. It keeps the size that its socket gets at the start.
+        size = Path("/proc/sys/net/core/rmem_default")
+        usual, known = size.read_text(), len(self.daemon.output())
+        size.write_text(str(64 << 20))
+        try:
+            self.daemon.launch()
+            self.daemon.wait_until(lambda: "= Note:" in self.daemon.output()[known:], "first note")
+        finally:
+            size.write_text(usual)
+
+
 class VirtualRadios(_Service):
     """BlueZ's btvirt: virtual radios for the kernel, and a socket for emulated controllers.
 
@@ -103,18 +123,18 @@ class VirtualRadios(_Service):
         # -s: the sockets for controllers; -lN: N radios for the kernel.
         kernel_radios = [f"-l{count}"] if count else []
         self.daemon = Daemon("btvirt", ["btvirt", "-s", *kernel_radios], logs)
-        self._monitor = Daemon("btmon", ["stdbuf", "-oL", "btmon", "-t"], logs)
+        self._monitor = Trace(logs)
 
     def stop(self) -> None:
         """Remove the radios."""
-        if self._monitor.running:
+        if self._monitor.daemon.running:
             self._monitor.stop()
         super().stop()
 
     def start(self) -> None:
         """Start btvirt and wait for its socket and until the kernel has initialised the radios."""
-        if os.environ.get("LAB_BTMON") and not self._monitor.running:
-            self._monitor.launch()
+        if os.environ.get("LAB_BTMON") and not self._monitor.daemon.running:
+            self._monitor.start()
         for attempt in range(_SETUP_ATTEMPTS):
             for old in PEER_SOCKET.parent.glob("bt-server-*"):
                 old.unlink()

@@ -9,10 +9,9 @@ import pytest
 
 from harness.bluetooth.bluez import Bluetoothctl
 from harness.bluetooth.controllers import Remote
-from harness.bluetooth.radio import Bluetoothd
+from harness.bluetooth.radio import Bluetoothd, Trace
 from harness.containers.sandbox import IMAGE
 from harness.scenario.waiting import until
-from harness.vm.daemon import Daemon
 
 pytestmark = pytest.mark.lab
 
@@ -20,25 +19,21 @@ pytestmark = pytest.mark.lab
 async def test_a_connection_has_about_10_ms_until_the_device_asks_for_another_interval(
     logs: Path, system_bus: object, remote: Remote
 ) -> None:
-    monitor = Daemon("trace", ["stdbuf", "-oL", "btmon", "--color=never"], logs)
+    monitor = Trace(logs, "trace")
     daemon = Bluetoothd(logs, (IMAGE / "etc/bluetooth/defaults/main.conf").read_text())
     daemon.forget()
 
     async def commands() -> list[tuple[str, str, str]]:
-        trace = (logs / "trace.log").read_text(errors="replace")
+        trace = monitor.daemon.output()
         sent = r"^< HCI Command: LE (?:Ext\w* )?(Cr|Connection Up).*\n(?: .*\n)*?"
         interval = r" +M.. connection interval: (\S+) msec.*\n"
         return re.findall(f"{sent}{interval}{interval}", trace, re.MULTILINE)
 
-    monitor.launch()
-    try:
-        with daemon:
-            async with Bluetoothctl() as bluetoothctl:
-                await remote.advertise()
-                await bluetoothctl.pair(remote.address)
-                await remote.wait_usable()
-                await remote.ask_for_interval(30, 50)
-                found = await until("two commands", commands, lambda c: len(c) > 1, logs=logs)
-    finally:
-        monitor.stop()
+    with monitor, daemon:
+        async with Bluetoothctl() as bluetoothctl:
+            await remote.advertise()
+            await bluetoothctl.pair(remote.address)
+            await remote.wait_usable()
+            await remote.ask_for_interval(30, 50)
+            found = await until("two commands", commands, lambda c: len(c) > 1, logs=logs)
     assert (found[0], found[-1]) == (("Cr", "8.75", "11.25"), ("Connection Up", "30.00", "50.00"))

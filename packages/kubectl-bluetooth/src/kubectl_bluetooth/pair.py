@@ -44,7 +44,8 @@ _FINAL = ("DeviceNotOwned", "InvalidSpec")
 # The operator's advice for those who write requests themselves. This command has its own.
 _ANOTHER_REQUEST = re.compile(r"(?:, and c|\. C)reate another PairingRequest\.$")
 # Seconds after the end of the window in which an operator ends the request.
-_OVERDUE = 5.0
+# The pairing of an approved device can outlast the window, for example while a passkey is typed.
+_OVERDUE, _OVERDUE_WITH_DEVICE = 5.0, 60.0
 
 
 @dataclass(frozen=True)
@@ -189,10 +190,8 @@ class _Pairing:
     def _check_window(self, request: Request) -> None:
         """Raise Problem if the window does not open. The reason was printed already."""
         waited = time.monotonic() - self._started_at
-        is_over = self._opened_at and time.monotonic() > self._opened_at + self._seconds + _OVERDUE
-        is_busy = bool(request.digits) or request.reason == "Pairing"
-        # A pairing that has begun can outlast the window, for example while a passkey is typed.
-        is_over = is_over and (not is_busy or waited > self._seconds + 60)
+        longest = self._seconds + (_OVERDUE_WITH_DEVICE if request.device else _OVERDUE)
+        is_over = self._opened_at is not None and time.monotonic() > self._opened_at + longest
         self._patience.check(request.is_answered and not is_over)
         is_late = request.is_answered and self._opened_at is None and waited > self._seconds
         if is_late or request.reason == "AdapterUnknown":

@@ -194,6 +194,12 @@ def find(kubectl: Kubectl, text: str) -> Peripheral:
     raise Problem(f"No paired device has the {what} {text}. Paired devices: {listed}.")
 
 
+def is_part_of_name(text: str, peripheral: Peripheral) -> bool:
+    """Whether a text has found this device only as a part of its name."""
+    wanted, label = _folded(text), _folded(peripheral.label)
+    return wanted != label and wanted in label and not is_address(wanted)
+
+
 def matching(peripherals: Sequence[Peripheral], text: str) -> list[Peripheral]:
     """Return the devices with this name or, if there is none, with it in their name."""
     wanted = _folded(text)

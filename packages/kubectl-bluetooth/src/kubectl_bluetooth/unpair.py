@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from .kubectl import Kubectl
 from .objects import PERIPHERALS, Peripheral
 from .patience import Patience
-from .peripherals import find, users
+from .peripherals import find, is_part_of_name, users
 from .problem import OK, UNFINISHED
 from .terminal import Terminal
 
@@ -18,6 +18,13 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
     """Unpair a device and wait for the end. Returns the exit status."""
     terminal.wait()
     peripheral = find(kubectl, device)
+    # Once Pad is unpaired, the same command finds Pad 2. So --force does not answer this question.
+    if is_part_of_name(device, peripheral) and not terminal.confirm(
+        f"Unpair {peripheral.label} ({peripheral.address})?",
+        f"To unpair {peripheral.label}, give its whole name or {peripheral.address}.",
+    ):
+        terminal.say("Nothing was changed.")
+        return UNFINISHED
     pods = users(kubectl, [peripheral])
     if peripheral.claims:
         used_by = ", ".join(pods.get(claim, f"claim {claim}") for claim in peripheral.claims)
@@ -33,7 +40,7 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
 def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
     """Delete the Peripheral, and print each step until it is gone."""
     is_deleted = False
-    patience = Patience(terminal, "It unpairs the device when it runs again. ")
+    patience = Patience(terminal, "Nothing was changed. ")
     terminal.wait()
     for event in kubectl.watch(PERIPHERALS, known.name, tick=TICK):
         patience.check(known.ready.reason == "Unpairing")
@@ -45,6 +52,7 @@ def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
             # The watch has begun, so it reports the end however soon it comes.
             kubectl.delete(PERIPHERALS, known.name)
             is_deleted = True
+            patience = Patience(terminal, "It unpairs the device when it runs again. ")
         current = Peripheral.parse(event.object)
         for step in steps(known, current):
             terminal.say(step)

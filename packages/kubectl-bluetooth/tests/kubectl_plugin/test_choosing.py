@@ -109,16 +109,16 @@ def test_version_is_also_a_command(capsys):
     assert __main__.__version__ in capsys.readouterr().out
 
 
-def silent_after(monkeypatch, first):
+def silent_after(monkeypatch, first, after_50_seconds=None):
     """Each look at the watch takes a second."""
     now = [1.0]
     monkeypatch.setattr("time.monotonic", lambda: now[0])
 
     def events():
-        yield Event("ADDED", first)
+        yield first and Event("ADDED", first)
         for now[0] in itertools.count(2.0):
             assert now[0] < 200
-            yield None
+            yield after_50_seconds if now[0] > 50 else None
 
     return RecordedKubectl({**ANSWERS, "delete": "", "get resourceclaims": {"items": []}}, events())
 
@@ -145,6 +145,26 @@ def test_pair_ends_when_the_operator_does_not_answer(last, monkeypatch, terminal
 def test_unpair_ends_when_the_operator_does_not_answer(monkeypatch, terminal):
     with pytest.raises(problem.Problem, match="unpairs the device when it runs again"):
         unpair(silent_after(monkeypatch, READY), terminal, PAD, force=True)
+
+
+def test_pair_waits_for_an_approved_device_after_the_window(monkeypatch, terminal, capsys):
+    ended = Event("MODIFIED", REQUESTS["Paired Paired"])
+    kubectl = silent_after(monkeypatch, {**OPEN, "spec": {"device": PAD}}, ended)
+    assert pair(kubectl, terminal, Options(adapter=RADIO, seconds=15)) == problem.OK
+    assert "does not answer" not in capsys.readouterr().err
+
+
+def test_unpair_promises_nothing_before_it_has_deleted(monkeypatch, terminal):
+    with pytest.raises(problem.Problem, match="Nothing was changed"):
+        unpair(silent_after(monkeypatch, None), terminal, PAD, force=True)
+
+
+@pytest.mark.parametrize("force", [False, True])
+def test_a_script_cannot_unpair_by_a_part_of_a_name(force, terminal):
+    kubectl = cluster("Pad 2")
+    with pytest.raises(problem.Problem, match="To unpair Pad 2, give its whole name"):
+        unpair(kubectl, terminal, "Pad", force)
+    assert not [call for call in kubectl.calls if call.startswith("delete")]
 
 
 def test_the_next_step_is_for_the_same_cluster_and_has_no_token(terminal, capsys):

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from demo import keys
 from harness.cluster.controlplane import ControlPlane
-from harness.scenario.web import invite, web_page
+from harness.scenario.web import plugin, web_page
 from harness.vm import guest_pytest, qemu
 
 _END_SECONDS = 120.0
@@ -41,7 +41,8 @@ def stay_up(demo: Demo) -> None:
     print(f"export KUBECONFIG={demo.cluster.kubeconfig} PATH={path}:$PATH")
     with web_page(demo.cluster) as url:
         print(f"\nThe page for the household is at {url}. This is an invitation:\n", flush=True)
-        print(invite(demo.cluster.kubeconfig, "you", url, quiet=False))
+        invitation = ("invite", "you", f"--url={url}")
+        print(plugin(demo.cluster.kubeconfig, *invitation, binaries=demo.cluster.binaries))
         key = _pass_keys(demo)
     if key == keys.TESTS:
         _remove_product(demo)

@@ -13,20 +13,17 @@ from pathlib import Path
 from harness.cluster.controlplane import ControlPlane
 
 
-def plugin(kubeconfig: Path, *arguments: str, quiet: bool = True) -> str:
-    """Run `kubectl bluetooth`, and return its output."""
+def plugin(kubeconfig: Path, *arguments: str, binaries: Path | None = None) -> str:
+    """Run `kubectl bluetooth`, and return its output. `binaries` is the folder with kubectl."""
     command = [sys.executable, "-m", "kubectl_bluetooth", *arguments, f"--kubeconfig={kubeconfig}"]
-    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-    errors = subprocess.DEVNULL if quiet else None
-    return subprocess.check_output(
-        command, stderr=errors, text=True, env=os.environ | {"PATH": path}
-    )
+    path = f"{binaries or Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+    return subprocess.check_output(command, text=True, env=os.environ | {"PATH": path})
 
 
-def invite(kubeconfig: Path, name: str, url: str, quiet: bool = True) -> str:
+def invite(kubeconfig: Path, name: str, url: str, binaries: Path | None = None) -> str:
     """Return the link of a new invitation."""
-    options = (f"--url={url}", *(["--link-only"] if quiet else []))
-    return plugin(kubeconfig, "invite", name, *options, quiet=quiet).strip()
+    options = (f"--url={url}", "--link-only")
+    return plugin(kubeconfig, "invite", name, *options, binaries=binaries).strip()
 
 
 @contextmanager

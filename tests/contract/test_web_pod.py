@@ -66,7 +66,9 @@ async def test_a_household_pairs_renames_and_unpairs(url, node, stage, the_gamep
                         return found
             pytest.fail(f"the stream has ended before {pattern}")
 
-        link = await asyncio.to_thread(web.invite, node.kubeconfig, "Anna", url)
+        link = await asyncio.to_thread(
+            web.invite, node.kubeconfig, "Anna", url, node.folders.binaries
+        )
         await post("/session", code=link.partition("#")[2])
         for device in (
             the_gamepad,

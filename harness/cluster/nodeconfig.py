@@ -6,6 +6,7 @@ import json
 from collections.abc import Mapping
 from pathlib import Path
 
+from harness.cluster.components import KUBERNETES_SERVICE
 from harness.cluster.images import PAUSE
 
 ADDRESS = "10.0.2.15"
@@ -37,7 +38,8 @@ version = 3
 
 def cni() -> str:
     """Return a CNI configuration with one bridge, without masquerading and its packet filter."""
-    ipam = {"type": "host-local", "ranges": [[{"subnet": PODS}]]}
+    routes = [{"dst": f"{KUBERNETES_SERVICE}/32"}]
+    ipam = {"type": "host-local", "ranges": [[{"subnet": PODS}]], "routes": routes}
     bridge = {"type": "bridge", "bridge": "cni0", "isGateway": True, "ipMasq": False, "ipam": ipam}
     return json.dumps({"cniVersion": "1.0.0", "name": "pods", "plugins": [bridge]})
 

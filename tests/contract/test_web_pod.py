@@ -47,6 +47,7 @@ def url(node, adapter, tmp_path):
     node.kubectl("apply", "--server-side", "-k", str(tmp_path), timeout=120)
     node.kubectl("rollout", "status", "deployment", *OWN, "--timeout=300s", timeout=310)
     yield f"http://{node.kubectl('get', 'pods', *OWN, '-o=jsonpath={.items[0].status.podIP}')}:8080"
+    print(node.kubectl("logs", "deployment/bluetooth-web", *OWN))
     node.kubectl("delete", "-k", str(tmp_path), timeout=120)
 
 

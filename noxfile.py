@@ -373,6 +373,7 @@ def bench(session: nox.Session) -> None:
         ("draplugin", "idle"),
         ("operator", "load"),
         ("operator", "passes"),
+        ("operator", "prepare"),
     ):
         run(session, "python", f"packages/{package}/benchmarks/{name}.py", *session.posargs)
     for name in ("relay", "wake", "rumble"):

@@ -83,7 +83,8 @@ def test_the_page_lists_every_parameter_with_its_values() -> None:
     }
     assert set().union(*values) == {f.metadata.get("json", f.name) for f in fields(Parameters)}
     assert (values["discovery",], values["feedback",]) == (DISCOVERY, FEEDBACK)
-    assert values["inputs",] - {"[joystick]"} == set(inputid.CLASSES)
+    explained = (ROOT / "packages/inputid/README.md").read_text().partition("## The classes")[2]
+    assert set(re.findall(r"^\| `(\w+)`", explained, re.MULTILINE)) == set(inputid.CLASSES)
     assert {"fuzz", "flat"} <= values["axes",]
     assert {Parameters().api_version, Parameters().kind} <= values["apiVersion", "kind"]
 

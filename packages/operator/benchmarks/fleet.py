@@ -66,9 +66,18 @@ class Cost:
     traffic: float
 
 
+@dataclass(frozen=True)
+class Node:
+    """The operator's process, and the fakes that it talks to."""
+
+    pid: int
+    bluez: FakeBluez
+    kubelet: FakeKubelet
+
+
 @asynccontextmanager
-async def node(plane: ControlPlane, api: Api, port: int) -> AsyncIterator[tuple[int, FakeBluez]]:
-    """Run the operator with its fakes; yield its PID and its bluetoothd."""
+async def node(plane: ControlPlane, api: Api, port: int = 0) -> AsyncIterator[Node]:
+    """Run the operator with its fakes. `port` is that of a proxy for the API server."""
     async with AsyncExitStack() as stack:
         enter = stack.enter_async_context
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="op-")))
@@ -81,8 +90,8 @@ async def node(plane: ControlPlane, api: Api, port: int) -> AsyncIterator[tuple[
         relay, ready = Daemon(memory.Relay(), str(folder / "relay.sock")), asyncio.Event()
         stack.callback(asyncio.create_task(relay.serve(ready)).cancel)
         await ready.wait()
-        await enter(FakeKubelet(folder / "kubelet"))
-        yield await enter(memory.operator(plane, folder, bus, port)), bluez
+        kubelet = await enter(FakeKubelet(folder / "kubelet"))
+        yield Node(await enter(memory.operator(plane, folder, bus, port)), bluez, kubelet)
 
 
 def cpu_seconds(pid: int) -> float:
@@ -97,8 +106,9 @@ async def measure(plane: ControlPlane, api: Api, is_leader: bool) -> Cost:
     server = await asyncio.start_server(proxy.serve, urlsplit(plane.server).hostname)
     async with (
         nullcontext() if is_leader else load.another_leader(api),
-        node(plane, api, server.sockets[0].getsockname()[1]) as (pid, bluez),
+        node(plane, api, server.sockets[0].getsockname()[1]) as running,
     ):
+        pid, bluez = running.pid, running.bluez
         await asyncio.sleep(SETTLE)
         path, before = next(path for path in bluez.objects if "dev_" in path), cpu_seconds(pid)
         for change in (bluez.disconnect_device, bluez.connect_device) * (CHANGES // 2):

@@ -152,9 +152,11 @@ def udev_context() -> pyudev.Context:
 def _event_nodes(inputs: Path) -> dict[str, str]:
     """Map the link target of each evdev node to its name."""
     names: dict[str, str] = {}
-    for path in inputs.glob("event*"):
-        with suppress(FileNotFoundError):  # it was removed during the scan
-            names[str(path.readlink())] = path.name
+    # Without pathlib, which needs several times as long as the system calls.
+    for name in os.listdir(inputs) if inputs.is_dir() else ():  # noqa: PTH208
+        if name.startswith("event"):
+            with suppress(FileNotFoundError):  # it was removed during the scan
+                names[os.readlink(f"{inputs}/{name}")] = name  # noqa: PTH115
     return names
 
 

@@ -10,6 +10,7 @@ Order of evdev minors (drivers/input/evdev.c, input_get_new_minor): 64..95, then
 
 from __future__ import annotations
 
+import os
 from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -55,8 +56,10 @@ Step = CreateMirror | CreatePlaceholder | CreateTemporary | DestroyPlaceholder
 
 def used_minors(numbers: Path = _NUMBERS) -> frozenset[int]:
     """Return the minor numbers that input devices use, including mouse* and js* nodes."""
-    names = (path.name for path in numbers.glob(f"{INPUT_MAJOR}:*"))
-    return frozenset(int(name.partition(":")[2]) for name in names)
+    # A waking controller waits for this, and pathlib would take a fifth of that time.
+    names = os.listdir(numbers) if numbers.is_dir() else ()  # noqa: PTH208
+    devices = (name.partition(":") for name in names)
+    return frozenset(int(minor) for major, _, minor in devices if int(major) == INPUT_MAJOR)
 
 
 def reserved_minors(mirror_id: MirrorId, reserved: Iterable[ReservedNumber]) -> tuple[int, ...]:

@@ -31,6 +31,7 @@ from harness.scenario import load
 from harness.scenario.system import NAMESPACE, account_token, install
 
 CONTROLLERS, CHANGES = 4, 8
+TMPFS = "/dev/shm"  # as the folders for keys and CDI files are on a node
 SETTLE, IDLE, MONTH = 15.0, 300.0, 30 * 86400  # seconds
 # The number of other nodes, and whether the operator is the leader.
 FLEETS = ((0, False), (0, True), (100, False), (100, True), (625, True), (1250, True))
@@ -80,7 +81,7 @@ async def node(plane: ControlPlane, api: Api, port: int = 0) -> AsyncIterator[No
     """Run the operator with its fakes. `port` is that of a proxy for the API server."""
     async with AsyncExitStack() as stack:
         enter = stack.enter_async_context
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="op-")))
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="op-", dir=TMPFS)))
         bus = stack.enter_context(private_bus())
         token = await account_token(api, plane.kubeconfig, memory.NODE)
         memory.write_account(folder / "account", plane.kubeconfig, token)

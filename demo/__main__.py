@@ -132,7 +132,7 @@ def _add_node(cluster: ControlPlane, steps: StepPrinter) -> None:
 
 
 def _finish(cluster: ControlPlane, steps: StepPrinter) -> None:
-    for command in ("get pods --all-namespaces", f"logs player --namespace={NAMESPACE}"):
+    for command in (f"{verb} --namespace={NAMESPACE}" for verb in ("get pods", "logs player")):
         steps.step(f"kubectl {command}")
         steps.note(cluster.kubectl(*command.split()))
     print(

@@ -41,7 +41,7 @@ def stay_up(demo: Demo) -> None:
     print(f"export KUBECONFIG={demo.cluster.kubeconfig} PATH={path}:$PATH")
     with web_page(demo.cluster) as url:
         print(f"\nThe page for the household is at {url}. This is an invitation:\n", flush=True)
-        invitation = ("invite", "you", f"--url={url}")
+        invitation = ("invite", "Guest", f"--url={url}")
         print(plugin(demo.cluster.kubeconfig, *invitation, binaries=demo.cluster.binaries))
         key = _pass_keys(demo)
     if key == keys.TESTS:

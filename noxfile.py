@@ -381,6 +381,7 @@ def bench(session: nox.Session) -> None:
         # CPU time then does not depend on what else the host does.
         run(session, "python", "-m", "harness.vm", "run", "--", *command, LAB_ACCEL="icount")
     run(session, "python", "packages/operator/benchmarks/memory.py")
+    run(session, "pytest", "-qs", "--lab=require", "tests/contract/test_memory.py")
     run(session, "python", "packages/operator/benchmarks/fleet.py")
     run(session, "python", "-m", "tools.images", "--sizes")
     run(session, "python", "-m", "tools.images.probes")

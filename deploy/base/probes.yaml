@@ -3,6 +3,7 @@
 # Each probe starts runc, which costs more than the idle programs do, so probes are rare. The kubelet also runs a
 # readiness probe when its container has started (UpdatePodStatus in pkg/kubelet/prober/prober_manager.go), and
 # `healthy within` then waits, so the long period does not delay a pod. A startup probe would only add its own period.
+# Only a kubelet that is younger than the period first waits a random part of it (run in worker.go).
 # The operator completes a pass at least once a minute, and the relay every 10 s. A node that was suspended
 # continues with old files, so only a second failure in a row restarts a container.
 apiVersion: apps/v1

@@ -190,7 +190,8 @@ spec:
                 inputs:
                   type: array
                   description: >-
-                    The input classes of the device, such as joystick or keyboard. They are udev's
+                    The input classes of the device: accelerometer, joystick, key, keyboard, mouse,
+                    pointingstick, switch, tablet, tablet_pad, touchpad, touchscreen. They are udev's
                     ID_INPUT_* properties, and the parameter "inputs" of a claim accepts the same
                     names. Not set until the device has connected once.
                   maxItems: 32

@@ -804,10 +804,11 @@ spec:
                 maxLength: 248
                 type: string
               inputs:
-                description: The input classes of the device, such as joystick or
-                  keyboard. They are udev's ID_INPUT_* properties, and the parameter
-                  "inputs" of a claim accepts the same names. Not set until the device
-                  has connected once.
+                description: 'The input classes of the device: accelerometer, joystick,
+                  key, keyboard, mouse, pointingstick, switch, tablet, tablet_pad,
+                  touchpad, touchscreen. They are udev''s ID_INPUT_* properties, and
+                  the parameter "inputs" of a claim accepts the same names. Not set
+                  until the device has connected once.'
                 items:
                   maxLength: 32
                   type: string

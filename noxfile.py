@@ -155,7 +155,8 @@ def any_tests(session: nox.Session) -> None:
 @nox.parametrize("package", [nox.param(name, id=name) for name in PACKAGES])
 def tests(session: nox.Session, package: str) -> None:
     """Run the unit tests of one package, installed alone from its wheel."""
-    session.install(*group("test"), *wheels(session, package, *PACKAGES[package]))
+    peers = group("kubectl") if package == "draplugin" else ()
+    session.install(*group("test"), *peers, *wheels(session, package, *PACKAGES[package]))
     ignored = [f"--ignore=packages/{package}/tests/{name}" for name in ("api", "cluster", "lab")]
     session.run("pytest", "-m", UNIT, f"packages/{package}/tests", *ignored, *session.posargs)
 
@@ -167,7 +168,7 @@ def tests_oldest(session: nox.Session) -> None:
     home = "packages/draplugin"
     oldest = ("--resolution", "lowest-direct", "--all-extras")
     session.install(*oldest, "-r", f"{home}/pyproject.toml")
-    session.install(*group("test"))
+    session.install(*group("test"), *group("kubectl"))
     session.install("--no-deps", *wheels(session, "draplugin"))
     names = ", ".join(f"{name!r}" for name in ("grpcio", "protobuf", "aiohttp", "kubernetes"))
     session.run(

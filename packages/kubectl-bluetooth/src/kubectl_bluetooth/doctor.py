@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
+from functools import partial
 from typing import Literal
 
 from . import go_operator
@@ -62,10 +63,12 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
     terminal.wait()
     # Not one of CHECKS: without a connection all of them would report the same error.
     findings = list(kubernetes(kubectl.run("version", "--output=json")))
+    pods = _operators(kubectl)
+    served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
     with ThreadPoolExecutor() as pool:
-        for found in pool.map(lambda check: _run(kubectl, check), CHECKS):
+        for found in pool.map(lambda check: _run(kubectl, check), _checks(served)):
             findings += found
-        for found in pool.map(lambda pod: _on_node(kubectl, pod), _operators(kubectl)):
+        for found in pool.map(lambda pod: _on_node(kubectl, pod), pods or ()):
             findings += found
     if output:
         terminal.ready()
@@ -85,14 +88,14 @@ def _run(kubectl: Kubectl, check: Check) -> list[Finding]:
     return list(check.decide(answer))
 
 
-def _operators(kubectl: Kubectl) -> list[Object]:
-    """Return the running pods of the operator; none if the user may not list them."""
+def _operators(kubectl: Kubectl) -> list[Object] | None:
+    """Return the running pods of the operator, or None if the user may not list them."""
     selector = "--selector=app.kubernetes.io/name=bluetooth-operator"
     running = "--field-selector=status.phase=Running"
     try:
         return _items(kubectl.run("get", "pods", "--all-namespaces", selector, running, _JSON))
     except KubectlError:
-        return []
+        return None
 
 
 # Status 3 means that there is a problem. kubectl would report it as an error.
@@ -274,27 +277,27 @@ def device_classes(answer: str) -> Iterator[Finding]:
         yield Finding("problem", "There is no DeviceClass for paired devices.", INSTALL_CLASS)
 
 
-def adapters(answer: str) -> Iterator[Finding]:
-    """Check the radios."""
+def adapters(answer: str, served: Collection[str] | None = None) -> Iterator[Finding]:
+    """Check the radios. `served` are the nodes on which an operator runs, if they are known."""
     items = _items(answer)
     if not items:
         text = "There is no radio. The events of the nodes say why:"
         yield Finding("problem", text, f"kubectl describe nodes --selector={GROUP}/radio=true")
     for item in items:
-        yield from _conditions("adapter", item)
+        yield from _conditions("adapter", item, served)
 
 
-def peripherals(answer: str) -> Iterator[Finding]:
-    """Check the paired devices."""
+def peripherals(answer: str, served: Collection[str] | None = None) -> Iterator[Finding]:
+    """Check the paired devices. `served` is as for `adapters`."""
     for item in _items(answer):
-        yield from _conditions("peripheral", item)
+        yield from _conditions("peripheral", item, served)
 
 
 # The conditions that should be True. An Adapter has others only while there is a problem.
 _GOOD = ("Ready", "Connected", "Bonded", "BondStored", "InputReady")
 
 
-def _conditions(kind: str, item: Object) -> Iterator[Finding]:
+def _conditions(kind: str, item: Object, served: Collection[str] | None) -> Iterator[Finding]:
     """Report Ready if it is not True, and the conditions that only exist if there is a problem."""
     name = item["metadata"]["name"]
     if go_operator.has_its_finalizer(item) or go_operator.owners(item):
@@ -310,23 +313,33 @@ def _conditions(kind: str, item: Object) -> Iterator[Finding]:
     for found in wrong:
         text = f"{kind} {name}: {readable(found['message'])}"
         yield Finding("problem", text, f"kubectl describe {kind} {name}")
+    node = item.get("status", {}).get("node")
     if not Condition.of(item, "Ready").status:
         text = f"{kind} {name}: No operator has reported its state."
         yield Finding("problem", text, f"kubectl describe {kind} {name}")
+    elif not wrong and node and served is not None and node not in served:
+        # A status stays as it is when its operator stops.
+        yield Finding("not visible here", f"{kind} {name}: No operator runs on its node {node}.")
     elif not wrong:
         yield Finding("ok", f"{kind} {name} is ready.")
 
 
 _JSON = "--output=json"
 _RADIO = f"--selector=app.kubernetes.io/part-of={GROUP}"
-CHECKS = (
-    Check("Feature gates", device_taints, ("--raw=/metrics",)),
-    Check("Kinds", kinds, (f"--raw=/apis/{GROUP}/v1alpha1",)),
-    Check("DaemonSets", daemonsets, ("daemonsets", "--all-namespaces", _RADIO, _JSON)),
-    Check("The Go operator", predecessor, (*go_operator.DAEMONSETS, _JSON)),
-    Check("Container runtimes", runtimes, ("nodes", f"--selector={GROUP}/radio=true", _JSON)),
-    Check("Admission policies", policies, ("validatingadmissionpolicybindings", _JSON)),
-    Check("DeviceClasses", device_classes, (CLASSES, _JSON)),
-    Check("Adapters", adapters, (ADAPTERS, _JSON)),
-    Check("Peripherals", peripherals, (PERIPHERALS, _JSON)),
-)
+
+
+def _checks(served: Collection[str] | None) -> tuple[Check, ...]:
+    return (
+        Check("Feature gates", device_taints, ("--raw=/metrics",)),
+        Check("Kinds", kinds, (f"--raw=/apis/{GROUP}/v1alpha1",)),
+        Check("DaemonSets", daemonsets, ("daemonsets", "--all-namespaces", _RADIO, _JSON)),
+        Check("The Go operator", predecessor, (*go_operator.DAEMONSETS, _JSON)),
+        Check("Container runtimes", runtimes, ("nodes", f"--selector={GROUP}/radio=true", _JSON)),
+        Check("Admission policies", policies, ("validatingadmissionpolicybindings", _JSON)),
+        Check("DeviceClasses", device_classes, (CLASSES, _JSON)),
+        Check("Adapters", partial(adapters, served=served), (ADAPTERS, _JSON)),
+        Check("Peripherals", partial(peripherals, served=served), (PERIPHERALS, _JSON)),
+    )
+
+
+CHECKS = _checks(None)

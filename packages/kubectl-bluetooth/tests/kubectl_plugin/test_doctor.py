@@ -170,6 +170,33 @@ def test_the_checks_of_a_node_run_in_its_pod(
     assert "The feature gate." not in printed
 
 
+@pytest.mark.parametrize("kind", ["Adapter", "Peripheral"])
+@pytest.mark.parametrize(
+    ("pods", "status"),
+    [
+        ({"items": [POD]}, "ok"),
+        ({"items": [{**POD, "spec": {"nodeName": "attic"}}]}, "not visible here"),
+        ({"items": []}, "not visible here"),
+        (refused("Forbidden"), "ok"),
+    ],
+    ids=["on its node", "on another node", "nowhere", "unknown"],
+)
+def test_a_status_is_not_believed_when_no_operator_keeps_it_current(
+    kind, pods, status, terminal, capsys
+):
+    ready = {"type": "Ready", "status": "True", "reason": "Ready", "message": ""}
+    item = {"metadata": {"name": "it"}, "status": {"node": "desk", "conditions": [ready]}}
+    answers = {
+        "version": versions("1.37"),
+        "get": refused("Forbidden"),
+        "exec": refused("Forbidden"),
+        "get pods": pods,
+        f"get {kind.lower()}s.bluetooth.liken.sh": {"items": [item]},
+    }
+    doctor.doctor(RecordedKubectl(answers), terminal, "")
+    assert f"{status}: {kind.lower()} it" in capsys.readouterr().out
+
+
 def test_a_problem_changes_the_exit_status(terminal: Terminal) -> None:
     cluster = RecordedKubectl({"version": versions("1.37"), "get": refused("NotFound")})
     assert doctor.doctor(cluster, terminal, "json") == problem.UNFINISHED

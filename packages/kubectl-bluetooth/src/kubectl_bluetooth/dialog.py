@@ -49,10 +49,11 @@ def question(request: Request) -> Question:
     return _BY_REASON.get(request.reason, Question.NOTHING)
 
 
-def news(known: Request, request: Request, interactive: bool) -> Iterator[str]:
+def news(known: Request, request: Request, interactive: bool, pattern: str = "") -> Iterator[str]:
     """Yield the lines to print after a change of the request.
 
-    An interactive terminal shows the devices and the question itself.
+    An interactive terminal shows the devices and the question itself. With a `pattern`, nobody has
+    to approve a device.
     """
     if not interactive:
         heard = {device.address for device in known.seen}
@@ -60,7 +61,11 @@ def news(known: Request, request: Request, interactive: bool) -> Iterator[str]:
             if device.address not in heard:
                 yield " ".join(filter(None, ("Found", device.address, device.kind, device.name)))
     asked = question(request)
-    if request.message != known.message and not (interactive and asked is not Question.NOTHING):
+    if request.message == known.message or (interactive and asked is not Question.NOTHING):
+        return
+    if pattern and asked is Question.DEVICE:
+        yield f"Looking for a device whose name matches {pattern}."
+    else:
         yield _with_name(request, known) if interactive else request.message
 
 

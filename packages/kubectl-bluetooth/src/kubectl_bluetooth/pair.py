@@ -199,7 +199,7 @@ class _Pairing:
 
     def _report(self, known: Request, request: Request) -> None:
         """Print what has changed, and note when."""
-        for line in news(known, request, self._terminal.interactive):
+        for line in news(known, request, self._terminal.interactive, self._dialog.pattern):
             self._terminal.say(_ANOTHER_REQUEST.sub(".", line))
         now = time.monotonic()
         if request.phase == OPEN and self._opened_at is None:

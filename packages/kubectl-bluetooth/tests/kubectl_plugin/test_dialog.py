@@ -92,6 +92,12 @@ def test_a_terminal_shows_the_devices_and_questions_itself() -> None:
     ]
 
 
+def test_nobody_is_told_to_approve_a_device_that_a_pattern_approves():
+    heard = replace(HEARD, message="Approve a device: set spec.device to one of the addresses.")
+    *_, last = news(OPEN, heard, interactive=False, pattern="Pad*")
+    assert last == "Looking for a device whose name matches Pad*."
+
+
 def test_names_cannot_control_the_terminal() -> None:
     recorded = objects("PairingRequest")["Open WindowOpen"]
     seen = [{"address": PAD.address, "name": "Pad\x1b[2J\u202e"}]

@@ -6,7 +6,7 @@ import asyncio
 import os
 import signal
 from collections.abc import AsyncIterator
-from contextlib import suppress
+from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 
 import pytest
@@ -18,14 +18,22 @@ from harness.containers.sandbox import IMAGE
 DAEMON = "trap 'kill $!; sleep 0.2; echo ended; exit' TERM; sleep 600 >/dev/null & echo $$; wait"
 
 
+@asynccontextmanager
+async def running(folder: Path) -> AsyncIterator[asyncio.subprocess.Process]:
+    command = (IMAGE / "bin/restartable", folder, "sh", "-c", DAEMON)
+    process = await asyncio.create_subprocess_exec(*command, stdout=-1, start_new_session=True)
+    try:
+        yield process
+    finally:
+        with suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+        await process.communicate()
+
+
 @pytest.fixture
 async def script(tmp_path: Path) -> AsyncIterator[asyncio.subprocess.Process]:
-    command = (IMAGE / "bin/restartable", tmp_path, "sh", "-c", DAEMON)
-    process = await asyncio.create_subprocess_exec(*command, stdout=-1, start_new_session=True)
-    yield process
-    with suppress(ProcessLookupError):
-        os.killpg(process.pid, signal.SIGKILL)
-    await process.communicate()
+    async with running(tmp_path) as process:
+        yield process
 
 
 async def test_the_daemon_has_ended_when_stop_returns_and_starts_after_the_release(
@@ -54,6 +62,21 @@ async def test_sigterm_ends_the_daemon_first(script, tmp_path: Path, is_stopped:
     script.terminate()
     assert (await script.communicate())[0] == b"ended\n"
     assert script.returncode == 0
+
+
+async def test_a_sigterm_right_after_the_start_is_not_lost(tmp_path_factory):
+    """Many at once, so that the signal meets processes that were forked and have not run yet."""
+
+    async def end_at_once():
+        async with running(tmp_path_factory.mktemp("bonds")) as process:
+            await process.stdout.readline()
+            process.terminate()
+            return await process.wait()
+
+    async def in_turn():
+        return {await end_at_once() for _ in range(12)}
+
+    assert await asyncio.gather(*(in_turn() for _ in range(16))) == [{0}] * 16
 
 
 async def test_the_bluetoothd_of_a_host_is_not_stopped(tmp_path: Path) -> None:

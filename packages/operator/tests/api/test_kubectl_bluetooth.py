@@ -14,7 +14,7 @@ from bluetooth_operator.kinds.resources import PERIPHERALS
 
 from harness.cluster.kubectl import Kubectl
 
-from .conftest import PAD, System
+from .conftest import NODE, PAD, RADIO, System
 from .test_operator import DEVICE
 
 pytestmark = pytest.mark.api
@@ -84,10 +84,10 @@ async def test_a_controller_from_its_pairing_to_its_end(
 
 
 async def test_doctor_reads_every_answer_of_a_real_cluster(system: System, plugin: Plugin) -> None:
-    """The operator of this test is no pod, so only its DaemonSets are missing."""
+    """The operator of this test is no pod, so doctor misses its DaemonSets and its pod."""
     system.start()
     await system.ready()
     findings = json.loads(await plugin("doctor", "--output=json", status=3))["findings"]
     wrong = {item["text"] for item in findings if item["status"] != "ok"}
     missing = {f"There is no DaemonSet {name}." for name in ("bluetooth-operator", "uinputrelay")}
-    assert wrong == missing
+    assert wrong == {*missing, f"adapter {RADIO.dashes}: No operator runs on its node {NODE}."}

@@ -60,7 +60,8 @@ def news(known: Request, request: Request, interactive: bool, pattern: str = "")
         for device in request.seen:
             if device.address not in heard:
                 yield " ".join(filter(None, ("Found", device.address, device.kind, device.name)))
-    asked = question(request)
+    # The devices stay listed when the search fails, but the message is then no question.
+    asked = Question.NOTHING if request.reason == "DiscoveryFailed" else question(request)
     if request.message == known.message or (interactive and asked is not Question.NOTHING):
         return
     if pattern and asked is Question.DEVICE:

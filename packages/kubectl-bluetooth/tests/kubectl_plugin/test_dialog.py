@@ -98,6 +98,13 @@ def test_nobody_is_told_to_approve_a_device_that_a_pattern_approves():
     assert last == "Looking for a device whose name matches Pad*."
 
 
+@pytest.mark.parametrize("pattern", ["", "Pad*"])
+@pytest.mark.parametrize("interactive", [False, True])
+def test_a_radio_that_stops_searching_is_reported_although_devices_were_heard(interactive, pattern):
+    failed = replace(HEARD, reason="DiscoveryFailed", message="The radio cannot search.")
+    assert list(news(HEARD, failed, interactive, pattern)) == ["The radio cannot search."]
+
+
 def test_names_cannot_control_the_terminal() -> None:
     recorded = objects("PairingRequest")["Open WindowOpen"]
     seen = [{"address": PAD.address, "name": "Pad\x1b[2J\u202e"}]

@@ -379,8 +379,10 @@ def bench(session: nox.Session) -> None:
         run(session, "python", f"packages/{package}/benchmarks/{name}.py", *session.posargs)
     for name in ("relay", "wake", "rumble"):
         command = ("python", f"packages/uinputrelay/benchmarks/bench_{name}.py")
-        # CPU time then does not depend on what else the host does.
-        run(session, "python", "-m", "harness.vm", "run", "--", *command, LAB_ACCEL="icount")
+        # With icount the guest's CPU time does not depend on the host, but the elapsed time does:
+        # bench_relay.py can need more than the 10 minutes after which a program is otherwise ended.
+        lab = ("python", "-m", "harness.vm", "run", "--timeout=3600")
+        run(session, *lab, "--", *command, LAB_ACCEL="icount")
     run(session, "python", "packages/operator/benchmarks/memory.py")
     run(session, "pytest", "-qs", "--lab=require", "tests/contract/test_memory.py")
     run(session, "python", "packages/operator/benchmarks/fleet.py")

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 from draplugin import ClaimRef, Device, SlicePublisher, Taint
+from draplugin.conformance.harness import eventually
 from draplugin.driver.claims import from_object
 from draplugin.kube import DEVICECLASSES, NODES, RESOURCECLAIMS, RESOURCESLICES, Api, Reflector
 from draplugin.testing.apiserver import LocalApiServer
@@ -61,7 +62,12 @@ async def test_slices_are_published_and_returned_as_v1(old: tuple[str, Path]) ->
     ):
         publication = await publisher.publish([device])
         (read,) = await api.list(RESOURCESLICES)
-        (watched,) = publisher.slices.values()
+
+        # publish() returns when the server has the slice; the watch can bring it later.
+        async def from_the_watch():
+            return list(publisher.slices.values())
+
+        (watched,) = await eventually(from_the_watch, "the watch did not bring the slice")
 
     assert publication.dropped_fields == frozenset()
     (stored,) = read["spec"]["devices"]

@@ -26,13 +26,15 @@ spec:
         request.resource.resource == 'deviceclasses' ? dyn(object.spec) :
         request.resource.resource == 'resourceclaims' ? dyn(object.spec).?devices.orValue({}) :
         dyn(object.spec).spec.?devices.orValue({})
+    # A list for each request. Kubernetes 1.34 refuses flatten() in a new policy, so lists of texts are joined and split.
     - name: requests
       expression: >-
         variables.spec.?requests.orValue([]).map(r, has(r.exactly) ? [r.exactly] :
-        r.?firstAvailable.orValue([])).flatten()
+        r.?firstAvailable.orValue([]))
     - name: selectors
       expression: >-
-        (variables.requests + [variables.spec]).map(r, r.?selectors.orValue([])).flatten().map(s, s.cel.expression)
+        (variables.requests + [[variables.spec]]).map(l, l.map(r, r.?selectors.orValue([])
+        .map(s, string(s.cel.expression)).join('\x00')).join('\x00')).join('\x00').split('\x00')
     - name: own
       expression: variables.selectors.filter(e, e.contains('bluetooth.liken.sh')).join(' ')
     - name: addresses
@@ -43,11 +45,13 @@ spec:
     - name: drivers
       expression: >-
         (variables.spec.?config.orValue([]).map(c, c.?opaque.?driver.orValue('')) +
-        variables.selectors.map(e, e.findAll('["\'][^"\']*["\']')).flatten().map(t, t.substring(1, size(t) - 1)))
+        variables.selectors.map(e, e.findAll('["\'][^"\']*["\']').map(t, t.substring(1, size(t) - 1)).join('\x00'))
+        .join('\x00').split('\x00'))
         .filter(d, d != 'bluetooth.liken.sh' && d.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}([._-][a-z]{1,4})?$'))
     - name: keys
       expression: >-
-        variables.requests.map(r, r.?tolerations.orValue([])).flatten().map(t, t.?key.orValue(''))
+        variables.requests.map(l, l.map(r, r.?tolerations.orValue([]).map(t, string(t.?key.orValue('')))
+        .join(' ')).join(' ')).join(' ').split(' ')
         .filter(k, k.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}[a-z._-]*/|^disconnected$') &&
         !k.matches('^bluetooth[.]liken[.]sh/(disconnected|no-input-node|node-moved)$'))
   validations:

@@ -1,7 +1,7 @@
 """Get Kubernetes from conda-forge and etcd from Debian, without installing either.
 
 That takes seconds where compiling takes minutes. conda-forge has an older release than the tests need,
-so only the demo uses it.
+so only the demo and the tests of the oldest supported release use it.
 """
 
 from __future__ import annotations

@@ -78,7 +78,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--without-device-taints", action="store_true", help="switch their gate off")
 
 
-def _binaries(config: pytest.Config) -> Path:
+def binaries(config: pytest.Config) -> Path:
+    """Return the folder with the Kubernetes of this test run; see `--kubernetes`."""
     release = config.getoption("kubernetes")
     return older.binaries(release) if release else build.binaries()
 
@@ -87,7 +88,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     """Get Kubernetes before the first test, whose timeout is too short for compiling it."""
     needed = any(item.get_closest_marker(name) for item in session.items for name in _TIMEOUTS)
     if needed and not IN_GUEST and not session.config.getoption("collectonly"):
-        _binaries(session.config)
+        binaries(session.config)
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -113,7 +114,7 @@ def shared_control_plane(config: pytest.Config) -> ControlPlane:
 
     if _RUNNING not in config.stash:
         gates = _WITHOUT_TAINTS if config.getoption("without_device_taints") else {}
-        config.stash[_RUNNING] = controlplane.start(binaries=_binaries(config), feature_gates=gates)
+        config.stash[_RUNNING] = controlplane.start(binaries=binaries(config), feature_gates=gates)
         config.add_cleanup(config.stash[_RUNNING].stop)
     return config.stash[_RUNNING]
 
@@ -186,7 +187,7 @@ def kubectl(api: Path, pytestconfig: pytest.Config) -> Kubectl:
     """kubectl with admin rights, on the host or in the guest."""
     if IN_GUEST:
         return Kubectl(Folders.from_environment().binaries / "kubectl", api)
-    return Kubectl(_binaries(pytestconfig) / "kubectl", api)
+    return Kubectl(binaries(pytestconfig) / "kubectl", api)
 
 
 @pytest.fixture

@@ -21,6 +21,14 @@ def devices(expression="true", key=f"{DRIVER}/disconnected", driver=DRIVER):
     return {"devices": {"requests": [{"name": "r", "exactly": exactly}], "config": config}}
 
 
+def last_choice(spec):
+    """The same, but the request is the second alternative of a second request."""
+    plain, [request] = {"deviceClassName": "c"}, spec["devices"]["requests"]
+    choices = [{"name": "a", **plain}, {"name": "b", **request["exactly"]}]
+    requests = [{"name": "q", "exactly": plain}, {"name": "r", "firstAvailable": choices}]
+    return {"devices": {"requests": requests}}
+
+
 @pytest.mark.parametrize("kind", ["ResourceClaim", "ResourceClaimTemplate"])
 @pytest.mark.parametrize(
     ("spec", "advice"),
@@ -35,6 +43,10 @@ def devices(expression="true", key=f"{DRIVER}/disconnected", driver=DRIVER):
         (devices('device.driver == "bluetooth.linken.sh"'), DRIVER),
         (devices(driver="bluetooth.liken.io"), DRIVER),
         (devices(key=f"{DRIVER}/disconected"), "disconnected"),
+        (last_choice(devices(f"{HAS}.connected")), None),
+        (last_choice(devices(f'{HAS}.address ==\n"a0:ab:51:33:b7:12"')), "A0:AB:51:33:B7:12"),
+        (last_choice(devices('device.driver == "bluetooth.linken.sh"')), DRIVER),
+        (last_choice(devices(key=f"{DRIVER}/disconected")), "disconnected"),
     ],
 )
 def test_a_misspelling_gets_a_warning_with_the_right_spelling(client, deployed, kind, spec, advice):

@@ -409,10 +409,10 @@ spec:
       : dyn(object.spec).spec.?devices.orValue({})'
     name: spec
   - expression: 'variables.spec.?requests.orValue([]).map(r, has(r.exactly) ? [r.exactly]
-      : r.?firstAvailable.orValue([])).flatten()'
+      : r.?firstAvailable.orValue([]))'
     name: requests
-  - expression: (variables.requests + [variables.spec]).map(r, r.?selectors.orValue([])).flatten().map(s,
-      s.cel.expression)
+  - expression: (variables.requests + [[variables.spec]]).map(l, l.map(r, r.?selectors.orValue([])
+      .map(s, string(s.cel.expression)).join('\x00')).join('\x00')).join('\x00').split('\x00')
     name: selectors
   - expression: variables.selectors.filter(e, e.contains('bluetooth.liken.sh')).join('
       ')
@@ -422,12 +422,14 @@ spec:
       .filter(a, a != a.upperAscii().replace(''-'', '':''))'
     name: addresses
   - expression: (variables.spec.?config.orValue([]).map(c, c.?opaque.?driver.orValue(''))
-      + variables.selectors.map(e, e.findAll('["\'][^"\']*["\']')).flatten().map(t,
-      t.substring(1, size(t) - 1))) .filter(d, d != 'bluetooth.liken.sh' && d.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}([._-][a-z]{1,4})?$'))
+      + variables.selectors.map(e, e.findAll('["\'][^"\']*["\']').map(t, t.substring(1,
+      size(t) - 1)).join('\x00')) .join('\x00').split('\x00')) .filter(d, d != 'bluetooth.liken.sh'
+      && d.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}([._-][a-z]{1,4})?$'))
     name: drivers
-  - expression: variables.requests.map(r, r.?tolerations.orValue([])).flatten().map(t,
-      t.?key.orValue('')) .filter(k, k.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}[a-z._-]*/|^disconnected$')
-      && !k.matches('^bluetooth[.]liken[.]sh/(disconnected|no-input-node|node-moved)$'))
+  - expression: variables.requests.map(l, l.map(r, r.?tolerations.orValue([]).map(t,
+      string(t.?key.orValue(''))) .join(' ')).join(' ')).join(' ').split(' ') .filter(k,
+      k.matches('(?i)^b[a-z]{5,10}[._-]?li[a-z]{2,5}[a-z._-]*/|^disconnected$') &&
+      !k.matches('^bluetooth[.]liken[.]sh/(disconnected|no-input-node|node-moved)$'))
     name: keys
 ---
 apiVersion: admissionregistration.k8s.io/v1

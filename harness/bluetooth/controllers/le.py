@@ -26,9 +26,17 @@ from bumble.gatt import (
     Descriptor,
     Service,
 )
-from bumble.hci import Address, HCI_Error, OwnAddressType
+from bumble.hci import (
+    HCI_SUCCESS,
+    HCI_UNKNOWN_CONNECTION_IDENTIFIER_ERROR,
+    Address,
+    HCI_Disconnection_Complete_Event,
+    HCI_Error,
+    HCI_LE_Read_Remote_Features_Command,
+    OwnAddressType,
+)
 
-from harness.bluetooth.controllers.peer import Peer, RefusedError
+from harness.bluetooth.controllers.peer import LINK_TIMEOUT, Peer, RefusedError
 
 USB_VENDOR_IDS = 0x02
 # bcdHID 1.11, no country, remote wake and normally connectable.
@@ -38,6 +46,7 @@ LE_LIMITED_NO_BREDR = bytes([0x05])
 
 # Time for the host to receive an advertisement and connect, even on an emulated machine.
 _ADVERTISING_SECONDS = 5.0
+_SUPERVISION_SECONDS = 2.0
 # What is left of the 31 bytes of an advertisement. Linux 5.10 drops a longer one.
 _NAME_BYTES = 18
 
@@ -133,6 +142,40 @@ class LeHidPeer(Peer):
 
     def on_connected(self) -> None:
         self.link.on("connection_encryption_change", self._encrypted)
+        self.supervision = asyncio.create_task(self._supervise(self.link))
+
+    async def _supervise(self, link: Any) -> None:
+        """Advertise again if the host's radio has dropped the link without a word.
+
+        The kernel forgets a link that completes while it cancels the attempt, so it neither encrypts
+        nor ends it. btvirt drops it at the next reset and has no supervision timer (bluez,
+        emulator/btdev.c, btdev_reset).
+        """
+        while True:
+            await asyncio.sleep(_SUPERVISION_SECONDS)
+            if self.link is not link or link.is_encrypted:
+                return
+            if await self._time_out(link):
+                await self.advertise()
+
+    async def _time_out(self, link: Any) -> bool:
+        """End the link if btvirt no longer has it, and return whether that happened."""
+        probe = HCI_LE_Read_Remote_Features_Command(connection_handle=link.handle)
+        status = await self.device.send_async_command(probe, check_status=False)
+        is_lost = status == HCI_UNKNOWN_CONNECTION_IDENTIFIER_ERROR and self.link is link
+        if is_lost:
+            self.device.host.on_hci_disconnection_complete_event(
+                HCI_Disconnection_Complete_Event(
+                    status=HCI_SUCCESS, connection_handle=link.handle, reason=LINK_TIMEOUT
+                )
+            )
+        return is_lost
+
+    async def _leave(self, reason: int) -> None:
+        # btvirt answers the disconnection of a lost link with handle 0, so bumble would wait forever.
+        if self.link and not self.link.is_encrypted:
+            await self._time_out(self.link)
+        await super()._leave(reason)
 
     def _subscribed(self, _link: Any, notify: bool, _indicate: bool) -> None:
         self.bonded = self.bonded or notify

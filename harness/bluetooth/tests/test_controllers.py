@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -192,6 +193,35 @@ async def test_a_remote_reports_battery_and_keys_before_and_after_its_sleep(
     with reading(node) as events:
         await remote.tap("KEY_UP")
         assert await events.next(ecodes.EV_KEY, 2) == tap(ecodes.KEY_UP)
+
+
+def hci(group: int, command: int, parameters: bytes = b"") -> None:
+    """Send a command to the radio, past the kernel's own state."""
+    words = [f"{number:#x}" for number in (group, command, *parameters)]
+    subprocess.run(["hcitool", "-i", "hci0", "cmd", *words], check=True, capture_output=True)
+
+
+@pytest.mark.usefixtures("virtual_radios")
+async def test_a_remote_advertises_again_after_a_reset_of_the_radio_has_dropped_its_link(
+    remote: Remote,
+) -> None:
+    # LE Extended Create Connection to a random address (Core, Vol 4 Part E 7.8.66).
+    address = bytes.fromhex(remote.address.replace(":", ""))[::-1]
+    timings = bytes.fromhex("6000 6000 1800 2800 0000 2a00 0000 0000")
+    connect = (0x08, 0x43, b"\0\0\1" + address + b"\1" + timings)
+    await asyncio.to_thread(subprocess.run, ["hciconfig", "hci0", "up"], check=True)
+    await remote.advertise()
+    hci(*connect)
+    await remote.wait_connected()
+
+    hci(0x03, 0x03)  # Reset
+    await remote.wait_connected(False)
+    hci(*connect)
+    await remote.wait_connected()
+
+    hci(0x03, 0x03)
+    await remote.sleep()
+    assert not remote.connected
 
 
 async def test_a_command_that_fails_raises_an_error_with_the_reason(dualsense: DualSense) -> None:

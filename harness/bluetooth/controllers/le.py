@@ -159,7 +159,7 @@ class LeHidPeer(Peer):
                 await self.advertise()
 
     async def _time_out(self, link: Any) -> bool:
-        """End the link if btvirt no longer has it, and return whether that happened."""
+        """End the link if btvirt has dropped it, and return whether it has."""
         probe = HCI_LE_Read_Remote_Features_Command(connection_handle=link.handle)
         status = await self.device.send_async_command(probe, check_status=False)
         is_lost = status == HCI_UNKNOWN_CONNECTION_IDENTIFIER_ERROR and self.link is link

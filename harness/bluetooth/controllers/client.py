@@ -329,6 +329,14 @@ class Remote(Controller):
         """
         await self._call("lose_keys")
 
+    async def wait_advertisement(self) -> None:
+        """Wait for the next advertisement, as a host does before it connects.
+
+        A real radio keeps trying to connect. btvirt looks for the device once, and never completes the
+        attempt if it does not advertise then (bluez, emulator/btdev.c, cmd_ext_create_conn_complete).
+        """
+        await self._call("wait_advertisement")
+
     async def ask_for_interval(self, shortest: float, longest: float) -> None:
         """Ask the host for another connection interval, in milliseconds."""
         await self._call("ask_for_interval", shortest=shortest, longest=longest)

@@ -72,6 +72,7 @@ class LeHidPeer(Peer):
         self.bonded = False
         self.lost_keys = False
         self.advertising: asyncio.Task[None] | None = None
+        self.advertised = asyncio.Event()
         self.reports = {report[0]: _report(report[0], report[1:]) for report in self.at_rest()}
         next(iter(self.reports.values())).on("subscription", self._subscribed)
         device.add_services(self._services())
@@ -125,7 +126,12 @@ class LeHidPeer(Peer):
             if not self.link:
                 await self._stop_advertising()
                 await self.device.start_advertising(own_address_type=self.address_type)
+                self.advertised.set()
             await asyncio.sleep(_ADVERTISING_SECONDS)
+
+    async def wait_advertisement(self) -> None:
+        self.advertised.clear()
+        await self.advertised.wait()
 
     async def lose_keys(self) -> None:
         await self.device.keystore.delete_all()

@@ -201,23 +201,26 @@ def hci(group: int, command: int, parameters: bytes = b"") -> None:
     subprocess.run(["hcitool", "-i", "hci0", "cmd", *words], check=True, capture_output=True)
 
 
+async def connect(remote: Remote) -> None:
+    """Send LE Extended Create Connection to a random address (Core, Vol 4 Part E 7.8.66)."""
+    address = bytes.fromhex(remote.address.replace(":", ""))[::-1]
+    timings = bytes.fromhex("6000 6000 1800 2800 0000 2a00 0000 0000")
+    await remote.wait_advertisement()
+    hci(0x08, 0x43, b"\0\0\1" + address + b"\1" + timings)
+    await remote.wait_connected()
+
+
 @pytest.mark.usefixtures("virtual_radios")
 async def test_a_remote_advertises_again_after_a_reset_of_the_radio_has_dropped_its_link(
     remote: Remote,
 ) -> None:
-    # LE Extended Create Connection to a random address (Core, Vol 4 Part E 7.8.66).
-    address = bytes.fromhex(remote.address.replace(":", ""))[::-1]
-    timings = bytes.fromhex("6000 6000 1800 2800 0000 2a00 0000 0000")
-    connect = (0x08, 0x43, b"\0\0\1" + address + b"\1" + timings)
     await asyncio.to_thread(subprocess.run, ["hciconfig", "hci0", "up"], check=True)
     await remote.advertise()
-    hci(*connect)
-    await remote.wait_connected()
+    await connect(remote)
 
     hci(0x03, 0x03)  # Reset
     await remote.wait_connected(False)
-    hci(*connect)
-    await remote.wait_connected()
+    await connect(remote)
 
     hci(0x03, 0x03)
     await remote.sleep()

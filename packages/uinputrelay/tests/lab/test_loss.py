@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import random
-from itertools import groupby
+from itertools import cycle, groupby
 
 import pytest
+from inputid import codes
 from uinputrelay.kernel import _ioctls
 
 from .devices import (
@@ -60,12 +61,17 @@ def test_readers_never_see_a_part_of_a_frame(bench: Bench, plug: Plug, read: Rea
     source = plug(gamepad())
     (node,) = bench.wait_connected()
     mirror = read(node.path or "")
+    # The reader does not read during a step, and its queue holds 127 events, as the relay's does.
+    # One step can forward more: a full queue, and the beginning of a frame from the step before.
+    # So each frame has a key event, which takes room in the relay's queue but not in the reader's.
+    _ioctls.set_mask(mirror.fd, frozenset({codes.EV_ABS}))
+    presses = cycle((key(BTN_SOUTH, 1), key(BTN_SOUTH, 0)))
     position = {0: 128, 1: 128, 3: 128, 4: 128}
     value = 0
     for _ in range(150):
         for _ in range(generator.choice((1, 3, 15, 17, 40))):
             value = (value + generator.randrange(1, 200)) % 256
-            source.frame(*(axis(code, value) for code in position))
+            source.frame(next(presses), *(axis(code, value) for code in position))
         bench.engine.step(0)
         for frame in _frames(mirror.events()):
             position.update({code: new for _, code, new in frame})

@@ -8,7 +8,8 @@ jobs:
   # Without credentials, because it runs the build tools of many other projects.
   package:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    # The images for arm64 are built by emulation and without cached layers; see docs/testing.md.
+    timeout-minutes: 180
     permissions:
       contents: read
     steps:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib.metadata
 import re
+import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -50,6 +51,9 @@ UNIT_TESTS = [
     pytest.param("bluetooth-operator", "operator", SIMULATED, marks=SIMULATION, id="simulation"),
     pytest.param("uinputrelay", "uinputrelay", "", marks=UNITS, id="uinputrelay"),
 ]
+# Empty since glibc 2.34, but wheels for older systems still name them, such as that of hypothesis.
+# An image has them only if its own files do. These are from Debian's libc6-arm64-cross.
+STUBS = [Path("/usr/aarch64-linux-gnu/lib", name) for name in ("libdl.so.2", "libpthread.so.0")]
 BUILD_TOOLS = ("apt-key", "cc", "gcc", "pip", "pip3", "uv")
 
 
@@ -94,12 +98,17 @@ def test_the_unit_tests_pass_on_arm64(
     target = ("--python-version=3.14", "--python-platform=aarch64-manylinux_2_28")
     install = ("uv", "pip", "install", "--quiet", f"--target={tmp_path}", "--only-binary=:all:")
     subprocess.run([*install, *target, "--group=test", "kubernetes"], cwd=build.ROOT, check=True)
+    for stub in STUBS:
+        shutil.copy(stub, tmp_path)
+    of_image = arm64_image.site_packages.relative_to(arm64_image.root)
     options = [
         "--user=0",
         "--workingdir=/repository",
         f"--volume={build.ROOT}:/repository:ro",
         f"--volume={tmp_path}:/packages:ro",
-        "--env=PYTHONPATH=/packages",
+        # The tools of the tests bring other builds of some of the image's packages.
+        f"--env=PYTHONPATH=/{of_image}:/packages",
+        "--env=LD_LIBRARY_PATH=/packages",
         "--env=HYPOTHESIS_STORAGE_DIRECTORY=/tmp/hypothesis",
     ]
     tests = f"packages/{package}/tests"
@@ -129,7 +138,7 @@ def test_settings_of_the_building_machine_are_not_in_the_image(image: Container)
     assert "Dir::Etc::SourceList" not in "".join(settings)
 
 
-def test_every_library_that_a_file_needs_is_in_the_image(image: Container) -> None:
+def missing_libraries(image: Container) -> str:
     [loader] = image.root.glob("usr/lib/*/ld-linux*")
     files = [path for top in ("usr", "opt") for path in (image.root / top).rglob("*")]
     regular = (path for path in files if path.is_file() and not path.is_symlink())
@@ -137,7 +146,16 @@ def test_every_library_that_a_file_needs_is_in_the_image(image: Container) -> No
     loader, *compiled = (f"/{path.relative_to(image.root)}" for path in (loader, *compiled))
     script = f'for file; do {loader} --list "$file" 2>&1 | grep "cannot open shared"; done; :'
     assert len(compiled) > 30
-    assert image.run("sh", "-c", script, "sh", *compiled) == ""
+    return image.run("sh", "-c", script, "sh", *compiled)
+
+
+def test_every_library_that_a_file_needs_is_in_the_image(image: Container) -> None:
+    assert missing_libraries(image) == ""
+
+
+@pytest.mark.long("arm64")
+def test_every_library_that_a_file_needs_is_in_the_image_for_arm64(arm64_image: Container) -> None:
+    assert missing_libraries(arm64_image) == ""
 
 
 def test_every_package_has_its_licence(image: Container) -> None:

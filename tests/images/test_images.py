@@ -41,15 +41,16 @@ COMMANDS = {
     },
 }
 # Words in the names of the files that run whole operators, which takes most of the time.
-SIMULATED = "test_fleet or test_kills or test_load or test_walks"
-UNITS, SIMULATION = pytest.mark.long("units-arm64"), pytest.mark.long("simulation-arm64")
+FLEET, KILLS, OTHER_SIMULATIONS = "test_fleet", "test_kills", "test_load or test_walks"
+NOT_SIMULATED = f"not ({FLEET} or {KILLS} or {OTHER_SIMULATIONS})"
+OPERATOR = ("bluetooth-operator", "operator")
 # An image, the package whose unit tests run in it, and which of them.
 UNIT_TESTS = [
-    pytest.param(
-        "bluetooth-operator", "operator", f"not ({SIMULATED})", marks=UNITS, id="operator"
-    ),
-    pytest.param("bluetooth-operator", "operator", SIMULATED, marks=SIMULATION, id="simulation"),
-    pytest.param("uinputrelay", "uinputrelay", "", marks=UNITS, id="uinputrelay"),
+    pytest.param("uinputrelay", "uinputrelay", "", marks=pytest.mark.long("relay-arm64")),
+    pytest.param(*OPERATOR, NOT_SIMULATED, marks=pytest.mark.long("units-arm64")),
+    pytest.param(*OPERATOR, FLEET, marks=pytest.mark.long("fleet-arm64")),
+    pytest.param(*OPERATOR, KILLS, marks=pytest.mark.long("kills-arm64")),
+    pytest.param(*OPERATOR, OTHER_SIMULATIONS, marks=pytest.mark.long("simulation-arm64")),
 ]
 # Empty since glibc 2.34, but wheels for older systems still name them, such as that of hypothesis.
 # An image has them only if its own files do. These are from Debian's libc6-arm64-cross.

@@ -8,7 +8,8 @@ permissions: {}
 jobs:
   tier:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    # Each job starts with empty caches, and `full` alone takes two hours on a slow processor.
+    timeout-minutes: 180
     permissions:
       contents: read
     strategy:

@@ -1,4 +1,4 @@
-"""Everything except Python names that the imported packages and the CRDs offer to programs."""
+"""Everything except Python names that the packages, the CRDs, the chart and ./install offer."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.plan.devices import devices
 
-from . import cluster_names, commands, json_keys, samples
+from . import chart, cluster_names, commands, installer, json_keys, page, samples
 from .listing import Item
 
 
@@ -16,6 +16,9 @@ def offer(repository: Path) -> set[Item]:
     return {
         *commands.commands(repository),
         *commands.variables(repository),
+        *installer.words(repository),
+        *chart.values(repository),
+        *page.page_names(),
         *json_keys.json_keys(),
         *json_keys.doctor_keys(),
         *cluster_names.crd_fields(repository),

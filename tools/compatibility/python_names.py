@@ -21,6 +21,8 @@ from .listing import Item
 from .signatures import accepts, as_text
 
 LIBRARIES = ("inputid", "bluezclient", "uinputrelay", "draplugin")
+# A library for ctypes, which pkgutil takes for a module because of its suffix.
+_C_LIBRARY = "uinputrelay.forwarding.forward"
 # Python calls these for the program, as in `async with`.
 _PROTOCOLS = frozenset(
     f"__{name}__"
@@ -34,7 +36,7 @@ def public_modules() -> Iterator[ModuleType]:
         package = importlib.import_module(library)
         yield package
         for found in pkgutil.walk_packages(package.__path__, f"{library}."):
-            if "._" not in found.name:
+            if "._" not in found.name and found.name != _C_LIBRARY:
                 yield importlib.import_module(found.name)
 
 

@@ -11,11 +11,20 @@ from draplugin import ClaimRef
 from uinputrelay import AbsInfo, Snapshot
 
 NOW = 1_790_000_000.0  # 2026-09-21T14:13:20Z
+CREATED = "2026-09-21T14:13:00Z"
 NODE, NAMESPACE = "den", "bluetooth-system"
+NODE_REFERENCE = {"apiVersion": "v1", "kind": "Node", "name": NODE, "uid": "node-uid"}
 RADIO, PAD, KEYBOARD = (Address(f"02:00:00:00:00:0{n}") for n in (1, 2, 3))
+SECOND_RADIO = Address("02:00:00:00:00:0A")
 CLAIM = ClaimRef("games", "pad", "11111111-1111-4111-8111-111111111111")
 ENDING_CLAIM = ClaimRef("games", "ending", "22222222-2222-4222-8222-222222222222")
 PARAMETERS = {"inputs": ["joystick"], "axes": {"ABS_X": {"fuzz": 4, "flat": 8}}}
+OPTIONS = {
+    "discovery": ["udev", "names", "joydev"],
+    "feedback": ["rumble"],
+    "lights": {"player": 2, "color": "#ff0040"},
+}
+GUEST, INVITATION_CODE, SESSION_COOKIE = "Zoë", "code-in-the-link", "value-of-the-cookie"
 PASSKEY = Prompt(PromptKind.SHOW_PASSKEY, KEYBOARD, "012345")
 
 GAMEPAD = Snapshot(
@@ -28,6 +37,8 @@ FILES = {
     b"\n[LinkKey]\nKey=000102030405060708090A0B0C0D0E0F\nType=4\nPINLength=0\n",
     "cache": b"[General]\nName=Sofa Pad\n\n[ServiceRecords]\n0x00010000=35060900000A0001\n",
 }
+IDENTITY_KEY = bytes(range(16, 32))
+IDENTITY_FILE = b"[General]\nIdentityResolvingKey=101112131415161718191a1b1c1d1e1f\n"
 KEY_FILE = "# The first key encrypts.\nnew " + "B" * 42 + "A=\nold " + "C" * 42 + "A=\n"
 
 _RADIO = Adapter(path="/org/bluez/hci0", address=RADIO, powered=True)
@@ -56,7 +67,7 @@ BLUEZ = State(
 
 def api_objects() -> dict[str, dict[str, object]]:
     """Return an object of each CRD by kind, as it is before the operator writes its status."""
-    common = {"uid": "u", "generation": 1, "creationTimestamp": "2026-09-21T14:13:00Z"}
+    common = {"uid": "u", "generation": 1, "creationTimestamp": CREATED}
     label = {"bluetooth.liken.sh/adapter": RADIO.dashes}
     request = {"adapter": RADIO.dashes, "device": KEYBOARD.colons, "windowSeconds": 300}
     parts: dict[str, tuple[dict[str, object], object]] = {

@@ -1,4 +1,4 @@
-"""Write a sample of every stored format with the code that the product uses to write it."""
+"""Samples of a node with a claimed gamepad: its bond, objects, CDI files and messages."""
 
 from __future__ import annotations
 
@@ -36,8 +36,9 @@ from uinputrelay.handover._store import DescriptorStore
 from uinputrelay.inputs._addresses import HidDevices
 from uinputrelay.model import MirrorId
 
-from . import values
-from .values import PAD, RADIO
+from .. import values
+from ..values import PAD, RADIO
+from .files import write_json
 
 SNAPSHOT = replace(values.GAMEPAD, rests={0: 128})
 MIRROR = NodeState(
@@ -86,16 +87,15 @@ def world() -> World:
 
 
 def write(folder: Path) -> None:
-    """Write all samples to a folder."""
+    """Write the samples to a folder."""
     planned = plan(world())
     assert planned.relay is not None
     (folder / "keys").write_text(values.KEY_FILE)
     secret = secret_manifest(BOND, values.NAMESPACE)
-    owner = {"apiVersion": "v1", "kind": "Node", "name": values.NODE, "uid": "node-uid"}
     documents = {
         "secret": secret,
         "secret-encrypted": Keyring.read(folder / "keys").encrypt(BOND, secret),
-        "lease": lease_manifest(owner, [RADIO], values.NAMESPACE, values.NOW),
+        "lease": lease_manifest(values.NODE_REFERENCE, [RADIO], values.NAMESPACE, values.NOW),
         "handover": dict(_handover(planned.relay)),
     }
     for action in planned.actions:
@@ -106,7 +106,7 @@ def write(folder: Path) -> None:
                 "status": render(action.status),
             }
     for name, document in documents.items():
-        (folder / f"{name}.json").write_text(json.dumps(document, indent=1) + "\n")
+        write_json(folder, name, document)
     (folder / "snapshot.json").write_text(SNAPSHOT.to_json() + "\n")
     (folder / "capabilities.json").write_text(SNAPSHOT.capabilities.to_json() + "\n")
     (folder / "request.json").write_bytes(protocol.desired_line(planned.relay))

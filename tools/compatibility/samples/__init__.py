@@ -1,0 +1,17 @@
+"""Write a sample of every stored format with the code that the product uses to write it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from . import backup, claim_options, fleet, gamepad, identity, logins
+from .gamepad import BOND, MIRROR, OBSERVED, SNAPSHOT, world
+
+__all__ = ["BOND", "MIRROR", "OBSERVED", "SNAPSHOT", "world", "write"]
+
+
+def write(folder: Path) -> None:
+    """Write all samples to a folder."""
+    gamepad.write(folder)  # first, because it writes the key file
+    for module in (backup, claim_options, fleet, identity, logins):
+        module.write(folder)

@@ -1,0 +1,90 @@
+"""Samples of a claim with discovery, rumble and lights: its CDI file, messages and handover."""
+
+from __future__ import annotations
+
+import os
+import socket
+from collections.abc import Iterator
+from contextlib import chdir
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest import mock
+
+from bluetooth_operator import names
+from bluetooth_operator.act.udev_entries import deliver
+from bluetooth_operator.claims.delivery import delivery
+from bluetooth_operator.claims.parameters import Parameters
+from bluetooth_operator.claims.prepared import discovery_record, prepared_controllers, record
+from bluetooth_operator.plan.descriptions import description_at
+from bluetooth_operator.plan.relay import desired_state
+from draplugin import Prepared, cdi
+from draplugin.parameters import decode
+from uinputrelay import PeripheralState, protocol
+from uinputrelay.engine._kept import KeptMirrors
+from uinputrelay.feedback._effects import Effect, Effects
+from uinputrelay.feedback._rumble import Rumble
+from uinputrelay.handover._store import DescriptorStore
+from uinputrelay.model import MirrorId
+
+from ..values import CLAIM, NODE, OPTIONS, PAD, PARAMETERS
+from . import gamepad
+from .files import write_json
+
+MIRROR = replace(gamepad.MIRROR, frames=4, rumble=True, can_rumble=True, joystick=2)
+OBSERVED = replace(gamepad.OBSERVED, peripherals=(PeripheralState(PAD.colons, (MIRROR,)),))
+# The first and the last slot. No two values are equal, so that a reader cannot confuse them.
+EFFECTS = Effects(
+    {
+        0: Effect(strong=40_000, weak=2000, delay=250, length=500),
+        15: Effect(attack_length=10, attack_level=20, fade_length=30, fade_level=40),
+    },
+    gain=0x8000,
+)
+
+
+def write(folder: Path) -> None:
+    """Write the samples to a folder."""
+    store = cdi.Store(folder / "cdi-options", names.CDI_KIND)
+    with chdir(folder):  # so that the mounts do not name a folder of this machine
+        device = _prepared(Path(store.directory.name))
+    store.write(CLAIM, [device])
+    prepared = tuple(prepared_controllers(store.claims()))
+    desired = desired_state(replace(gamepad.world(), relay=OBSERVED, prepared=prepared))
+    (pad,) = desired.peripherals
+    # The operator sets this member only for keyboards.
+    desired = replace(desired, peripherals=(replace(pad, last_disconnection="12.5"),))
+    (folder / "request-options.json").write_bytes(protocol.desired_line(desired))
+    (folder / "response-options.json").write_bytes(protocol.observed_line(OBSERVED))
+    write_json(folder, "handover-rumble", dict(_handover()))
+
+
+def _prepared(cdi_folder: Path) -> Prepared:
+    parameters = decode(Parameters, {**PARAMETERS, **OPTIONS})
+    given = delivery([MIRROR], parameters, description_at(gamepad.world(), PAD), "pad")
+    annotations = record(PAD, parameters, [MIRROR]) | discovery_record(given, [MIRROR], "pad")
+    return deliver(Prepared(PAD.dashes, NODE, ("pad",), annotations=annotations), given, cdi_folder)
+
+
+def _handover() -> Iterator[tuple[str, dict[str, str]]]:
+    """Yield each packet for a mirror that rumbles, and the content of its descriptor in hex."""
+    mirror_id = MirrorId(PAD.colons, MIRROR.snapshot.fingerprint)
+    parent, child = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    with parent, child, os.fdopen(os.memfd_create("device"), "rb") as file:
+        mirror: Any = SimpleNamespace(
+            device=MIRROR.device, owner=file.fileno(), reader=file.fileno()
+        )
+        mirrors = KeptMirrors(DescriptorStore(child), "relay")
+        with mock.patch.object(Rumble, "_run"):  # the thread needs a uinput device
+            rumble = mirrors.keep(mirror, mirror_id, 1, MIRROR.snapshot, rumble=True)
+        assert rumble is not None
+        rumble._effects = EFFECTS
+        rumble._save()
+        rumble.stop()
+        child.close()
+        while (received := socket.recv_fds(parent, 1 << 16, 1))[0]:
+            packet = received[0].decode()
+            for fd in received[1]:  # a packet without one only removes an earlier descriptor
+                yield packet.split()[0], {"packet": packet, "hex": os.pread(fd, 1 << 16, 0).hex()}
+                os.close(fd)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tools.compatibility import listing, python_names
+from tools.compatibility import installer, listing, page, python_names
 from tools.compatibility.listing import Item
 from tools.compatibility.offer import offer
 from tools.compatibility.signatures import accepts
@@ -31,7 +31,7 @@ def problem(item: Item, offered: set[Item]) -> str:
 @pytest.mark.timeout(300)
 def test_all_that_a_release_offers_is_kept_except_what_its_listing_marks() -> None:
     offered = offer(ROOT)
-    assert {"beb849b", "9ec6a35"} <= LISTINGS.keys()
+    assert {"beb849b", "9ec6a35", "0.2.0"} <= LISTINGS.keys()
     broken = [
         f"{release}: {item}: {found}"
         for release, (promised, _) in LISTINGS.items()
@@ -43,6 +43,10 @@ def test_all_that_a_release_offers_is_kept_except_what_its_listing_marks() -> No
     assert [item for item in marked if not problem(item, offered)] == [], (
         "These work; remove the mark."
     )
+
+
+def test_the_python_names_of_today_can_be_recorded() -> None:
+    assert Item("module", "uinputrelay.forwarding") in set(python_names.all_names())
 
 
 def test_the_exceptions_are_exactly_the_rows_of_the_manual() -> None:
@@ -93,3 +97,28 @@ def test_which_changes_of_a_signature_are_compatible(old, new, is_compatible) ->
 )
 def test_a_name_that_is_gone_or_has_changed_is_found(item: Item) -> None:
     assert python_names.problem(item)
+
+
+@pytest.mark.parametrize(
+    ("line", "items"),
+    [
+        ("  ./install        build the images", [Item("command", "./install")]),
+        ("  ./install undo   give the radio back", [Item("command", "./install undo")]),
+        ("  --tag TAG        the tag", [Item("flag", "./install --tag", "VALUE")]),
+        ("  --replace        Also replace it", [Item("flag", "./install --replace")]),
+        ("                   --tag in a description", []),
+    ],
+)
+def test_the_verbs_and_flags_of_the_installer_are_read_from_its_help(line, items) -> None:
+    assert list(installer.of_help(line)) == items
+
+
+def test_a_flag_that_the_installer_names_but_refuses_counts_as_gone(tmp_path) -> None:
+    script = tmp_path / "install"
+    script.write_text("#!/bin/sh\n[ $1 != --gone ] || exit 2\nprintf '  --gone\\n  --kept\\n'\n")
+    script.chmod(0o755)
+    assert list(installer.words(tmp_path)) == [Item("flag", "./install --kept")]
+
+
+def test_a_route_is_listed_once_for_each_of_its_words() -> None:
+    assert page.paths("/pads/{name}/{action:block|unpair}") == ["/pads/*/block", "/pads/*/unpair"]

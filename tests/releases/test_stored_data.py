@@ -235,6 +235,7 @@ def test_a_response_has_every_member_that_a_client_of_the_release_reads(data) ->
 DIGESTS = {
     "beb849b": ("wish", "b88439b9b20c8b22"),
     "9ec6a35": ("desired_digest", "264cde40b319470b"),
+    "0.2.0": ("desired_digest", "264cde40b319470b"),
 }
 
 

@@ -1,0 +1,104 @@
+"""A claim that a release has prepared keeps its discovery, its rumble and its lights."""
+
+from __future__ import annotations
+
+import os
+from types import SimpleNamespace
+
+import pytest
+import uinputrelay
+from bluetooth_operator import names
+from bluetooth_operator.claims.parameters import AxisFilter, Lights, Parameters
+from bluetooth_operator.claims.prepared import (
+    DeliveredNode,
+    PreparedController,
+    prepared_controllers,
+)
+from draplugin import cdi
+from uinputrelay import Axis, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber, protocol
+from uinputrelay.engine import _kept
+from uinputrelay.feedback._rumble import Rumble
+from uinputrelay.handover._store import DescriptorStore, Kept
+from uinputrelay.model import MirrorId
+
+from tools.compatibility.samples import SNAPSHOT
+from tools.compatibility.samples.claim_options import EFFECTS, OBSERVED
+from tools.compatibility.values import CLAIM, PAD, RADIO
+
+FINGERPRINT = SNAPSHOT.fingerprint
+
+
+def test_the_record_has_the_options_the_joystick_and_the_folder(stored) -> None:
+    parameters = Parameters(
+        frozenset({"joystick"}),
+        {"ABS_X": AxisFilter(4, 8)},
+        discovery=frozenset({"udev", "names", "joydev"}),
+        feedback=frozenset({"rumble"}),
+        lights=Lights(player=2, color="#ff0040"),
+    )
+    event, joystick = (DeliveredNode(13, minor, FINGERPRINT, "boot/input31") for minor in (73, 2))
+    claims = cdi.Store(stored.folder / "cdi-options", names.CDI_KIND).claims()
+    assert list(prepared_controllers(claims)) == [
+        PreparedController(CLAIM, PAD, parameters, (event,), {(13, 73)}, "", (joystick,), "pad")
+    ]
+
+
+def test_the_cdi_file_has_the_nodes_and_the_entries_for_udev(stored) -> None:
+    (claim,) = cdi.Store(stored.folder / "cdi-options", names.CDI_KIND).claims()
+    (device,) = claim.devices
+    assert {node.path: node.minor for node in device.device_nodes} == {
+        "/dev/input/event9": 73,
+        "/dev/input/js2": 2,
+        "/dev/input/by-request/pad/joystick": 73,
+    }
+    entries = {mount.container_path: stored.folder / mount.host_path for mount in device.mounts}
+    assert list(entries) == ["/run/udev/data/c13:73", "/run/udev/data/c13:2"]
+    assert all("E:ID_INPUT_JOYSTICK=1\n" in entry.read_text() for entry in entries.values())
+
+
+def test_a_request_to_the_relay_has_rumble_lights_and_the_reserved_joystick(stored) -> None:
+    pad = DesiredPeripheral(
+        *(PAD.colons, RADIO.colons, (DesiredNode(SNAPSHOT, None),), {0: Axis(4, 8)}),
+        awake=True,
+        exclusive=True,
+        last_disconnection="12.5",
+        rumble=True,
+        lights=uinputrelay.Lights(player=2, color="#ff0040"),
+    )
+    event, joystick = (ReservedNumber(13, minor, PAD.colons, FINGERPRINT) for minor in (73, 2))
+    desired = protocol.read_request((stored.folder / "request-options.json").read_bytes())
+    assert desired == DesiredState((pad,), (event,), reserved_joysticks=(joystick,))
+
+
+def test_a_response_of_the_relay_has_rumble_and_the_joystick(stored) -> None:
+    line = (stored.folder / "response-options.json").read_bytes()
+    assert protocol.read_response(line) == OBSERVED
+
+
+@pytest.fixture
+def inherited(monkeypatch):
+    """Makes the store of a relay that has received a handover. Only the records are real."""
+
+    def continue_mirror(spec, phys, fd, name):
+        os.close(fd)
+        return SimpleNamespace(reader=-1)
+
+    def inherit(handover) -> DescriptorStore:
+        kept = {}
+        for sent in handover.values():
+            name, _, record = sent["packet"].partition("\0")
+            kept[name] = Kept(os.memfd_create("sample"), record.encode())
+            os.write(kept[name].fd, bytes.fromhex(sent["hex"]))
+        return DescriptorStore(inherited=kept)
+
+    monkeypatch.setattr(_kept, "continue_mirror", continue_mirror)
+    monkeypatch.setattr(Rumble, "_run", lambda _: None)
+    return inherit
+
+
+def test_a_handover_has_the_mirror_that_rumbles_and_its_effects(stored, inherited) -> None:
+    store = inherited(stored.json("handover-rumble"))
+    (kept,) = _kept.KeptMirrors(store, "relay").restore()
+    kept.rumble.stop()
+    assert (kept.mirror_id, kept.index) == (MirrorId(PAD.colons, FINGERPRINT), 1)
+    assert (kept.snapshot, kept.rumble._effects, store.inherited) == (SNAPSHOT, EFFECTS, {})

@@ -30,6 +30,12 @@ def written_today(tmp_path) -> Samples:
     return Samples(tmp_path)
 
 
+@pytest.fixture
+def unmarked() -> Samples:
+    """The samples of 0.2.0, which has no marker for logins, effects and privacy. Only for reading."""
+    return Samples(HERE / "0.2.0/data")
+
+
 @pytest.fixture(params=[*VERSIONS, "today"])
 def stored(request, tmp_path) -> Samples:
     """The samples of each release since 0.2.0, and those of today's code."""

@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+import subprocess
+from dataclasses import replace
 from unittest import mock
 
 import pytest
 from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
 from bluetooth_operator.bonds.identity import read_privacy, stored_identity
+from bluetooth_operator.plan.actions import SetPowered, SetPrivacy
+from bluetooth_operator.plan.adapters import radio_problem
+from bluetooth_operator.plan.whole import plan
 from bluetooth_operator.world import Privacy
 from draplugin.kube import SECRETS
 
+from harness.containers.sandbox import IMAGE
+from tools.compatibility import samples
 from tools.compatibility.values import IDENTITY_FILE, NAMESPACE, RADIO, SECOND_RADIO
 
 
@@ -35,3 +42,30 @@ async def test_an_identity_secret_of_a_later_format_is_refused_and_not_written(
 
 def test_the_file_privacy_has_its_mode_and_its_radios(stored) -> None:
     assert read_privacy(stored.folder) == Privacy("device", frozenset({RADIO, SECOND_RADIO}))
+
+
+def test_bluetoothd_is_started_with_the_mode_of_the_file_privacy(stored) -> None:
+    script = (IMAGE / "bin/with-settings").read_text().replace("/etc/", f"{IMAGE}/etc/")
+    for folder in ("/run/dbus/settings", "/var/lib/bluetooth"):
+        script = script.replace(folder, str(stored.folder))
+    settings = subprocess.check_output(["sh", "-c", script, "sh", "cat", "main.conf"], text=True)
+    assert settings.endswith("[General]\nPrivacy=device\n")
+
+
+def test_the_marker_leaves_the_file_privacy_as_a_rollback_needs_it(written_today, unmarked) -> None:
+    folder = written_today.folder
+    assert (folder / "privacy.format").read_text() == "2\n"
+    assert (folder / "privacy").read_text() == (unmarked.folder / "privacy").read_text()
+
+
+def test_privacy_of_a_later_format_is_reported_and_stays_and_the_radio_stays_off(
+    written_today,
+) -> None:
+    (written_today.folder / "privacy.format").write_text("3\n")
+    world = replace(samples.world(), privacy=read_privacy(written_today.folder))
+    off = {path: replace(radio, powered=False) for path, radio in world.bluez.adapters.items()}
+    world = replace(world, bluez=replace(world.bluez, adapters=off))
+    assert not any(isinstance(action, SetPrivacy | SetPowered) for action in plan(world).actions)
+    reason, message = radio_problem(world, RADIO)
+    assert reason == "BondsNotLoaded"
+    assert "privacy cannot be read: it has the format '3', which only a later release" in message

@@ -96,10 +96,14 @@ class Missing:
 
 @dataclass(frozen=True, slots=True)
 class Privacy:
-    """A value of `Adapter.spec.privacy`, and the radios that need their identity keys for it."""
+    """A value of `Adapter.spec.privacy`, and the radios that need their identity keys for it.
+
+    `problem` says why the stored setting cannot be read. It is then not replaced.
+    """
 
     mode: str = NO_PRIVACY
     radios: frozenset[Address] = frozenset()
+    problem: str = ""
 
 
 _Function = TypeVar("_Function", bound=Callable[..., object])

@@ -10,6 +10,7 @@ import base64
 import os
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 
 from bluezclient import Address
@@ -22,8 +23,11 @@ from ..world import Privacy
 from .encryption import Keyring
 
 FILE = "identity"
-# The script with-settings in the image of bluetoothd reads it.
+# The script with-settings in the image of bluetoothd reads the first word and no marker, so that
+# word has to be the mode in every format.
 PRIVACY = "privacy"
+# A file of its own, because 0.2.0 takes each further word of PRIVACY for an address.
+_MARKER = "privacy.format"
 _KEY_LINE = re.compile(rb"^IdentityResolvingKey=[0-9A-Fa-f]{32}$", re.MULTILINE)
 
 
@@ -87,12 +91,16 @@ def write_privacy(root: Path, privacy: Privacy, identities: Mapping[Address, byt
         (root / radio.colons / FILE).touch(0o600)
         (root / radio.colons / FILE).write_bytes(content)
     words = (privacy.mode, *(radio.colons for radio in sorted(privacy.radios)))
-    (root / f"{PRIVACY}.new").write_text(f"{' '.join(words)}\n")
-    (root / f"{PRIVACY}.new").replace(root / PRIVACY)
+    for name, line in ((_MARKER, FORMAT), (PRIVACY, " ".join(words))):
+        (root / f"{name}.new").write_text(f"{line}\n")
+        (root / f"{name}.new").replace(root / name)
 
 
 def read_privacy(root: Path) -> Privacy:
-    """What `write_privacy` has written since the start of the pod."""
+    """What `write_privacy` has written since the start of the pod, or why it is not read."""
+    with suppress(OSError):  # 0.2.0 writes no marker
+        if problem := format_problem((root / _MARKER).read_text(errors="replace").strip()):
+            return Privacy(problem=f"the file {root / PRIVACY} cannot be read: {problem}")
     try:
         mode, *radios = (root / PRIVACY).read_text().split()
         return Privacy(mode, frozenset(map(Address, radios)))

@@ -1,4 +1,4 @@
-"""The format marker of what the operator stores: bond Secrets, key files, Leases, claim records.
+"""The format marker of what the operator stores, such as Secrets, key files and claim records.
 
 Data without a marker is of format 1 or 2, and is recognised by its shape. The number rises only if
 an earlier reader would misread the data, so a higher one is not read.

@@ -31,7 +31,7 @@ def local_bonds(world: World) -> Iterator[LoadBonds | SetPrivacy | Unpair]:
         return  # a restart would end it, and its bond is not yet what it will be
     if to_load(world) and not world.storage_problem:
         yield LoadBonds(to_load(world))
-    if awaits_privacy(world):
+    if awaits_privacy(world) and not world.privacy.problem:
         yield SetPrivacy(desired(world))
     for (adapter, device), standing in standings(world).items():
         # bluetoothd refuses that while the radio is off. Until then the device is blocked.

@@ -29,13 +29,17 @@ def desired(world: World) -> Privacy:
 
 
 def awaits_privacy(world: World) -> bool:
-    """Whether bluetoothd has another setting, or lacks the key of a radio."""
+    """Whether bluetoothd has another setting or an unknown one, or lacks the key of a radio."""
+    if world.privacy.problem:
+        return True
     wanted = desired(world)
     return wanted.mode != world.privacy.mode or not wanted.radios <= world.privacy.radios
 
 
 def privacy_problem(world: World) -> str:
     """Why the setting cannot be applied; empty unless that is known."""
+    if world.privacy.problem:
+        return world.privacy.problem
     return world.failures.get(SetPrivacy(Privacy()).target, "") if awaits_privacy(world) else ""
 
 

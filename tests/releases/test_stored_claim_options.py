@@ -102,3 +102,39 @@ def test_a_handover_has_the_mirror_that_rumbles_and_its_effects(stored, inherite
     kept.rumble.stop()
     assert (kept.mirror_id, kept.index) == (MirrorId(PAD.colons, FINGERPRINT), 1)
     assert (kept.snapshot, kept.rumble._effects, store.inherited) == (SNAPSHOT, EFFECTS, {})
+
+
+def test_the_marker_leaves_the_effects_as_a_rollback_needs_them(written_today, unmarked) -> None:
+    expected = unmarked.json("handover-rumble")
+    expected["effects"]["packet"] += '{"format": 2}'
+    assert written_today.json("handover-rumble") == expected
+
+
+def test_a_mirror_is_continued_before_its_first_effect(stored, inherited) -> None:
+    handover = stored.json("handover-rumble")
+    handover["effects"]["hex"] = ""
+    (kept,) = _kept.KeptMirrors(inherited(handover), "relay").restore()
+    kept.rumble.stop()
+    assert kept.rumble._effects.uploaded == {}
+
+
+@pytest.mark.parametrize(
+    ("member", "change", "reason"),
+    [
+        ("packet", lambda text: text.replace('"format": 2', '"format": 3'), "has format 3"),
+        ("hex", lambda text: text[:20], "expected 274 bytes, got 10"),
+    ],
+    ids=["a later format", "a part of the file"],
+)
+def test_effects_that_cannot_be_read_are_reported_and_not_written(
+    written_today, inherited, caplog, member, change, reason
+) -> None:
+    handover = written_today.json("handover-rumble")
+    effects = handover["effects"]
+    effects[member] = change(effects[member])
+    store = inherited(handover)
+    with os.fdopen(os.dup(store.inherited["effects of mirror boot/input31"].fd), "rb") as file:
+        assert list(_kept.KeptMirrors(store, "relay").restore()) == []
+        assert os.pread(file.fileno(), 1024, 0).hex() == effects["hex"]
+    assert f"cannot continue with a mirror: effects: {reason}" in caplog.text
+    assert store.inherited == {}

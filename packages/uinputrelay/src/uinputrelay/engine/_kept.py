@@ -19,8 +19,9 @@ from dataclasses import dataclass
 from functools import partial
 
 from .. import _formats, checks
+from ..feedback._effects import SIZE
 from ..feedback._rumble import IS_INSTALLED, NOT_INSTALLED, Rumble
-from ..handover._store import DescriptorStore
+from ..handover._store import DescriptorStore, Kept
 from ..inputs._discovery import InputNode
 from ..inputs._source import Source
 from ..mirrors._keyboard import continue_mirror
@@ -86,12 +87,17 @@ class KeptMirrors:
         self._keep(f"{_PLACEHOLDER}{label or placeholder.minor}", placeholder)
 
     def _serve(self, name: str, owner: int) -> Rumble:
-        """Serve the force feedback of a mirror, with the effects of an earlier relay if any."""
+        """Serve the force feedback of a mirror, with the effects of an earlier relay if any.
+
+        Raises OSError, or ValueError if those effects cannot be read.
+        """
         if not IS_INSTALLED:
             raise OSError(NOT_INSTALLED)
+        if inherited := self._store.inherited.get(f"{_EFFECTS}{name}"):
+            _check_effects(inherited)
         kept = self._store.take(f"{_EFFECTS}{name}")
         table = os.memfd_create("effects") if kept is None else kept.fd
-        self._store.keep(f"{_EFFECTS}{name}", table)
+        self._store.keep(f"{_EFFECTS}{name}", table, json.dumps(_formats.MARKER).encode())
         return Rumble(owner, table)
 
     def _keep_reader(self, name: str, mirror: Mirror) -> None:
@@ -227,6 +233,17 @@ def _read_mirror(record: bytes) -> tuple[MirrorId, int, Snapshot, bool]:
         snapshot,
         _WITH_RUMBLE in members,
     )
+
+
+def _check_effects(kept: Kept) -> None:
+    """Raise ValueError if a file of effects has a later format or is incomplete.
+
+    The marker is in the record, which 0.2.0 ignores and leaves empty. The file is empty until a
+    program uses force feedback.
+    """
+    _formats.members(json.loads(kept.record or b"{}"), "effects")
+    if 0 < (size := os.fstat(kept.fd).st_size) < SIZE:
+        raise ValueError(f"effects: expected {SIZE} bytes, got {size}")
 
 
 def _read_input(record: bytes) -> tuple[MirrorId, bool]:

@@ -319,6 +319,13 @@ def test_the_record_of_hid_devices_has_their_addresses(
         "secret",
         "secret-encrypted",
         "lease",
+        "lease-leader",
+        "identity",
+        "identity-encrypted",
+        "identity-migrated",
+        "secret-migrated",
+        "invitation",
+        "login",
     ],
 )
 def test_what_is_written_today_has_the_marker(today, name) -> None:

@@ -3,14 +3,20 @@
 from __future__ import annotations
 
 from datetime import UTC, datetime
+from unittest import mock
 
 import pytest
+from aiohttp import web
+from aiohttp.test_utils import make_mocked_request
 from bluetooth_web import logins
+from bluetooth_web.guard import COOKIE, guard
+from bluetooth_web.pages import CLUSTER, Refusal
 from kubectl_bluetooth.logins import Login
 
 from tools.compatibility.samples.logins import cluster_with
 from tools.compatibility.values import CREATED, GUEST, INVITATION_CODE, NOW, SESSION_COOKIE
 
+MARKER = "bluetooth.liken.sh/format"
 TIME = datetime.fromtimestamp(NOW, UTC)
 
 
@@ -31,3 +37,51 @@ async def test_a_login_is_valid_only_with_its_cookie(stored) -> None:
 @pytest.mark.parametrize(("name", "state"), [("invitation", "invited"), ("login", "logged in")])
 def test_the_plugin_lists_the_name_and_the_state(stored, name, state) -> None:
     assert Login.parse(stored.json(name), TIME) == Login("login-x7k2p", GUEST, state, CREATED)
+
+
+@pytest.mark.parametrize("name", ["invitation", "login"])
+def test_the_marker_leaves_a_secret_as_a_rollback_needs_it(written_today, unmarked, name) -> None:
+    secret = written_today.json(name)
+    del secret["metadata"]["annotations"][MARKER]
+    assert secret == unmarked.json(name)
+
+
+def with_format(secret, marker: str):
+    secret["metadata"]["annotations"][MARKER] = marker
+    return secret
+
+
+async def test_an_invitation_of_a_later_format_is_refused_and_not_used_up(written_today) -> None:
+    cluster = cluster_with(with_format(written_today.json("invitation"), "3"))
+    with pytest.raises(Refusal, match="update the page"):
+        await logins.exchange(cluster, INVITATION_CODE)
+    assert [call[0] for call in cluster.api.mock_calls] == ["list"]
+
+
+@pytest.mark.parametrize(
+    ("marker", "cookie", "status", "text"),
+    [
+        ("2", SESSION_COOKIE, 200, "the controllers"),
+        ("3", SESSION_COOKIE, 409, "update the page"),
+        ("3", "another", 401, "You need an invitation"),
+    ],
+)
+async def test_only_the_browser_with_a_login_of_a_later_format_is_told_to_update(
+    written_today, marker, cookie, status, text
+) -> None:
+    app, login = web.Application(), with_format(written_today.json("login"), marker)
+    app[CLUSTER] = cluster_with(login)
+    app[CLUSTER].logins.items = {"login": login}
+    request = make_mocked_request("GET", "/", {"Cookie": f"{COOKIE}={cookie}"}, app=app)
+    request.match_info.route.name = None
+    response = await guard(
+        request, mock.AsyncMock(return_value=web.Response(text="the controllers"))
+    )
+    assert (response.status, text in response.text) == (status, True)
+
+
+def test_the_plugin_lists_a_login_of_a_later_format_so_that_it_can_be_revoked(
+    written_today,
+) -> None:
+    login = Login.parse(with_format(written_today.json("login"), "3"), TIME)
+    assert login == Login("login-x7k2p", GUEST, "needs a later plugin", CREATED)

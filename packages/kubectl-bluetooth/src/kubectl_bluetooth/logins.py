@@ -19,6 +19,8 @@ from .terminal import Terminal
 
 NAMESPACE = "bluetooth-web"
 _TYPE, _NAME = f"{GROUP}/login", f"{GROUP}/name"
+# A Secret without the marker is from 0.2.0, and has the same format.
+_MARKER, _FORMAT = f"{GROUP}/format", "2"
 _VALID_FOR = timedelta(minutes=10)
 
 
@@ -36,7 +38,10 @@ class Login(NamedTuple):
         metadata = item["metadata"]
         invited = metadata["creationTimestamp"]
         state = "expired" if now > datetime.fromisoformat(invited) + _VALID_FOR else "invited"
-        name = readable(metadata.get("annotations", {}).get(_NAME, ""))
+        annotations = metadata.get("annotations", {})
+        name = readable(annotations.get(_NAME, ""))
+        if annotations.get(_MARKER, _FORMAT) != _FORMAT:
+            return cls(metadata["name"], name, "needs a later plugin", invited)
         is_used = "session" in item.get("data", {})
         return cls(metadata["name"], name, "logged in" if is_used else state, invited)
 
@@ -68,7 +73,7 @@ def invite(
             "apiVersion": "v1",
             "kind": "Secret",
             "type": _TYPE,
-            "metadata": {"generateName": "login-", "annotations": {_NAME: name}},
+            "metadata": {"generateName": "login-", "annotations": {_NAME: name, _MARKER: _FORMAT}},
             "stringData": {"invitation": hashlib.sha256(code.encode()).hexdigest()},
         }
     )

@@ -89,6 +89,8 @@ async def _check(request: web.Request) -> None:
             _log.info("%s: %s %s", login["metadata"]["name"], request.method, request.raw_path)
             return
     if login is None or is_write:
+        session = request.cookies.get(COOKIE, "")
+        logins.refuse_later_format(cluster.logins.items.values(), "session", session)
         raise Refusal(401, "You need an invitation", "")
 
 

@@ -331,14 +331,14 @@ def release(session: nox.Session) -> None:
 
 @nox.session(default=False)
 def package(session: nox.Session) -> None:
-    """Build everything that a tag releases into dist/: `-- operator-0.2.0`."""
+    """Build everything that a tag releases into dist/: `-- operator-0.3.0`."""
     session.install(*SBOM_TOOLS, *group("docs"), *group("publish"), "py-rattler", "pyyaml")
     session.run("python", "-m", "tools.publishing", "package", *session.posargs)
 
 
 @nox.session(venv_backend="none", default=False)
 def publish(session: nox.Session) -> None:
-    """Upload what the session `package` has built: `-- operator-0.2.0`."""
+    """Upload what the session `package` has built: `-- operator-0.3.0`."""
     run(session, "python", "-m", "tools.publishing", "publish", *session.posargs)
 
 

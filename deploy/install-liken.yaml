@@ -501,7 +501,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        image: docker.io/library/bluetooth-operator:0.2.0
+        image: docker.io/library/bluetooth-operator:0.3.0
         livenessProbe:
           exec:
             command:
@@ -565,7 +565,7 @@ spec:
         - wait-for
         - /run/dbus/system_bus_socket
         - media-bus
-        image: docker.io/library/bluetooth-bluetoothd:0.2.0
+        image: docker.io/library/bluetooth-bluetoothd:0.3.0
         name: media-bus
         readinessProbe:
           exec:
@@ -608,7 +608,7 @@ spec:
         - wait-for
         - /var/lib/bluetooth/restored
         - start-bluetoothd
-        image: docker.io/library/bluetooth-bluetoothd:0.2.0
+        image: docker.io/library/bluetooth-bluetoothd:0.3.0
         livenessProbe:
           exec:
             command:
@@ -779,7 +779,7 @@ spec:
         - bluetooth.liken.sh
         - --udev-rule
         - /run/udev/rules.d/72-bluetooth.liken.sh.rules
-        image: docker.io/library/uinputrelay:0.2.0
+        image: docker.io/library/uinputrelay:0.3.0
         livenessProbe:
           exec:
             command:

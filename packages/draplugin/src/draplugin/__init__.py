@@ -71,7 +71,7 @@ else:
         return getattr(import_module(f"{__name__}.{_MODULE_OF[name]}"), name)
 
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 
 __all__ = [
     "Allocation",

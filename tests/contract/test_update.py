@@ -142,16 +142,44 @@ async def test_each_release_continues_with_the_claim_and_the_secret_that_the_oth
         await gamepad.press()
 
 
+async def with_force_feedback() -> list[str]:
+    mirrors = (node for node in inputs.nodes() if node.phys.startswith(PHYS_PREFIX))
+    files = (Path("/sys/class/input", m.path.name, "device/capabilities/ff") for m in mirrors)
+    return [str(file) for file in files if file.read_text().strip() != "0"]
+
+
+def has_rumble(release: tuple[Path, Path]) -> bool:
+    """Return whether the admission policy of a release knows the word."""
+    return "rumble" in release[0].read_text()
+
+
+async def test_a_mirror_that_rumbles_stays_when_the_product_is_updated_and_rolled_back(
+    gamepad: Scenario,
+    product: Installation,
+    node_in_guest: Node,
+    earlier: tuple[Path, Path],
+    updated: tuple[Path, Path],
+) -> None:
+    if not has_rumble(earlier):
+        pytest.skip("needs a release with rumble")
+    await gamepad.start_pod({"feedback": ["rumble"]})
+    (mirror,) = await with_force_feedback()
+    for manifests in (updated, earlier):
+        (relay,) = await product.pods(RELAY)
+        async with same_descriptors(gamepad):
+            await asyncio.to_thread(install, node_in_guest, *manifests)
+            await product.wait_until_replaced(RELAY, relay)
+            await turn_on(gamepad)
+            await gamepad.press()
+        assert await with_force_feedback() == [mirror]
+
+
 async def test_a_rollback_to_a_relay_without_rumble_ends_the_mirror_and_evicts_its_pod(
     gamepad: Scenario, node_in_guest: Node, earlier: tuple[Path, Path], updated: tuple[Path, Path]
 ) -> None:
     """That relay would never answer an upload, and so block the game."""
-
-    async def with_force_feedback() -> list[str]:
-        mirrors = (node for node in inputs.nodes() if node.phys.startswith(PHYS_PREFIX))
-        files = (Path("/sys/class/input", m.path.name, "device/capabilities/ff") for m in mirrors)
-        return [str(file) for file in files if file.read_text().strip() != "0"]
-
+    if has_rumble(earlier):
+        pytest.skip("needs a release without rumble: ./dev nox -s update-test -- 9ec6a35")
     await asyncio.to_thread(install, node_in_guest, *updated)
     await turn_on(gamepad)
     await gamepad.start_pod({"feedback": ["rumble"]})

@@ -12,9 +12,9 @@ from tempfile import TemporaryDirectory
 from tools import cache
 from tools.images import build
 
-# Not the version, which only changes shortly before the next release.
+# Not the version, which an earlier commit can share with this checkout.
 TAG = "earlier"
-_UNTAGGED_RELEASE = "9ec6a35"
+_UNTAGGED_RELEASE = "6070eeff"  # 0.2.0
 
 
 def release(revision: str) -> Path:

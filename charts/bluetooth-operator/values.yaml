@@ -15,6 +15,12 @@ nodeSelector: {}
 # The default runs on every node with a radio, whatever its taints are.
 tolerations:
   - operator: Exists
+# For the pods of both DaemonSets. The chart's own labels cannot be replaced.
+affinity: {}
+podLabels: {}
+podAnnotations: {}
+# With "" the pods have no class, and a node that lacks memory can evict them.
+priorityClassName: system-node-critical
 
 # k0s: /var/lib/k0s/kubelet. MicroK8s: /var/snap/microk8s/common/var/lib/kubelet.
 kubeletRoot: /var/lib/kubelet
@@ -48,6 +54,12 @@ web:
     className: ""
     tlsSecret: ""
     annotations: {}
+  # For the page's pod, to which the values of the DaemonSets do not apply.
+  affinity: {}
+  podLabels: {}
+  podAnnotations: {}
+  priorityClassName: ""
+  env: []
 
 # The DeviceClass bluetooth-input, with which pods can claim any paired input device.
 deviceClass: true
@@ -60,3 +72,10 @@ resources:
   operator: {}
   media-bus: {}
   relay: {}
+
+# Further variables of each container, as in a pod: [{name: LOG_FORMAT, value: json}].
+env:
+  bluetoothd: []
+  operator: []
+  media-bus: []
+  relay: []

@@ -127,6 +127,11 @@ OWN_VALUES = {
     "nodeSelector": ({"room": "true"}, '"kubernetes.io/os": "linux", "room": "true"'),
     "tolerations": ([{"key": "a"}], '"tolerations": [{"key": "a"}]'),
     "resources": ({"relay": {"limits": {"cpu": 1}}}, '"limits": {"cpu": 1, "memory": "64Mi"}'),
+    "env": ({"relay": [{"name": "A", "value": "1"}]}, '"env": [{"name": "A", "value": "1"}]'),
+    "podLabels": ({"team": "true"}, '"bluetooth.liken.sh", "team": "true"}'),
+    "podAnnotations": ({"port": "9477"}, '"annotations": {"port": "9477"}'),
+    "affinity": ({"nodeAffinity": {}}, '"affinity": {"nodeAffinity": {}}'),
+    "priorityClassName": ("games", '"priorityClassName": "games"'),
 }
 
 

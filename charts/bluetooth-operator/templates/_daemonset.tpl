@@ -71,6 +71,8 @@ prepare-node-{{ .Files.Get "files/prepare-node.sh" | sha256sum | trunc 10 }}
 {{- range $container := concat (.pod.initContainers | default list) .pod.containers -}}
 {{- $name := $container.image | base | splitList ":" | first -}}
 {{- $_ := set $container "image" (printf "%s/%s:%s" $values.images.registry $name $tag) -}}
+{{- $variables := get ($values.env | default dict) $container.name -}}
+{{- include "bluetooth.env" (dict "container" $container "variables" $variables "path" (print "env." $container.name)) -}}
 {{- with get $values.resources $container.name -}}
 {{- $_ := mergeOverwrite $container.resources (deepCopy .) -}}
 {{- end -}}

@@ -17,6 +17,8 @@
 {{- else if eq $object.kind "Deployment" -}}
 {{- $pod := $object.spec.template -}}
 {{- $_ := set $pod.metadata "annotations" (dict "checksum/settings" (toJson $data | sha256sum)) -}}
+{{- include "bluetooth.podValues" (dict "template" $pod "values" $web "prefix" "web.") -}}
+{{- include "bluetooth.env" (dict "container" (first $pod.spec.containers) "variables" $web.env "path" "web.env" "shared" (keys $data)) -}}
 {{- $tag := $.Values.images.tag | default $.Chart.AppVersion -}}
 {{- $_ := set (first $pod.spec.containers) "image" (printf "%s/bluetooth-operator:%s" $.Values.images.registry $tag) -}}
 {{- range $name := $.Values.images.pullSecrets -}}

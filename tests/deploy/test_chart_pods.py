@@ -1,0 +1,146 @@
+"""The chart's values for variables, labels, annotations, affinity and the priority class."""
+
+import re
+import shutil
+
+import pytest
+import yaml
+
+from tools import manifests
+from tools.compatibility import listing
+from tools.render_manifests import CHART
+
+from .test_chart import EVERYTHING, PAGE, helm, rendered
+
+pytestmark = pytest.mark.api
+
+OPERATOR, RELAY, WEB = "bluetooth-operator", "uinputrelay", "bluetooth-web"
+NAME, PART_OF = "app.kubernetes.io/name", "app.kubernetes.io/part-of"
+REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
+PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
+TERMS = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "room", "operator": "Exists"}]}]}
+POD_VALUES = {
+    "podLabels": {"team": "007"},
+    "podAnnotations": {"example.com/note": "two\n---\nlines: {{ true }}"},
+    "affinity": {"nodeAffinity": {REQUIRED: TERMS}},
+    "priorityClassName": "games",
+}
+
+
+def with_page(values):
+    return {**values, "web": {"enabled": True, **values.get("web", {})}}
+
+
+def workloads(values):
+    """The specs of the DaemonSets and of the page's Deployment, by name."""
+    objects = filter(None, yaml.safe_load_all(rendered({**with_page(values), "crds": False})))
+    kinds = ("DaemonSet", "Deployment")
+    return {item["metadata"]["name"]: item["spec"] for item in objects if item["kind"] in kinds}
+
+
+def environments(values):
+    return {
+        name: container.get("env", [])
+        for workload in workloads(values).values()
+        for name, container in manifests.containers(workload["template"]["spec"]).items()
+    }
+
+
+def variables(*names):
+    return [{"name": name, "value": "1"} for name in names]
+
+
+@pytest.mark.parametrize("liken", [False, True])
+@pytest.mark.parametrize(
+    ("values", "changed"), [(POD_VALUES, [OPERATOR, RELAY]), ({"web": POD_VALUES}, [WEB])]
+)
+def test_the_values_change_only_their_own_pods_and_no_selector(values, changed, liken):
+    expected = workloads({"liken": liken})
+    for name in changed:
+        pod = expected[name]["template"]
+        pod["metadata"]["labels"] |= POD_VALUES["podLabels"]
+        pod["metadata"].setdefault("annotations", {}).update(POD_VALUES["podAnnotations"])
+        pod["spec"].setdefault("affinity", {}).setdefault("nodeAffinity", {})[REQUIRED] = TERMS
+        pod["spec"]["priorityClassName"] = "games"
+    assert workloads({**values, "liken": liken}) == expected
+
+
+def test_each_container_gets_its_variables_in_order_after_those_of_the_chart():
+    env = {name: variables(name, "A") for name in ("bluetoothd", "operator", "media-bus", "relay")}
+    expected = environments(EVERYTHING)
+    for name, added in {**env, "web": variables("TZ")}.items():
+        expected[name] += added
+    assert environments({**EVERYTHING, "env": env, "web": {"env": variables("TZ")}}) == expected
+
+
+def test_the_example_of_the_manual_sets_the_variables_for_logs_and_metrics():
+    example = yaml.safe_load(re.search(r"```yaml\n(env:.*?)```", PAGE, re.DOTALL)[1])
+    names = [variable["name"] for variable in environments(example)["operator"]]
+    assert names[-3:] == ["LOG_FORMAT", "NODE_IP", "METRICS_ADDRESS"]
+
+
+@pytest.mark.parametrize(
+    ("name", "kind", "rule", "term"),
+    [
+        (RELAY, "podAffinity", REQUIRED, {"topologyKey": "room"}),
+        (WEB, "nodeAffinity", PREFERRED, {"weight": 1, "preference": {}}),
+    ],
+)
+def test_an_affinity_is_added_to_that_of_the_manifests(name, kind, rule, term):
+    added = {"affinity": {kind: {rule: [term]}}}
+    before, after = (
+        workloads({**values, "liken": True})[name]["template"]["spec"]["affinity"][kind][rule]
+        for values in ({}, {**added, "web": added})
+    )
+    assert after == [*before, term]
+
+
+def test_an_empty_priority_class_removes_that_of_the_manifests():
+    assert "priorityClassName" not in rendered({"priorityClassName": ""})
+
+
+SCHEMA = "don't meet the specifications of the schema"
+REFUSED = [
+    ({"podLabels": {NAME: "a"}}, f"{NAME} itself. Remove it from podLabels."),
+    ({"podLabels": {PART_OF: "a"}}, f"{PART_OF} itself"),
+    ({"web": {"podLabels": {NAME: "a"}}}, "Remove it from web.podLabels."),
+    ({"web": {"podAnnotations": {"checksum/settings": ""}}}, "Remove it from web.podAnnotations."),
+    ({"env": {"operator": variables("NODE_NAME")}}, "Remove it from env.operator."),
+    ({"monitoring": True, "env": {"operator": variables("METRICS_ADDRESS")}}, "ADDRESS itself"),
+    ({"encryptedKeys": True, "env": {"operator": variables("BOND_KEYS")}}, "BOND_KEYS itself"),
+    ({"web": {"env": variables("ALLOW")}}, "ALLOW itself. Remove it from web.env."),
+    ({"env": {"relay": variables("A", "A")}}, "env.relay has the variable A twice."),
+    ({"env": {"LOG_FORMAT": "json"}}, SCHEMA),
+    ({"env": {"operator": [{"value": "json"}]}}, SCHEMA),
+    ({"env": {"operator": [{"name": "A", "value": 1}]}}, SCHEMA),
+    ({"podAnnotations": {"scrape": True}}, SCHEMA),
+    ({"affinity": TERMS}, SCHEMA),
+]
+
+
+@pytest.mark.parametrize(("values", "message"), REFUSED, ids=str)
+def test_the_charts_own_names_and_invalid_values_are_refused(values, message):
+    done = helm("template", CHART, "--kube-version=1.36.0", values=with_page(values), check=False)
+    assert (done.returncode, message in done.stderr) == (1, True), done.stderr
+
+
+@pytest.mark.parametrize("values", [{}, {"env": {"operator": variables("A")}}], ids=str)
+def test_the_chart_renders_the_same_with_only_the_defaults_of_its_first_release(tmp_path, values):
+    """`helm upgrade --reuse-values` replaces the defaults with those of the installed chart."""
+    record = listing.read(CHART.parents[1] / "tests/releases/0.2.0/api.txt")
+    known = {item.name for item in record.promised if item.kind == "chart-value"}
+
+    def released(value, path):
+        if not isinstance(value, dict):
+            return value
+        keys = [key for key in value if f"{path}.{key}" in known]
+        return {key: released(value[key], f"{path}.{key}") for key in keys}
+
+    reused = shutil.copytree(CHART, tmp_path / "chart")
+    defaults = released(yaml.safe_load((CHART / "values.yaml").read_text()), "Values")
+    (reused / "values.yaml").write_text(yaml.safe_dump(defaults))
+    with_old, with_new = (
+        helm("template", chart, "--kube-version=1.36.0", values=with_page(values)).stdout
+        for chart in (reused, CHART)
+    )
+    assert with_old == with_new

@@ -281,6 +281,12 @@ def explain(error: KubectlError) -> str:
     """Return the message of kubectl, and what to do if the reason is known."""
     if "the server doesn't have a resource type" in str(error):
         return f'{error}\nThe operator is not installed. "kubectl bluetooth doctor" says more.'
+    if denied := re.search(r'config file "(.+?)".*permission denied', str(error)):
+        # The kubectl of k3s prefers its own file to ~/.kube/config (pkg/kubectl/main.go).
+        return (
+            f"{error}\nYour user may not read {denied[1]}. Put sudo before this command, or set"
+            " KUBECONFIG to a copy of your own: docs/access.md."
+        )
     if error.reason == "Forbidden":
         sample = "deploy/samples/access allows reading and pairing, and no other change"
         return f"{error}\nA cluster admin can allow it; {sample}."

@@ -149,9 +149,11 @@ class Kubectl:
             raise KubectlError(errors)
 
     def _start(self, *arguments: str, stdin: int | None) -> subprocess.Popen[str]:
+        # What follows "--" belongs to the command of `kubectl exec`.
+        end = arguments.index("--") if "--" in arguments else len(arguments)
         try:
             return subprocess.Popen(
-                ["kubectl", *arguments, *self._options],
+                ["kubectl", *arguments[:end], *self._options, *arguments[end:]],
                 stdin=stdin,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,

@@ -123,3 +123,25 @@ def test_a_login_is_asked_for_at_once_and_errors_are_reported_at_the_end(
         Kubectl().run("create")
     assert capsys.readouterr().err == "To sign in, open https://example.com\n"
     assert str(caught.value).endswith("is invalid:\n* spec.windowSeconds: Invalid value: 5")
+
+
+@pytest.fixture
+def kubectl_script(tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    (tmp_path / "kubectl").touch(0o755)
+    return lambda body: (tmp_path / "kubectl").write_text(f"#!/bin/sh\n{body}\n")
+
+
+@pytest.mark.parametrize("command", ["pair", "list", "doctor"])
+def test_a_kubeconfig_that_only_root_can_read_is_explained(command, kubectl_script, capsys):
+    file = "/etc/rancher/k3s/k3s.yaml"
+    error = f'error: error loading config file "{file}": open {file}: permission denied'
+    kubectl_script(f"echo '{error}' >&2; exit 1")
+    assert __main__.main([command]) == 1
+    assert f"may not read {file}. Put sudo before this command" in capsys.readouterr().err
+
+
+def test_a_command_in_a_pod_runs_in_the_cluster_that_the_user_has_chosen(kubectl_script):
+    kubectl_script('echo "$@"')
+    call = Kubectl("--context=home").run("exec", "pod", "--", "sh")
+    assert call == "exec pod --context=home -- sh\n"

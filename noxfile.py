@@ -294,7 +294,7 @@ def lock(session: nox.Session) -> None:
     # The platform only selects the dependencies; the hashes are those of all platforms.
     target = ("--python-version=3.14", "--python-platform=linux", "--generate-hashes")
     own = [f"--no-emit-package={name}" for name in OWN]
-    for source in sorted(Path("deploy/images").glob("*/requirements.in")):
+    for source in sorted(Path("deploy/images").rglob("requirements.in")):
         excludes = [f"--excludes={path}" for path in source.parent.glob("excludes.txt")]
         output = f"--output-file={source.with_suffix('.txt')}"
         session.run(

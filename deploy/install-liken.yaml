@@ -669,6 +669,9 @@ spec:
         - mountPath: /etc/bluetooth/user
           name: settings
           readOnly: true
+        - mountPath: /var/lib/bluetooth.liken.sh
+          name: node-state
+          readOnly: true
       nodeSelector:
         kubernetes.io/os: linux
       priorityClassName: system-node-critical
@@ -735,6 +738,10 @@ spec:
           path: /var/run/cdi
           type: DirectoryOrCreate
         name: cdi
+      - hostPath:
+          path: /var/lib/bluetooth.liken.sh
+          type: DirectoryOrCreate
+        name: node-state
   updateStrategy:
     rollingUpdate:
       maxSurge: 0
@@ -827,6 +834,9 @@ spec:
           name: handoff
         - mountPath: /run/health
           name: health
+        - mountPath: /var/lib/bluetooth.liken.sh
+          name: node-state
+          readOnly: true
       hostNetwork: true
       hostUsers: true
       nodeSelector:
@@ -860,6 +870,10 @@ spec:
           medium: Memory
           sizeLimit: 1Mi
         name: health
+      - hostPath:
+          path: /var/lib/bluetooth.liken.sh
+          type: DirectoryOrCreate
+        name: node-state
   updateStrategy:
     rollingUpdate:
       maxSurge: 1

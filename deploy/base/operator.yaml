@@ -67,6 +67,9 @@ spec:
             - name: settings
               mountPath: /etc/bluetooth/user
               readOnly: true
+            - name: node-state
+              mountPath: /var/lib/bluetooth.liken.sh
+              readOnly: true
       containers:
         - name: operator
           image: bluetooth-operator
@@ -188,4 +191,9 @@ spec:
         - name: cdi
           hostPath:
             path: /var/run/cdi
+            type: DirectoryOrCreate
+        # Has the file `disabled` after ./install undo, when the node uses its radio itself.
+        - name: node-state
+          hostPath:
+            path: /var/lib/bluetooth.liken.sh
             type: DirectoryOrCreate

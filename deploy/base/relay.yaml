@@ -65,6 +65,9 @@ spec:
               mountPath: /run/uinputrelay
             - name: health
               mountPath: /run/health
+            - name: node-state
+              mountPath: /var/lib/bluetooth.liken.sh
+              readOnly: true
       volumes:
         # The host's /dev, because new devices do not appear in the /dev of a container.
         - name: dev
@@ -93,3 +96,8 @@ spec:
           emptyDir:
             medium: Memory
             sizeLimit: 1Mi
+        # Has the file `disabled` after ./install undo, when the node uses its radio itself.
+        - name: node-state
+          hostPath:
+            path: /var/lib/bluetooth.liken.sh
+            type: DirectoryOrCreate

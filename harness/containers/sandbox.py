@@ -36,7 +36,7 @@ class Pod:
     """The folders that the containers of the operator's pod share.
 
     bus: volume with the private bus. media: folder of the host that media bus claims mount.
-    programs: folder with what the Containerfile makes: the compiled program, and the links in etc.
+    programs: folder with what the Containerfile makes: the compiled programs, and files in etc.
     settings: folder with files that replace those in /etc, or None.
     """
 
@@ -54,9 +54,11 @@ class Pod:
         media.mkdir()
         media.chmod(0o755)
         programs.mkdir()
-        compiler = ["gcc", "-Wall", "-Wextra", "-Werror", "-o", str(programs / "bus-login")]
-        subprocess.run([*compiler, str(IMAGE / "bus-login.c")], check=True)
+        for source in IMAGE.glob("*.c"):
+            compiler = ["gcc", "-Wall", "-Wextra", "-Werror", "-o", str(programs / source.stem)]
+            subprocess.run([*compiler, str(source)], check=True)
         (programs / "etc/bluetooth").mkdir(parents=True)
+        (programs / "etc/bluetooth/image").touch()
         for name in ("main.conf", "input.conf"):
             (programs / "etc/bluetooth" / name).symlink_to(f"/run/dbus/settings/{name}")
         return cls(bus, media, programs, settings)

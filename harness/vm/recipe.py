@@ -75,7 +75,8 @@ _ADVISED = ("psmisc", "rfkill")
 # To build the Python packages that have no wheel (evdev) and to import hid-tools.
 _PYTHON = ("python3-venv", "python3-dev", "gcc", "libc6-dev", "linux-libc-dev", "libevdev2")
 
-_DEVICES = ("uinput", "uhid", "evdev", "hci_vhci", "hidp", "hid_playstation")
+# A node has rfcomm if its own bluetoothd or a sound server has run there.
+_DEVICES = ("uinput", "uhid", "evdev", "hci_vhci", "hidp", "hid_playstation", "rfcomm")
 _SHARES = ("virtio_console", "virtio_net", "virtio_rng", "9pnet_virtio", "9p")
 _PODS = ("overlay", "bridge", "veth")
 

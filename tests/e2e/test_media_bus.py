@@ -18,7 +18,6 @@ from harness.bluetooth.controllers import Headphones
 from harness.bluetooth.radio import Bluetoothd, VirtualRadios
 from harness.containers.sandbox import Pod
 from harness.scenario import media_bus
-from harness.vm.daemon import Daemon, DaemonError
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 
@@ -114,12 +113,3 @@ async def test_a_pod_plays_sound_and_cannot_unpair(
             reply = await sound_server.call(path, member, *arguments)
             assert reply.error_name == "org.freedesktop.DBus.Error.AccessDenied"
         assert (await operator.device(headphones.address))["Bonded"]
-
-
-async def test_the_image_does_not_start_beside_another_bluetoothd(
-    bluetoothd: Bluetoothd, pod: Pod, logs: Path
-) -> None:
-    second = Daemon("second", pod.command("start-bluetoothd"), logs)
-    second.launch()
-    with pytest.raises(DaemonError, match="another program on this node uses Bluetooth"):
-        second.wait_until(lambda: False, "end")

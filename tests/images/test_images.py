@@ -6,6 +6,7 @@ import importlib.metadata
 import re
 import shutil
 import subprocess
+import uuid
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -35,6 +36,7 @@ COMMANDS = {
         "dbus-daemon --version": "^D-Bus Message Bus Daemon",
         "xdg-dbus-proxy --version": "^xdg-dbus-proxy",
         "btmon --version": r"^5\.",
+        "cat /etc/bluetooth/image": r"^5\.\S+ \d{4}-\d\d-\d\d$",
         "bash --version": "^GNU bash",
         "setpriv --version": "util-linux",
         "mount --version": "util-linux",
@@ -55,6 +57,7 @@ UNIT_TESTS = [
 # Empty since glibc 2.34, but wheels for older systems still name them, such as that of hypothesis.
 # An image has them only if its own files do. These are from Debian's libc6-arm64-cross.
 STUBS = [Path("/usr/aarch64-linux-gnu/lib", name) for name in ("libdl.so.2", "libpthread.so.0")]
+REBUILT = f"--build-arg=REBUILT={uuid.uuid4()}"
 BUILD_TOOLS = ("apt-key", "cc", "gcc", "pip", "pip3", "uv")
 
 
@@ -189,5 +192,6 @@ def test_the_images_are_small_together() -> None:
 @pytest.mark.parametrize("name", build.names())
 def test_a_build_without_cached_layers_gives_the_same_image(name: str) -> None:
     build.archive(name)
-    first = build.image(name)
-    assert build.image(name, buildah.NATIVE, "--no-cache") == first
+    # An image has the date of Debian's package lists, so both builds need today's.
+    first = build.image(name, buildah.NATIVE, REBUILT)
+    assert build.image(name, buildah.NATIVE, REBUILT, "--no-cache") == first

@@ -27,7 +27,7 @@ def test_the_images_with_python_share_the_stage_that_installs_it() -> None:
 
 def test_every_stage_starts_from_the_same_upgraded_base() -> None:
     (first,) = {stages(name)[0] for name in build.names()}
-    assert "apt-get dist-upgrade" in first
+    assert first.index("ARG REBUILT") < first.index("apt-get dist-upgrade")
     assert not [
         stage for name in build.names() for stage in stages(name)[1:] if "/" in stage.split()[0]
     ]
@@ -56,7 +56,7 @@ COPY three /target
     assert build.copied(text) == ["one", "two/", "three"]
 
 
-@pytest.mark.parametrize("name", PYTHON_IMAGES)
+@pytest.mark.parametrize("name", [*PYTHON_IMAGES, "bluetooth-operator/plugin"])
 def test_wheels_are_pinned_by_version_and_hash(name: str) -> None:
     lines = (build.RECIPES / name / "requirements.txt").read_text().replace("\\\n", "").splitlines()
     requirements = [line for line in lines if line and not line.lstrip().startswith("#")]

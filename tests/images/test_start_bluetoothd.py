@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from harness.containers.sandbox import Pod, missing
+from harness.containers.sandbox import IMAGE, Pod, missing
 
 REASON = missing("unshare", "setpriv", "gcc")
 pytestmark = pytest.mark.skipif(bool(REASON), reason=REASON)
@@ -79,3 +79,19 @@ def test_a_node_without_uhid_is_refused_after_the_settings(tmp_path: Path, setti
     expected = '/dev/uhid is missing. Run "modprobe uhid" on this node.'
     reason = refusal(tmp_path, f"\ufeff[General]\n{settings}")
     assert reason == f"bluetoothd was not started: {expected}\n"
+
+
+@pytest.mark.parametrize(
+    "program",
+    ["start-bluetoothd", IMAGE.parent / "uinputrelay/bin/uinputrelay"],
+    ids=["bluetoothd", "relay"],
+)
+def test_the_containers_obey_the_mark_of_undo(tmp_path, program):
+    mark = (
+        "mount -t tmpfs tmpfs /var/lib && install -D /dev/null /var/lib/bluetooth.liken.sh/disabled"
+    )
+    script = f"{mark} && mount -t tmpfs tmpfs /dev && REFUSED_SECONDS=0 exec {program}"
+    command = Pod.create(tmp_path).command("sh", "-c", script, capabilities=("sys_admin",))
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode == 1
+    assert "was not started: ./install undo has given the radio back" in result.stderr

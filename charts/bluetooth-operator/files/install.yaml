@@ -657,6 +657,9 @@ spec:
         - mountPath: /etc/bluetooth/user
           name: settings
           readOnly: true
+        - mountPath: /var/lib/bluetooth.liken.sh
+          name: node-state
+          readOnly: true
       nodeSelector:
         bluetooth.liken.sh/radio: "true"
         kubernetes.io/os: linux
@@ -721,6 +724,10 @@ spec:
           path: /var/run/cdi
           type: DirectoryOrCreate
         name: cdi
+      - hostPath:
+          path: /var/lib/bluetooth.liken.sh
+          type: DirectoryOrCreate
+        name: node-state
   updateStrategy:
     rollingUpdate:
       maxSurge: 0
@@ -806,6 +813,9 @@ spec:
           name: handoff
         - mountPath: /run/health
           name: health
+        - mountPath: /var/lib/bluetooth.liken.sh
+          name: node-state
+          readOnly: true
       hostNetwork: true
       hostUsers: true
       nodeSelector:
@@ -840,6 +850,10 @@ spec:
           medium: Memory
           sizeLimit: 1Mi
         name: health
+      - hostPath:
+          path: /var/lib/bluetooth.liken.sh
+          type: DirectoryOrCreate
+        name: node-state
   updateStrategy:
     rollingUpdate:
       maxSurge: 1

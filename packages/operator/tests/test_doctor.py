@@ -6,6 +6,7 @@ import asyncio
 import json
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from datetime import date
 from pathlib import Path
 from typing import Any
 
@@ -34,6 +35,7 @@ PROFILE = "proc/self/attr/apparmor/current"
 DENIED = '3,9,1,-;audit: apparmor="DENIED" operation="open" name="/dev/uhid"\n'
 CONTAINERD = "etc/containerd/config.toml"
 K3S = "var/lib/rancher/k3s/agent/etc/containerd/config.toml"
+K0S = "etc/k0s/containerd.toml"
 RULE = "run/udev/rules.d/72-bluetooth.liken.sh.rules"
 
 
@@ -55,6 +57,7 @@ FILES: dict[str, tuple[dict[str, str], Check, list[str], str]] = {
     "only Wi-Fi is blocked": (switch(soft="1", type="wlan"), checks.rfkill, [OK], ""),
     "the kernel has no rfkill": ({}, checks.rfkill, [HIDDEN], ""),
     "the node's own bluetoothd runs": (NODE | HOST_DAEMON, checks.other_daemons, [PROBLEM], "systemctl mask"),
+    "a container of Docker runs a bluetoothd": (NODE | HOST_DAEMON | {"proc/812/cgroup": "0::/system.slice/docker-1.scope"}, checks.other_daemons, [PROBLEM], "status 812"),
     "only the operator's bluetoothd runs": (NODE | POD_DAEMON, checks.other_daemons, [OK], ""),
     "a pod does not see the node's processes": (HOST_DAEMON, checks.other_daemons, [HIDDEN], ""),
     "AppArmor confines the pod": ({PROFILE: "cri-containerd.apparmor.d (enforce)\n"}, checks.apparmor, [PROBLEM, HIDDEN], "apply"),
@@ -63,6 +66,8 @@ FILES: dict[str, tuple[dict[str, str], Check, list[str], str]] = {
     "AppArmor has denied nothing": ({"dev/kmsg": "6,1,1,-;Linux\n"}, checks.apparmor, [OK], ""),
     "CDI is off": ({CONTAINERD: "[plugins.x]\n  enable_cdi = false\n"}, checks.cdi, [PROBLEM], "restart"),
     "CDI is on in k3s": ({K3S: "[plugins.x]\n  enable_cdi = true\n"}, checks.cdi, [OK], ""),
+    "CDI is off in k3s": ({K3S: "enable_cdi = false"}, checks.cdi, [PROBLEM], "restart 'k3s*'"),
+    "CDI is off in Docker's containerd beside k0s": ({CONTAINERD: "enable_cdi = false", K0S: 'imports = [\n"a"]'}, checks.cdi, [HIDDEN], ""),
     "the runtime is not visible": ({}, checks.cdi, [HIDDEN], ""),
     "the udev rule is missing": ({"run/udev/control": ""}, checks.udev, [PROBLEM], "rollout restart"),
     "the udev rule exists": ({"run/udev/control": "", RULE: ""}, checks.udev, [OK], ""),
@@ -117,6 +122,9 @@ ANSWERS: dict[str, tuple[dict[str, Any], Check, list[str], str]] = {
     "the relay has no /dev/uinput": (
         {"relay": Observed((PeripheralState("A0", error="No such file: '/dev/uinput'"),))}, checks.relay, [PROBLEM], "modprobe uinput",
     ),
+    "the relay has no /dev/uhid": (
+        {"relay": Observed((PeripheralState("A0", error="No such file: '/dev/uhid'"),))}, checks.relay, [PROBLEM], "modprobe uhid",
+    ),
     "Kubernetes": (cluster(), checks.cluster, [OK, HIDDEN], ""),
     "an old Kubernetes": (cluster(minor=33), checks.cluster, [PROBLEM, HIDDEN], "get nodes"),
     "a wrong name of the node": ({"cluster": Cluster(version=(1, 37))}, checks.cluster, [OK, PROBLEM, HIDDEN], "get nodes"),
@@ -133,6 +141,31 @@ def test_the_answers_of_other_programs_show_what_is_wrong(
     answers: dict[str, Any], check: Check, statuses: list[str], part: str
 ) -> None:
     assert_finds(check, Facts(node="desk", **answers), statuses, part)
+
+
+def test_the_advice_on_cdi_asks_the_runtime_of_the_kubelet():
+    (finding,) = checks.cdi(Facts(node="desk", **cluster()))
+    assert finding.command == "sudo crictl info | grep enableCDI"
+
+
+@pytest.mark.parametrize(
+    ("line", "status", "words", "advice"),
+    [
+        ("5.87-2 2026-11-30\n", OK, "BlueZ 5.87-2, from Debian's packages of 2026-11-30: 1 day old", ""),
+        ("5.87-2 2026-09-02\n", OK, "90 days old", "sudo ./install --rebuild"),
+        ("5.87-2 2027-01-01\n", OK, " 0 days old", ""),
+        ("5.87-2 \n", OK, "BlueZ 5.87-2. The age of its packages is not known", ""),
+        ("", HIDDEN, "BlueZ", ""),
+    ],
+)  # fmt: skip
+def test_the_bluez_of_the_image_is_shown_with_its_age(line, status, words, advice, tmp_path):
+    (tmp_path / "run/dbus").mkdir(parents=True)
+    (tmp_path / "run/dbus/image").write_text(line)
+    files = read_files(Config(node="desk"), tmp_path)
+    found = checks.findings(Facts(node="desk", files=files, today=date(2026, 12, 1)))
+    assert [(each.status, each.command) for each in found if words in each.text] == [
+        (status, advice)
+    ]
 
 
 def test_a_pod_without_the_network_of_its_node_finds_no_radio(tmp_path: Path) -> None:

@@ -20,10 +20,12 @@ from .facts import Facts
 Status = Literal["ok", "problem", "not visible here"]
 
 INSTALL = "kubectl apply --server-side -f deploy/install.yaml"
+REBUILD = "sudo ./install --rebuild"
 FROM_OUTSIDE = "kubectl bluetooth doctor"
 OLDEST_KUBERNETES = (1, 34)  # the first with resource.k8s.io/v1
 # The first with the signal Disconnected, which says why a controller is gone (commit 53db78000).
 OLDEST_BLUEZ = (5, 83)
+OLD_IMAGE = 90  # days
 # Of Broadcom's radios, as in a Raspberry Pi (drivers/bluetooth/btbcm.c, btbcm_check_bdaddr).
 FACTORY_ADDRESSES = ("AA:AA:AA:AA:AA:AA", "43:43:A0:12:1F:AC", "43:45:C0:00:1F:AC")
 SWITCH_CONTROLLERS = re.compile("v057Ep200[679]")  # drivers/hid/hid-ids.h
@@ -185,13 +187,30 @@ def bluetoothd(facts: Facts) -> Iterator[Finding]:
         name = "bluetoothd {}.{:02}".format(*version or ())
         if version and version < OLDEST_BLUEZ:
             text = f"{name} is too old: it does not say why a controller is gone. Update the image:"
-            yield _problem(text, INSTALL)
+            yield _problem(text, REBUILD)
         else:
             yield _ok(f"{name} runs.")
     if not versions:
         yield _ok("bluetoothd runs.")
-        yield _hidden("The version of bluetoothd, because it shows no radio.")
     yield _hidden("The settings of bluetoothd. Its container checks them before it starts.")
+
+
+def image(facts: Facts) -> Iterator[Finding]:
+    """The BlueZ in bluetoothd's image and its age, which the node's own updates do not change."""
+    package, day = facts.files.bluez_package, facts.files.packages_date
+    if not package:
+        yield _hidden("The BlueZ in the image of bluetoothd, and its age.")
+    elif day is None:
+        yield _ok(f"The image has BlueZ {package}. The age of its packages is not known.")
+    else:
+        age = max(0, (facts.today - day).days)
+        days = "1 day" if age == 1 else f"{age} days"
+        text = f"The image has BlueZ {package}, from Debian's packages of {day}: {days} old."
+        if age < OLD_IMAGE:
+            yield _ok(text)
+        else:  # no problem, because the exit status must not change with the date alone
+            advice = "Build it again for security updates; docs/install.md has the steps for Helm:"
+            yield Finding("ok", f"{text} {advice}", REBUILD)
 
 
 def other_daemons(facts: Facts) -> Iterator[Finding]:
@@ -199,12 +218,14 @@ def other_daemons(facts: Facts) -> Iterator[Finding]:
     if facts.files.daemons is None:
         text = "Another bluetoothd. The container of bluetoothd looks for one before it starts."
         yield _hidden(text)
-    for process in facts.files.daemons or ():
-        text = (
-            f"The node's own bluetoothd runs as process {process}. Two cannot share a radio, so the"
-            " operator's does not start. Run this on the node:"
-        )
-        yield _problem(text, "sudo systemctl mask --now bluetooth")
+    effect = "Two cannot share a radio, so the operator's does not start."
+    for process, cgroup in facts.files.daemons or ():
+        if "/system.slice/bluetooth.service" in cgroup:
+            text = f"The node's own bluetoothd runs as process {process}. {effect}"
+            yield _problem(f"{text} Run this on the node:", "sudo systemctl mask --now bluetooth")
+        else:
+            text = f"A bluetoothd runs as process {process}. {effect} Stop what has started it:"
+            yield _problem(text, f"systemctl status {process}")
     if facts.files.daemons == ():
         yield _ok("The node's own bluetoothd does not run.")
 
@@ -268,12 +289,13 @@ def cdi(facts: Facts) -> Iterator[Finding]:
             f"CDI is off in containerd, {effect} Set enable_cdi = true in its configuration, and"
             " restart it:"
         )
-        yield _problem(text, "sudo systemctl restart containerd")
+        yield _problem(text, f"sudo systemctl restart {facts.files.containerd}")
     elif name.startswith("cri-o://") or option == "on" or (option and by_default):
         yield _ok("The container runtime gives devices to pods (CDI).")
     else:
         text = "Whether CDI is on in the container runtime. It is by default since containerd 2."
-        yield _hidden(text, "sudo containerd config dump | grep enable_cdi")
+        # crictl asks the kubelet's runtime. The program containerd in the path can be Docker's.
+        yield _hidden(text, "sudo crictl info | grep enableCDI")
 
 
 def relay(facts: Facts) -> Iterator[Finding]:
@@ -291,8 +313,9 @@ def relay(facts: Facts) -> Iterator[Finding]:
     }
     for error in sorted(errors):
         text = f"The relay on node {facts.node} reports an error: {error}."
-        if "uinput" in error:
-            yield _problem(f"{text} Run this on the node:", "sudo modprobe uinput")
+        if device := re.search("/dev/(uinput|uhid)", error):
+            module = device[1]
+            yield _problem(f"{text} Run this on the node:", f"sudo modprobe {module}")
         else:  # most often another program has grabbed the input device
             yield _problem(f"{text} This shows who reads input:", "sudo fuser -v /dev/input/event*")
     if not errors:
@@ -337,6 +360,7 @@ CHECKS = (
         autosuspend,
         rfkill,
         bluetoothd,
+        image,
         switch_controllers,
         other_daemons,
         apparmor,

@@ -8,8 +8,9 @@ import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
+from datetime import UTC, date, datetime
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any
 
 from bluezclient import Client, PermissionDenied, State
 from bluezclient.storage import KernelAdapter, has_bluetooth_sockets, kernel_adapters
@@ -19,13 +20,9 @@ from uinputrelay import Observed
 
 from ..config import Config
 from ..observe.rfkill import Block, blocks
+from .containerd import CdiOption, read_cdi
 
 DEADLINE = 5.0  # s, for the relay and for each call to bluetoothd
-# k3s writes its own configuration of containerd.
-CONTAINERD = (
-    "var/lib/rancher/k3s/agent/etc/containerd/config.toml",
-    "etc/containerd/config.toml",
-)
 UDEV_RULE = "run/udev/rules.d/72-bluetooth.liken.sh.rules"
 
 
@@ -36,10 +33,11 @@ class NodeFiles:
     `on_node`: the processes of the node are visible, unlike in a pod.
     `misc`: the devices of kernel modules such as uhid.
     `autosuspend`: the kernel lets USB radios sleep.
-    `daemons`: the processes of each bluetoothd that is not in a pod.
+    `daemons`: the process and the cgroup of each bluetoothd that is not in a pod.
     `profile`: the AppArmor profile of this process, empty without AppArmor.
     `denials`: what AppArmor has denied to Bluetooth programs.
-    `cdi`: the option enable_cdi of containerd, which can be absent.
+    `cdi`: the option enable_cdi of containerd, which can be absent. `containerd`: its service.
+    `bluez_package`, `packages_date`: the BlueZ in the image, and when its packages were current.
     `udev_rule`: whether the rule of the relay exists.
     `readiness`: why the operator is not ready, empty if it is.
     `read_only`: folders that the operator cannot write.
@@ -50,10 +48,13 @@ class NodeFiles:
     misc: frozenset[str] | None = None
     autosuspend: bool = False
     blocks: tuple[Block, ...] | None = None
-    daemons: tuple[int, ...] | None = None
+    daemons: tuple[tuple[int, str], ...] | None = None
     profile: str = ""
     denials: tuple[str, ...] | None = None
-    cdi: Literal["on", "off", "absent"] | None = None
+    cdi: CdiOption | None = None
+    containerd: str = "containerd"
+    bluez_package: str = ""
+    packages_date: date | None = None
     udev_rule: bool | None = None
     refusal: str = ""
     readiness: str | None = None
@@ -81,6 +82,7 @@ class Facts:
     bluez: State | None = None
     relay: Observed | None = None
     cluster: Cluster | None = None
+    today: date = field(default_factory=lambda: datetime.now(UTC).date())
 
 
 async def read_facts(config: Config, root: Path = Path("/")) -> Facts:
@@ -142,6 +144,8 @@ def read_files(config: Config, root: Path) -> NodeFiles:
     """Read the files of the node below `root`."""
     on_node = _text(root / "proc/2/comm") == "kthreadd"
     has_udev = (root / "run/udev/control").exists()
+    cdi, containerd = read_cdi(lambda path: _text(root / path))
+    package, day = _image(_text(_below(root, config.refused).with_name("image")) or "")
     return NodeFiles(
         on_node=on_node,
         bluetooth=(root / "sys/module/bluetooth").exists(),
@@ -151,7 +155,10 @@ def read_files(config: Config, root: Path) -> NodeFiles:
         daemons=tuple(_daemons(root / "proc")) if on_node else None,
         profile=(_text(root / "proc/self/attr/apparmor/current") or "").partition(" ")[0],
         denials=_denials(root / "dev/kmsg"),
-        cdi=_cdi(root),
+        cdi=cdi,
+        containerd=containerd,
+        bluez_package=package,
+        packages_date=day,
         udev_rule=(root / UDEV_RULE).exists() if has_udev else None,
         refusal=_text(_below(root, config.refused)) or "",
         readiness=_readiness(_below(root, config.health)),
@@ -181,12 +188,12 @@ def _blocks(switches: Path) -> tuple[Block, ...] | None:
     return tuple(blocks(switches)) if switches.exists() else None
 
 
-def _daemons(proc: Path) -> Iterator[int]:
+def _daemons(proc: Path) -> Iterator[tuple[int, str]]:
     """The processes of bluetoothd that are not in a pod of Kubernetes."""
     for path in sorted(proc.glob("[0-9]*/comm")):
         cgroup = _text(path.with_name("cgroup")) or ""
         if _text(path) == "bluetoothd" and "kubepods" not in cgroup:
-            yield int(path.parent.name)
+            yield int(path.parent.name), cgroup
 
 
 def _denials(path: Path) -> tuple[str, ...] | None:
@@ -210,16 +217,13 @@ def _denials(path: Path) -> tuple[str, ...] | None:
     )
 
 
-def _cdi(root: Path) -> Literal["on", "off", "absent"] | None:
-    """The option `enable_cdi` in the first configuration of containerd that can be read."""
-    for path in CONTAINERD:
-        text = _text(root / path)
-        if text is not None:
-            found = re.search(r"^\s*enable_cdi\s*=\s*(true|false)", text, re.MULTILINE)
-            if found is None:
-                return "absent"
-            return "on" if found[1] == "true" else "off"
-    return None
+def _image(text: str) -> tuple[str, date | None]:
+    """Parse the line that deploy/images/bluetooth-bluetoothd/Containerfile writes."""
+    version, _, day = text.partition(" ")
+    try:
+        return version, date.fromisoformat(day)
+    except ValueError:
+        return version, None
 
 
 def _readiness(health: Path) -> str | None:

@@ -32,6 +32,7 @@ nav:
   - What it is: README.md
   - Use it:
       - Install, update and uninstall: docs/install.md
+      - Without sudo, or from a laptop: docs/access.md
       - Install with Helm: docs/helm.md
       - Coming from the Go operator: docs/migrating.md
       - From the box to a pod that prints buttons: docs/first-controller.md

@@ -18,15 +18,19 @@ from tools.images import build
 ROOT = Path(__file__).parents[2]
 # In the guest: a folder with helm, and one for each image with its archive.
 SHARED = Path("/run/k8s/clone")
-_COPIED = ("deploy", "charts", "packages/inputid")
-# docker save -o FILE NAME:TAG. Of two files with one name in an archive, containerd reads the second.
+_COPIED = ("deploy", "charts", "packages/inputid", "packages/kubectl-bluetooth")
+# docker save NAME:TAG. Of two files with one name in an archive, containerd reads the second.
+# docker run gives the plugin no libraries, because the guest's Python has them.
 _DOCKER = f"""
+[ "$1" != run ] || exec tar -c --files-from=/dev/null
 [ "$1" = save ] || exit 0
-image=${{4%:*}}
-cp {SHARED}/${{image##*/}}/*.tar "$3"
-cd "$(dirname "$3")"
-tar -xOf "$3" index.json | sed "s|$image:{build.version()}|$4|" >index.json
-tar -rf "$3" index.json
+image=${{2%:*}}
+cd "$(dirname "$0")"
+cp {SHARED}/${{image##*/}}/*.tar image.tar
+tar -xOf image.tar index.json | sed "s|$image:{build.version()}|$2|" >index.json
+tar -rf image.tar index.json
+cat image.tar
+rm image.tar
 """
 
 
@@ -71,6 +75,7 @@ class Clone:
             *("sh", "-ec", commands),
             cwd=self.folder,
             env=environment,
+            stdin=asyncio.subprocess.DEVNULL,
             stdout=asyncio.subprocess.PIPE,
             stderr=asyncio.subprocess.STDOUT,
         )

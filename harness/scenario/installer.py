@@ -1,13 +1,13 @@
 """A node on which `./install` can run without touching this computer.
 
-kubectl, the API server and containerd are real. /etc, /run/udev and /sys/class are folders of the test
-in a mount namespace. docker, k3s, modprobe and systemctl are scripts that write their calls to a file.
+kubectl, the API server and containerd are real. The node has its own mounts and process IDs, and what it
+writes stays in a folder of the test. docker, k3s, modprobe and systemctl are scripts that write their
+calls to a file.
 """
 
 from __future__ import annotations
 
 import json
-import os
 import shlex
 import shutil
 import subprocess
@@ -19,19 +19,43 @@ from harness.cluster.kubectl import Kubectl
 
 ROOT = Path(__file__).parents[2]
 NAME = "mini-pc"
+RADIO_LABEL = "bluetooth.liken.sh/radio"
 BOOT_ID = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
 
-# docker save -o FILE NAME
 _SAVE = (
     "import sys; from pathlib import Path; from harness.cluster.images import Image, write;"
-    " write([Image(sys.argv[4], {'name': sys.argv[4].encode()}, ['/none'])], Path(sys.argv[3]))"
+    " write([Image(sys.argv[1], {'name': sys.argv[1].encode()}, ['/none'])], Path(sys.argv[2]))"
 )
+# Like Docker from a snap, it writes only into pipes. The Python of the tests has the plugin's libraries.
+_DOCKER = f"""
+case $1 in
+    save) [ -p /dev/stdout ] && cd {ROOT} &&
+        {shlex.join([sys.executable, "-c", _SAVE])} "$2" "$NODE/image.tar" && cat "$NODE/image.tar" ;;
+    run) tar -c --files-from=/dev/null ;;
+esac
+"""
+_SYSTEMCTL = """
+cd "$NODE/service"
+case $1 in
+    is-enabled) if [ -e masked ]; then echo masked; exit 1; else echo enabled; fi ;;
+    is-active) [ -e active ] ;;
+    mask) touch masked; rm -f active ;;
+    unmask) rm -f masked ;;
+    start) [ ! -e masked ] && touch active ;;
+esac
+"""
+# Python can be in /usr/local, and awk is a link through /etc.
 _ENTER = """
+mount -t overlay -o "lowerdir=/usr,upperdir=$NODE/usr,workdir=$NODE/overlay" overlay /usr
+mount --bind /etc/alternatives "$NODE/etc/alternatives"
 mount --bind "$NODE/class" /sys/class
-mount --bind "$NODE/etc" /etc
-[ ! -d /run/udev ] || mount --bind "$NODE/udev" /run/udev
+for folder in etc run var/lib; do mount --rbind "$NODE/$folder" "/$folder"; done
 exec "$@"
 """
+_FOLDERS = (
+    *("bin", "service", "overlay", "usr/local/bin", "var/lib", "run/udev/rules.d"),
+    *("etc/alternatives", "etc/modules-load.d", "class/bluetooth/hci0"),
+)
 
 
 @dataclass
@@ -46,7 +70,7 @@ class InstallerNode:
 
     def set_up(self) -> None:
         """Make it a 64-bit k3s server with Docker, whose radio is blocked."""
-        for name in ("bin", "etc/modules-load.d", "udev/rules.d", "class/bluetooth/hci0"):
+        for name in _FOLDERS:
             (self.folder / name).mkdir(parents=True)
         for number, kind in enumerate(("wlan", "bluetooth")):
             switch = self.folder / f"class/rfkill/rfkill{number}"
@@ -57,15 +81,22 @@ class InstallerNode:
         for name in ("deploy", "packages"):
             shutil.copytree(ROOT / name, self.clone / name, ignore=ignore)
         shutil.copy(ROOT / "install", self.clone)
-        save = f"cd {ROOT} && {shlex.join([sys.executable, '-c', _SAVE])}"
-        self.program("docker", f'[ "$1" != save ] || {{ {save} "$@"; }}')
-        self.program("k3s", f'shift; exec {shlex.join(self.ctr)} "$@"')
+        self.write("service/active")
+        self.write("calls")
+        self.program("docker", _DOCKER)
+        self.program("k3s", f'[ "$1" = ctr ] && shift && exec {shlex.join(self.ctr)} "$@"')
         self.program("modprobe")
-        self.program("systemctl")
-        # No kubelet runs, so no rollout ends.
+        self.program("udevadm")
+        self.program("systemctl", _SYSTEMCTL)
+        # No kubelet runs, so the script `rollout` says whether a rollout ends.
+        self.program("rollout")
         real = f"{self.kubectl.program} --cache-dir={self.folder}/cache"
-        self.program("kubectl", f'[ "$3" = rollout ] || exec {real} "$@"')
+        self.program("kubectl", f'[ "$3" != rollout ] || exec rollout "$5"; exec {real} "$@"')
         self.register(NAME, bootID=BOOT_ID)
+
+    def write(self, name: str, text: str = "") -> None:
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.folder / name).write_text(text)
 
     def program(self, name: str, body: str = "") -> None:
         file = self.folder / "bin" / name
@@ -80,18 +111,19 @@ class InstallerNode:
         patch = json.dumps({"status": {"nodeInfo": usual | info, "images": listed}})
         self.kubectl("patch", "node", name, "--subresource=status", "--type=merge", "-p", patch)
 
+    def command(self, script: str) -> list[str]:
+        """Return the command that runs shell commands as root in the clone."""
+        path = f"{self.folder}/bin:{Path(sys.executable).parent}:/usr/local/bin:/usr/bin:/bin"
+        variables = [f"NODE={self.folder}", f"PATH={path}", f"KUBECONFIG={self.kubectl.kubeconfig}"]
+        own = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+        enter = ["env", f"--chdir={self.clone}", *variables, *own, "sh", "-ec", _ENTER, "-"]
+        return [*enter, "sh", "-ec", script]
+
     def run(self, command: str) -> subprocess.CompletedProcess[str]:
-        """Run shell commands as root in the clone."""
-        environment = os.environ | {
-            "NODE": str(self.folder),
-            "PATH": f"{self.folder}/bin:{os.environ['PATH']}",
-            "KUBECONFIG": str(self.kubectl.kubeconfig),
-        }
-        enter = ["unshare", "--mount", "sh", "-ec", _ENTER, "-"]
+        """Run shell commands without a terminal."""
         return subprocess.run(
-            [*enter, "sh", "-ec", command],
-            cwd=self.clone,
-            env=environment,
+            self.command(command),
+            stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
             check=False,
@@ -101,6 +133,11 @@ class InstallerNode:
         done = self.run(command)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout
+
+    def fail(self, command: str) -> str:
+        done = self.run(command)
+        assert done.returncode == 1, done.stdout + done.stderr
+        return done.stderr
 
     def calls(self, start: str) -> list[str]:
         lines = (self.folder / "calls").read_text().splitlines()
@@ -123,3 +160,20 @@ class InstallerNode:
 
     def is_prepared(self) -> bool:
         return (self.folder / "etc/modules-load.d/bluetooth.liken.sh.conf").exists()
+
+    def bluetooth(self) -> set[str]:
+        """The state of the node's own Bluetooth: any of active, masked and blocked."""
+        is_blocked = (self.folder / "class/rfkill/rfkill1/soft").read_text() == "1\n"
+        service = {file.name for file in (self.folder / "service").iterdir()}
+        return service | ({"blocked"} if is_blocked else set())
+
+    def change_source(self, text: str) -> None:
+        (self.clone / "packages/operator/src/bluetooth_operator/new.py").write_text(text)
+
+    def add_radio_node(self, name: str = "kitchen") -> None:
+        self.register(name, ["docker.io/library/uinputrelay:0.1.0"])
+        self.kubectl("label", "node", name, f"{RADIO_LABEL}=true")
+
+
+def tags(images: set[str]) -> set[str]:
+    return {image.rpartition(":")[2] for image in images}

@@ -8,6 +8,7 @@ import json
 import os
 import re
 import shutil
+import socket
 from contextlib import asynccontextmanager
 from pathlib import Path
 
@@ -142,6 +143,22 @@ async def test_the_script_installs_updates_rolls_back_and_uninstalls(clone, pad,
     await clone.type("sudo ./install undo")
     await assert_uninstalled_with_the_bond_kept(pad)
     assert not MODULES.exists()
+    await release_the_objects(clone)
+
+
+@pytest.mark.long("install")
+async def test_a_first_install_that_cannot_start_says_why_and_is_undone(
+    clone, product, dongle, node
+):
+    with socket.socket(socket.AF_BLUETOOTH, socket.SOCK_SEQPACKET, socket.BTPROTO_L2CAP) as sdp:
+        sdp.bind((socket.BDADDR_ANY, 1))
+        output = await clone.type("! sudo ./install")
+    print(output)
+    assert "bluetoothd was not started: another program on this node uses Bluetooth" in output
+    assert "a container does not start" in output
+    assert f"{node.name} has its radio back" in output
+    assert not MODULES.exists()
+    assert await product.containers() == []
     await release_the_objects(clone)
 
 

@@ -4,50 +4,19 @@ from __future__ import annotations
 
 import re
 import shutil
-import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import pytest
 
-from harness.cluster import controlplane, store
-from harness.cluster.kubectl import Kubectl
-from harness.scenario.installer import BOOT_ID, NAME, ROOT, InstallerNode
-from harness.vm import root
-from tools.manifests import CRDS, INSTALL, INSTALL_PAGE
+from harness.scenario.installer import BOOT_ID, NAME, RADIO_LABEL, ROOT, InstallerNode, tags
+from tools.manifests import CRDS, INSTALL
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 
-RADIO_LABEL = "bluetooth.liken.sh/radio"
 APPLY = ("apply", "--server-side", "-f", str(CRDS), "-f", str(INSTALL))
-BOND = ("secret", "bluetooth-bond-a0-ab-51-33-b7-12", "-n", "bluetooth-system")
 
 
-@pytest.fixture(scope="module")
-def kubectl() -> Iterator[Kubectl]:
-    if subprocess.run(["unshare", "--mount", "true"], check=False).returncode:
-        pytest.skip("only root can make the mount namespace that protects this computer")
-    with controlplane.start() as running:
-        yield running.kubectl
-
-
-@pytest.fixture
-def node(kubectl, tmp_path) -> Iterator[InstallerNode]:
-    tree = root.build().tree
-    with store.containerd(tree, tmp_path / "containerd") as address:
-        made = InstallerNode(tmp_path, kubectl, [*root.on_host(tree, "ctr"), "-a", address])
-        made.set_up()
-        yield made
-    kubectl("delete", "daemonsets,resourceclaims,nodes", "--all", "-A")
-
-
-def tags(images: set[str]) -> set[str]:
-    return {image.rpartition(":")[2] for image in images}
-
-
-def change_source(node: InstallerNode, text: str) -> None:
-    (node.clone / "packages/operator/src/bluetooth_operator/new.py").write_text(text)
-
-
+@pytest.mark.quick
 def test_the_block_in_the_readme_prepares_the_node_and_installs(node):
     section = (ROOT / "README.md").read_text().split("## Install it")[1]
     node.succeed(re.findall(r"```sh\n(.*?)```", section, re.DOTALL)[0].replace("sudo ", ""))
@@ -57,17 +26,17 @@ def test_the_block_in_the_readme_prepares_the_node_and_installs(node):
     assert node.kubectl.get("node", NAME)["metadata"]["labels"][RADIO_LABEL] == "true"
     node.kubectl("get", "deviceclass", "bluetooth-input")
     assert node.is_prepared()
-    assert node.calls("systemctl") == ["systemctl mask --now bluetooth.service"]
+    assert node.calls("systemctl mask") == ["systemctl mask --now bluetooth.service"]
     blocked = [file.read_text() for file in sorted(node.folder.glob("class/rfkill/*/soft"))]
     assert blocked == ["1\n", "0\n"]  # WLAN and Bluetooth
     assert len(node.calls("kubectl -n bluetooth-system rollout status")) == 2
 
 
 def test_changed_source_replaces_the_pods_and_the_earlier_images_stay_for_a_rollback(node):
-    change_source(node, "first")
+    node.change_source("first")
     node.succeed("./install")
     first = node.running()
-    change_source(node, "second")
+    node.change_source("second")
     node.succeed("./install")
     second = node.running()
     assert not first & second
@@ -75,12 +44,12 @@ def test_changed_source_replaces_the_pods_and_the_earlier_images_stay_for_a_roll
     node.succeed("./install")
     assert (node.running(), node.pinned()) == (second, first | second)
 
-    change_source(node, "first")
+    node.change_source("first")
     node.succeed("./install")
     assert node.running() == first
-    assert len(node.calls("docker build")) == 6
+    assert len(node.calls("docker build")) == 7  # one has the libraries of the plugin
 
-    change_source(node, "third")
+    node.change_source("third")
     node.succeed("./install")
     assert node.pinned() == first | node.running()
 
@@ -100,12 +69,9 @@ def register(**info: str) -> Callable[[InstallerNode], object]:
 
 def with_old_containerd(node: InstallerNode) -> None:
     register(containerRuntimeVersion="containerd://1.7.28")(node)
-    node.program("containerd", "echo '    enable_cdi = false'")
-
-
-def with_a_second_radio_node(node: InstallerNode) -> None:
-    node.register("kitchen", ["docker.io/library/uinputrelay:0.1.0"])
-    node.kubectl("label", "node", "kitchen", f"{RADIO_LABEL}=true")
+    node.write("var/lib/rancher/k3s/agent/etc/crictl.yaml", "runtime-endpoint: /run/k3s/c.sock\n")
+    node.program("containerd", "echo '    enable_cdi = true'")  # Docker's
+    node.program("crictl", """echo '"enableCDI": false'""")
 
 
 OBSTACLES: dict[str, Callable[[InstallerNode], object]] = {
@@ -118,7 +84,8 @@ OBSTACLES: dict[str, Callable[[InstallerNode], object]] = {
     "1.34 or newer": register(kubeletVersion="v1.33.5+k3s1"),
     "Use containerd or CRI-O": register(containerRuntimeVersion="docker://28.1.0"),
     "Set enable_cdi": with_old_containerd,
-    "kitchen lacks bluetooth-operator": with_a_second_radio_node,
+    "kitchen lacks bluetooth-operator": InstallerNode.add_radio_node,
+    "was not imported": lambda node: node.program("docker", '[ "$1" != save ]'),
     "uinputrelay was not built": lambda node: (node.folder / "bin/docker").write_text(
         (node.folder / "bin/docker").read_text() + 'case "$*" in build*uinputrelay*) exit 1; esac'
     ),
@@ -130,11 +97,12 @@ def test_an_obstacle_is_named_before_the_node_or_the_cluster_changes(node, messa
     OBSTACLES[message](node)
     done = node.run("./install")
     assert (done.returncode, message in done.stderr) == (1, True), done.stderr
-    assert (node.is_prepared(), node.calls("systemctl"), node.running()) == (False, [], set())
+    assert (node.is_prepared(), node.running()) == (False, set())
+    assert node.bluetooth() == {"active", "blocked"}
 
 
 def test_a_cluster_is_installed_once_its_other_nodes_have_the_images(node):
-    with_a_second_radio_node(node)
+    node.add_radio_node()
     node.succeed("./install node --tag mine")
     assert (node.is_prepared(), node.calls("kubectl"), tags(node.pinned())) == (True, [], {"mine"})
     node.register("kitchen", sorted(node.pinned()))
@@ -157,41 +125,3 @@ def test_an_installation_from_other_manifests_is_replaced_only_on_request(node):
     node.kubectl("annotate", "daemonsets", "--all", "-n", "bluetooth-system", release)
     for command in ("./install --replace", "./install undo"):
         assert "Helm manages" in node.run(command).stderr
-
-
-def allocate(kubectl: Kubectl, name: str, driver: str, pool: str) -> None:
-    request = {"name": "pad", "exactly": {"deviceClassName": "bluetooth-input"}}
-    claim = {"apiVersion": "resource.k8s.io/v1", "kind": "ResourceClaim"}
-    kubectl.apply(
-        claim | {"metadata": {"name": name}, "spec": {"devices": {"requests": [request]}}}
-    )
-    result = f'{{"request": "pad", "driver": "{driver}", "pool": "{pool}", "device": "a"}}'
-    patch = f'{{"status": {{"allocation": {{"devices": {{"results": [{result}]}}}}}}}}'
-    kubectl("patch", "resourceclaim", name, "--subresource=status", "--type=merge", "-p", patch)
-
-
-def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
-    assert "sudo ./install undo" in INSTALL_PAGE.read_text()
-    node.succeed("./install")
-    node.kubectl("create", BOND[0], "generic", *BOND[1:])
-    allocate(node.kubectl, "pad", "bluetooth.liken.sh", NAME)
-    allocate(node.kubectl, "elsewhere", "bluetooth.liken.sh", "kitchen")
-    allocate(node.kubectl, "gpu", "gpu.example.com", NAME)
-    assert node.run("./install undo").stderr.endswith("use these claims: default/pad\n")
-
-    node.kubectl("delete", "resourceclaim", "pad")
-    node.succeed("./install undo")
-    assert (node.is_prepared(), node.running(), node.pinned()) == (False, set(), set())
-    assert RADIO_LABEL not in node.kubectl.get("node", NAME)["metadata"].get("labels", {})
-    assert node.calls("systemctl")[1:] == [
-        "systemctl unmask bluetooth.service",
-        "systemctl start bluetooth.service",
-    ]
-    node.kubectl("get", *BOND)
-
-
-def test_undo_leaves_the_operator_to_the_other_nodes(node):
-    node.succeed("./install")
-    with_a_second_radio_node(node)
-    node.succeed("./install undo")
-    assert (node.is_prepared(), len(node.running())) == (False, 3)

@@ -1,0 +1,133 @@
+# The components and their settings. A ConfigMap remembers them, so that each server and each clone
+# installs the same, and so that they last as long as the keys in its namespace.
+
+# In the order for kustomize: `namespace` moves what is before it, and the page has its own namespace.
+COMPONENTS="k0s microk8s selinux labeled-nodes prepare-node encrypted-keys liken-status trusted-sound-server \
+monitoring namespace web"
+CHOICES=bluetooth-installer
+DEFAULT_NAMESPACE=bluetooth-system
+
+# Each setting, an example, and its pattern. No pattern allows a character that ends a string in YAML.
+DNS_LABEL='[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?'
+DNS_NAME="$DNS_LABEL([.]$DNS_LABEL)*"
+ADAPTER='[0-9a-f]{2}(-[0-9a-f]{2}){5}'
+SETTINGS="\
+namespace.name bluetooth $DNS_LABEL
+web.radios 04-4a-69-66-92-27 [*]|$ADAPTER(,$ADAPTER)*
+web.allow block,unpair (block|unpair)(,(block|unpair))?
+web.household default $DNS_LABEL
+web.url https://pads.home.example https?://[][A-Za-z0-9.:_~%/-]+
+web.ingress.host pads.home.example $DNS_NAME
+web.ingress.className traefik $DNS_NAME
+web.ingress.tlsSecret pads-tls $DNS_NAME"
+
+# $work/choices has lines KEY=VALUE, of which the last one for a key counts. A component is NAME=on.
+choice() { sed -n "s/^$1=//p" "$work/choices" | tail -n 1; }
+choose() { printf '%s=%s\n' "$1" "$2" >>"$work/choices"; }
+is_on() { [ "$(choice "$1")" = on ]; }
+chosen_components() { for component in $COMPONENTS; do ! is_on "$component" || echo "$component"; done | xargs; }
+
+# Sets $namespace. Any tenant can create a ConfigMap, so the CRD says which namespace has the right one.
+find_namespace() {
+    namespace=$(kubectl get crd adapters.bluetooth.liken.sh --ignore-not-found \
+        -o 'jsonpath={.metadata.annotations.bluetooth\.liken\.sh/installer-namespace}')
+    namespace=${namespace:-$DEFAULT_NAMESPACE}
+}
+
+read_choices() {
+    find_namespace
+    kubectl -n "$namespace" get configmap $CHOICES --ignore-not-found \
+        -o 'go-template={{range $key, $value := .data}}{{$key}}={{$value}}{{"\n"}}{{end}}' >"$work/choices"
+    case $(choice format) in
+        '' | 2) choose format 2 ;;
+        *) fail "a later release has written the ConfigMap $CHOICES in $namespace. Update this clone." ;;
+    esac
+    was_encrypted=$(choice encrypted-keys)
+    read_edits_of_the_page
+}
+
+# docs/web.md also lets an admin edit the page's own ConfigMap.
+read_edits_of_the_page() {
+    is_on web || $replace || return 0
+    kubectl -n bluetooth-web get configmap bluetooth-web --ignore-not-found -o 'jsonpath=web.radios={.data.RADIOS}
+web.allow={.data.ALLOW}
+web.household={.data.HOUSEHOLD}
+web.url={.data.URL}
+' >"$work/edits"
+    tr -d ' ' <"$work/edits" | grep -vxF "web.url=$(url_of_ingress)" >>"$work/choices" || true
+}
+
+url_of_ingress() {
+    host=$(choice web.ingress.host) secret=$(choice web.ingress.tlsSecret)
+    echo "${host:+http${secret:+s}://$host}"
+}
+
+change_choices() {
+    case $runtime in k0s* | microk8s*) choose "${runtime% *}" on ;; esac
+    keys=$(echo "$SETTINGS" | cut -d' ' -f1 | xargs) configured=''
+    printf %s "$changes" >"$work/changes"
+    while read -r option value; do
+        if [ "$option" = --set ]; then
+            is_in "${value%%=*}" "$keys" && [ "${value#*=}" != "$value" ] ||
+                fail "--set needs KEY=VALUE, with one of these keys: $keys"
+            choose "${value%%=*}" "${value#*=}"
+            configured="$configured ${value%%.*}"
+        else
+            is_in "$value" "$COMPONENTS" || fail "there is no component '$value'. These exist: $COMPONENTS"
+            if [ "$option" = --with ]; then choose "$value" on; else choose "$value" ''; fi
+        fi
+    done <"$work/changes"
+    for component in $configured; do
+        is_on "$component" || fail "the component $component is off. Add --with $component."
+    done
+}
+
+check_choices() {
+    echo "$SETTINGS" | while read -r key example pattern; do
+        choice "$key" | LC_ALL=C grep -Eqvx "($pattern)?" || continue
+        fail "'$(choice "$key")' is not valid for $key. An example: --set $key=$example"
+    done
+    choose_namespace
+    check_encryption
+    ! is_on monitoring || has_prometheus ||
+        fail "the component monitoring needs the Prometheus Operator. See docs/metrics.md."
+    is_on web || return 0
+    household=$(choice web.household)
+    ! is_in bluetooth-web "$household $namespace" || fail "the namespace bluetooth-web is only for the page and its logins."
+    kubectl get namespace "${household:=default}" >/dev/null || fail "first create the namespace $household."
+    [ -n "$(choice web.radios)" ] || say "The page will show no radio. --set 'web.radios=*' gives it all of them."
+}
+
+has_prometheus() { kubectl get crd podmonitors.monitoring.coreos.com prometheusrules.monitoring.coreos.com >/dev/null 2>&1; }
+bonds() { kubectl -n "$namespace" get secrets --field-selector type=bluetooth.liken.sh/bond -o name "$@"; }
+
+choose_namespace() {
+    desired=$DEFAULT_NAMESPACE
+    ! is_on namespace || desired=$(choice namespace.name)
+    [ "${desired:=bluetooth}" != "$namespace" ] || return 0
+    content=$(installed_images && bonds)
+    [ -z "$content" ] ||
+        fail "the operator or its keys are in $namespace, and do not move to $desired. See docs/backup.md."
+    namespace=$desired
+}
+
+check_encryption() {
+    if is_on encrypted-keys; then
+        [ -f /etc/bluetooth.liken.sh/keys ] ||
+            fail "first create /etc/bluetooth.liken.sh/keys on each node with a radio. See docs/encryption.md."
+    elif [ -n "$was_encrypted" ] || $replace; then
+        encrypted=$(bonds -l bluetooth.liken.sh/key)
+        [ -z "$encrypted" ] ||
+            fail "the Bluetooth keys are encrypted, so they need the component encrypted-keys. See docs/encryption.md."
+    fi
+}
+
+# Keys that only a later release knows are kept for it.
+save_choices() {
+    awk -F= '{ line[$1] = $0 } END { for (key in line) if (line[key] ~ /=./) print line[key] }' \
+        "$work/choices" >"$work/saved-choices"
+    kubectl -n "$namespace" create configmap $CHOICES --from-env-file="$work/saved-choices" --dry-run=client -o json |
+        kubectl apply --server-side --force-conflicts -f - >/dev/null
+    kubectl annotate --overwrite crd adapters.bluetooth.liken.sh \
+        "bluetooth.liken.sh/installer-namespace=$namespace" >/dev/null
+}

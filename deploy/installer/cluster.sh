@@ -1,0 +1,112 @@
+# Finding this node's cluster, and checking that the script may install there. Nothing here changes it.
+
+LABEL=bluetooth.liken.sh/radio
+# The DaemonSets have one of these annotations. A later kubectl apply of other manifests removes it. The
+# script of 0.2.0 knows only the first, so it refuses an installation whose components it would remove.
+MARK=bluetooth.liken.sh/installer
+MARK_WITH_COMPONENTS=bluetooth.liken.sh/components
+
+kubectl() { command $client "$@"; }
+
+# Sets $client and $node, or $unreachable. A kubectl that is older than k3s does not know its cluster.
+find_node() {
+    unreachable="kubectl cannot reach the cluster. Set KUBECONFIG, or run ./install node here."
+    # Host names differ from node names, and nodes from one disk image share a machine ID.
+    boot=$(cat /proc/sys/kernel/random/boot_id)
+    for client in kubectl 'k3s kubectl' 'k0s kubectl' 'microk8s kubectl'; do
+        if ! error=$(kubectl get --raw /version --request-timeout=20s 2>&1 >/dev/null); then
+            [ "$client" != kubectl ] || unreachable="$unreachable kubectl says: $error"
+            continue
+        fi
+        node=$(kubectl get nodes -o "jsonpath={.items[?(@.status.nodeInfo.bootID==\"$boot\")].metadata.name}")
+        [ -z "$node" ] || return 0
+        unreachable="this computer is not a node of the context $(kubectl config current-context)."
+    done
+    node=''
+    return 1
+}
+
+kubectl_for_user() (
+    unset -f kubectl
+    program=$(command -v "${client%% *}")
+    case :$SUDO_PATH: in
+        *":${program%/*}:"*) echo "sudo $client" ;;
+        *) echo "sudo ${program%/*}/$client" ;;
+    esac
+)
+
+node_field() { kubectl get node "$node" -o "jsonpath={$1}"; }
+daemonsets() { kubectl -n "$namespace" get daemonsets -o "jsonpath=$1"; }
+installed_images() { daemonsets '{.items[*].spec.template..image}' | xargs -n 1 | sort -u | xargs; }
+
+# These fail if the cluster does not answer, because an empty list permits a deletion.
+other_nodes() {
+    kubectl get nodes -l $LABEL=true --field-selector "metadata.name!=$node" -o 'jsonpath={.items[*].metadata.name}'
+}
+
+claims_in_use() {
+    claims=$(kubectl get resourceclaims -A -o "jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.name} \
+{.status.allocation.devices.results[?(@.driver==\"bluetooth.liken.sh\")].pool} {\"\\n\"}{end}") &&
+        echo "$claims" | grep -F " $node " | cut -d' ' -f1 | xargs
+}
+
+# Without an answer this is true, so that a failed update is never taken for a first installation.
+serves_this_node() {
+    [ ! -e "$STATE/disabled" ] &&
+        [ -n "$(node_field '.metadata.labels.bluetooth\.liken\.sh/radio' || echo unknown)" ] &&
+        [ -n "$(daemonsets '{.items[*].metadata.name}' || echo unknown)" ]
+}
+
+check_cluster() {
+    version=$(node_field .status.nodeInfo.kubeletVersion)
+    [ "$(echo "$version" | cut -d. -f2)" -ge 34 ] ||
+        fail "$node runs Kubernetes $version. 1.34 or newer is needed."
+    engine=$(node_field .status.nodeInfo.containerRuntimeVersion)
+    case $engine in
+        containerd://1.*) check_cdi "$engine" ;;
+        docker://*) fail "$node runs its pods with Docker. Use containerd or CRI-O." ;;
+    esac
+    check_not_helm
+    check_migrated
+    $replace || check_own
+    if kubectl get --raw /apis/resource.k8s.io/v1/resourceslices | grep -q '"driver":"liken.sh"'; then
+        fail "this cluster has liken's driver. Run ./install node, and apply deploy/install-liken.yaml."
+    fi
+    others=$(other_nodes)
+    for other in $others; do
+        check_images_of "$other"
+    done
+}
+
+check_migrated() {
+    if kubectl get adapters.bluetooth.liken.sh -o 'jsonpath={..finalizers}' 2>/dev/null | grep -q radio-present; then
+        fail "this cluster has the pairings of liken's Go operator. See docs/migrating.md."
+    fi
+}
+
+check_not_helm() {
+    release=$(daemonsets '{.items[*].metadata.annotations.meta\.helm\.sh/release-name}')
+    [ -z "$release" ] || fail "Helm manages this installation. See docs/helm.md."
+}
+
+# The plain manifests would remove what components have added, such as the key that decrypts the bonds.
+check_own() {
+    found=$(kubectl get daemonsets -A --field-selector metadata.name=bluetooth-operator \
+        -o 'jsonpath={range .items[*]}{.metadata.namespace} {.spec.selector} {.metadata.annotations}{"\n"}{end}' |
+        grep -vF -e "\"$MARK\"" -e "\"$MARK_WITH_COMPONENTS\"" -e '{"app":"bluetooth-operator"}' |
+        cut -d' ' -f1 | xargs)
+    [ -z "$found" ] || fail "the operator in $found was installed in another way. Run ./install node, and \
+update it in that way. Or run ./install --replace, and name each of its components with --with."
+}
+
+# The new pods would not start there, after the old ones have ended. A kubelet lists only its 50
+# largest images, so a full list proves nothing.
+check_images_of() {
+    listed=$(kubectl get node "$1" -o 'jsonpath={range .status.images[*]}{.names}{"\n"}{end}')
+    [ "$(echo "$listed" | wc -l)" -lt 50 ] || return 0
+    for image in $IMAGES; do
+        echo "$listed" | grep -qF "/$image:$tag\"" ||
+            fail "$1 lacks $image:$tag. Run ./install node --tag $tag there. A minute later, run \
+./install --tag $tag here."
+    done
+}

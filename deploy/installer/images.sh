@@ -1,0 +1,97 @@
+# Choosing the tag of the images, building them, and importing them.
+
+IMAGES="bluetooth-operator bluetooth-bluetoothd uinputrelay"
+LIBRARY=docker.io/library
+builder=''
+
+names_with_tag() { for image in $IMAGES; do echo "$LIBRARY/$image:$1"; done | xargs; }
+
+# Not from components/images: a user sets an earlier tag of this script there, which must keep its image.
+manifest_tag() { sed -n "s|.*image: $LIBRARY/uinputrelay:||p" deploy/install.yaml; }
+
+# The same on every node with the same source, because a DaemonSet has one tag for all of them.
+source_hash() {
+    find deploy/images packages/*/src packages/*/*.toml packages/*/*.py -type f \
+        ! -name '*.pyc' ! -name '*.so' ! -name '*.md' ! -name '.*' -exec sha256sum {} + |
+        LC_ALL=C sort | sha256sum | cut -c 1-10
+}
+
+# The tags that this node has imported, the last one first.
+earlier_tags() { grep -sv '^#' "$STATE/tags" || true; }
+
+remember_tag() {
+    mkdir -p "$STATE"
+    { echo '# format 2'; echo "$tag"; earlier_tags | grep -vxF "$tag" || true; } >"$STATE/tags.new"
+    mv "$STATE/tags.new" "$STATE/tags"
+}
+
+# A tag of --rebuild ends with its time, so that the tag alone tells another node to rebuild too.
+last_rebuild() { echo "$*" | tr ' ' '\n' | sed -n 's/.*-r\([0-9]\{14\}\)$/\1/p' | sort | tail -n 1; }
+
+# Sets $tag and $rebuilt. The argument has the images of the cluster, which another server may have rebuilt.
+choose_tag() {
+    if $rebuild; then rebuilt=$(date -u +%Y%m%d%H%M%S); else rebuilt=$(last_rebuild "$tag"); fi
+    rebuilt=${rebuilt:-$(last_rebuild "${1-}" "$(earlier_tags)")}
+    tag=${tag:-$(manifest_tag)-$(source_hash)${rebuilt:+-r$rebuilt}}
+}
+
+# Sets $builder. CRI-O takes its images from podman.
+find_builder() {
+    [ -z "$builder" ] || return 0
+    if [ "$runtime" != crio ] && docker version >/dev/null 2>&1; then builder=docker
+    elif has podman; then builder=podman
+    elif [ "$runtime" = crio ]; then fail "CRI-O takes its images from podman. Install podman."
+    elif has docker; then fail "Docker does not answer. Start it, or install podman."
+    else fail "docker or podman is needed to build the images. Install one of them."
+    fi
+}
+
+# Usage: build FOLDER OPTION...
+build() {
+    recipe=deploy/images/$1/Containerfile
+    shift
+    $builder build --pull --build-arg "REBUILT=$rebuilt" "$@" -f "$recipe" .
+}
+
+build_and_import() {
+    present=$(images | xargs)
+    for image in $IMAGES; do
+        name=$LIBRARY/$image:$tag
+        # A tag is never built again, so that it stays the image to which a rollback returns.
+        if ! is_in "$name" "$present"; then
+            find_builder
+            say "Building $name"
+            build "$image" -t "$name" || fail "$image was not built. The node and the cluster are unchanged."
+            [ "$runtime" = crio ] || import "$name"
+        fi
+        pin "$name"
+    done
+    for image in $IMAGES; do
+        add_second_name "$LIBRARY/$image:$tag" "$LIBRARY/$image:$(manifest_tag)"
+    done
+    remember_tag
+}
+
+# Through a pipe, because Docker from a snap can write only into the home folder.
+import() {
+    { $builder save "$1" && : >"$work/saved"; } | store import - >/dev/null && rm "$work/saved" ||
+        fail "$1 was not imported. The node and the cluster are unchanged."
+    $builder rmi "$1" >/dev/null || true # a container of the user may use it
+}
+
+# The second name is the one in deploy/ and in the chart, which a user may apply later.
+add_second_name() {
+    if [ "$runtime" = crio ]; then podman tag "$1" "$2"
+    elif [ "$1" != "$2" ]; then store tag --force "$1" "$2" >/dev/null
+    fi
+}
+
+# The builder's cache does not say which project a layer belongs to.
+explain_build_cache() {
+    case $builder in
+        docker) prune="sudo docker builder prune --all; sudo docker image prune" ;;
+        podman) prune="sudo podman image prune" ;;
+        *) return 0 ;;
+    esac
+    say "$builder keeps about 1 GB of layers for faster updates. To delete them, and those of your other builds: $prune"
+}

@@ -1,0 +1,54 @@
+# What the node has to offer, and what it loses.
+
+PREPARE=deploy/components/prepare-node/prepare-node.sh
+
+check_node() {
+    [ "$(getconf LONG_BIT)" = 64 ] || fail "this is a 32-bit system. Install a 64-bit one."
+    ls -d /sys/class/bluetooth/hci* >/dev/null 2>&1 ||
+        fail "this node has no Bluetooth radio in /sys/class/bluetooth. Plug a dongle in."
+    modprobe --dry-run -a uhid uinput ||
+        fail "this kernel lacks uhid or uinput. On Ubuntu, install linux-modules-extra-$(uname -r)."
+}
+
+# One line for each bond of the node's own bluetoothd, keyboards first (BlueZ, doc/settings-storage.txt).
+# A keyboard has the appearance 0x03c1, or the major class 5 and bit 6 (Assigned Numbers, 2.6 and 2.8).
+paired_devices() {
+    for info in /var/lib/bluetooth/*/*/info; do
+        [ -f "$info" ] || continue
+        LC_ALL=C awk '
+            { sub(/^[ \t]+/, ""); sub(/[ \t\r]+$/, ""); sub(/[ \t]*=[ \t]*/, "=") }
+            /^\[(LinkKey|(Peripheral|Slave)?LongTermKey)\]/ || /^CablePairing=true/ { bonded = 1 }
+            /^Name=/ { name = substr($0, 6) }
+            /^Alias=/ { alias = substr($0, 7) }
+            tolower($0) ~ /^(appearance=0x03c1|class=0x..[02468ace]5[4-7c-f].)$/ { keyboard = 1 }
+            END {
+                split(FILENAME, folders, "/")
+                if (bonded) print "   ", keyboard ? "KEYBOARD" : "device  ", folders[6], alias != "" ? alias : name
+            }' "$info"
+    done | printable | LC_ALL=C sort -u
+}
+
+confirm_paired_devices() {
+    if [ "$(systemctl is-enabled bluetooth.service 2>/dev/null)" = masked ]; then
+        systemctl is-active --quiet bluetooth.service || return 0
+    fi
+    say "This will stop the node's Bluetooth service. Its programs, such as Home Assistant, lose Bluetooth."
+    devices=$(paired_devices)
+    [ -n "$devices" ] || return 0
+    say "These devices are paired with the node, and stop working until sudo ./install undo:"
+    printf '%s\n' "$devices"
+    case $devices in '    KEYBOARD'*) say "If you type on such a keyboard, first plug another one in or log in with SSH." ;; esac
+    [ -t 0 ] && ! $yes || return 0
+    printf 'Continue? [y/N] ' >&2
+    read -r answer || answer=''
+    case $answer in
+        [yY] | [yY][eE][sS]) ;;
+        *) fail "nothing was changed." ;;
+    esac
+}
+
+prepare_node() {
+    say "Preparing this node"
+    rm -f "$STATE/disabled"
+    sh $PREPARE
+}

@@ -1,0 +1,89 @@
+# Waiting for the pods, and saying why they do not start.
+
+ROLLOUT_SECONDS=600
+OUR_PODS='app.kubernetes.io/name in (bluetooth-operator,uinputrelay,bluetooth-web)'
+
+roll_out() {
+    components=$(chosen_components)
+    say "Installing $tag on $node${components:+, with $components}"
+    forget_failures "$namespace"
+    ! is_on web || forget_failures bluetooth-web
+    kubectl label --overwrite node "$node" "$LABEL=true" >/dev/null
+    apply
+    wait_for "$namespace" daemonset/uinputrelay
+    wait_for "$namespace" daemonset/bluetooth-operator
+    undo_on_failure=false
+    ! is_on web || wait_for bluetooth-web deployment/bluetooth-web
+}
+
+# Prints POD NODE CONTAINER REASON MESSAGE for each container of a namespace that waiting does not cure:
+# it has failed three times, or it has no image or no valid configuration. During its back-off a container is
+# `waiting` or still `terminated`.
+failed_containers() {
+    kubectl -n "$1" get pods -l "$OUR_PODS" -o 'go-template=
+{{- range $pod := .items}}{{if not .metadata.deletionTimestamp}}
+{{- range $member, $list := .status}}{{if eq $member "initContainerStatuses" "containerStatuses"}}
+{{- range $container := $list}}{{with or .state.waiting .state.terminated}}
+{{$container.restartCount}} {{$pod.metadata.name}} {{$pod.spec.nodeName}} {{$container.name}} {{.reason}}
+{{- with .message}} {{printf "%q" .}}{{end}}{{end}}{{end}}{{end}}{{end}}{{end}}{{end}}' | awk '
+        $5 ~ /^(ErrImage|ImagePullBackOff|InvalidImageName|CreateContainerConfigError)/ ||
+        ($1 >= 2 && $5 ~ /Error$|CrashLoopBackOff|OOMKilled/)' | cut -d' ' -f2-
+}
+
+# A repeated event is the same object with a higher count.
+warnings() {
+    kubectl -n "$1" get events --field-selector type=Warning -o 'go-template={{range .items}}
+{{- .metadata.uid}}/{{or .count 1}} {{.reason}} of {{.involvedObject.name}}: {{printf "%q" .message}}
+{{end}}' | grep -E '^[^ ]+ [^ ]+ of (bluetooth-operator|uinputrelay|bluetooth-web)' || true
+}
+
+# The user may have removed the cause of an earlier failure, while its pod waits in a back-off of minutes.
+forget_failures() {
+    for pod in $(failed_containers "$1" | cut -d' ' -f1 | sort -u); do
+        kubectl -n "$1" delete pod "$pod" --wait=false --ignore-not-found >/dev/null
+    done
+    warnings "$1" >>"$work/earlier-warnings"
+    : >"$work/printed"
+}
+
+# Usage: wait_for NAMESPACE WORKLOAD
+wait_for() {
+    say "Waiting for $2"
+    deadline=$(($(date +%s) + ROLLOUT_SECONDS))
+    until kubectl -n "$1" rollout status "$2" --timeout=15s >"$work/progress" 2>&1; do
+        print_new_warnings "$1"
+        stop_if_failed "$1"
+        [ "$(date +%s)" -lt "$deadline" ] || time_out "$@"
+        sleep 1 # kubectl returns at once while the API server is away
+    done
+}
+
+print_new_warnings() {
+    warnings "$1" | grep -vxFf "$work/earlier-warnings" | cut -d' ' -f2- | sort -u |
+        grep -vxFf "$work/printed" >"$work/new" || return 0
+    tee -a "$work/printed" <"$work/new" | sed 's/^/    /' | printable >&2
+    # A missing ServiceAccount has this reason too, for a moment.
+    ! grep -Eq '^FailedCreate .*(denied|violates|quota to match|exceeded quota)' "$work/new" ||
+        fail "the cluster refuses the pods, for the reason above."
+}
+
+stop_if_failed() {
+    failed_containers "$1" >"$work/failed"
+    [ -s "$work/failed" ] || return 0
+    while read -r pod its_node container reason; do
+        printf '%s\n' "The container $container of $pod on $its_node has failed: $reason"
+        kubectl -n "$1" logs "$pod" -c "$container" --tail=15 </dev/null 2>/dev/null | sed 's/^/    /'
+    done <"$work/failed" | printable >&2
+    cut -d' ' -f2 "$work/failed" | grep -qxF "$node" || undo_on_failure=false
+    fail "a container does not start, for the reason above. See docs/troubleshooting.md."
+}
+
+time_out() {
+    cat "$work/progress" >&2
+    kubectl -n "$1" get pods -l "$OUR_PODS" -o wide >&2
+    # A node that is switched off also keeps a rollout from ending.
+    ready=$(kubectl -n "$1" get pods -l "$OUR_PODS" --field-selector "spec.nodeName=$node" \
+        -o 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}')
+    [ "$ready" != "True True" ] || undo_on_failure=false
+    fail "$2 did not start within $((ROLLOUT_SECONDS / 60)) minutes. See docs/troubleshooting.md."
+}

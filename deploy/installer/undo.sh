@@ -1,0 +1,52 @@
+# Giving the radio back to the node, with or without the cluster.
+
+undo() {
+    if find_node; then
+        find_namespace
+        check_not_helm
+        # Without the operator the kubelet cannot end these pods.
+        users=$(claims_in_use)
+        [ -z "$users" ] || fail "first delete the pods that use these claims: $users"
+    fi
+    give_radio_back
+    remove_plugin
+    (find_runtime && unpin_except) 2>/dev/null ||
+        say "The container runtime does not answer. If it returns, run this again to release the images."
+}
+
+give_radio_back() {
+    # bluetoothd's container, the relay and prepare-node.sh obey this mark.
+    mkdir -p "$STATE"
+    : >"$STATE/disabled"
+    has_left=false
+    ! leave_cluster || has_left=true
+    # The node's own bluetoothd must not start before ours has ended.
+    stop_containers
+    sh "$PREPARE" undo
+    if $has_left; then
+        rm "$STATE/disabled"
+        say "$node has its radio back. The pairings and the chosen components stay in the namespace $namespace."
+    else
+        explain_remains
+    fi
+}
+
+# Succeeds if the cluster has ended our pods on this node, and starts no others.
+leave_cluster() {
+    [ -n "$node" ] && users=$(claims_in_use) && [ -z "$users" ] && others=$(other_nodes) &&
+        kubectl label node "$node" "$LABEL-" >/dev/null &&
+        { [ -n "$others" ] || delete_installation; } &&
+        kubectl wait pods --all-namespaces --for=delete --timeout=2m --field-selector "spec.nodeName=$node" \
+            -l 'app.kubernetes.io/part-of=bluetooth.liken.sh,app.kubernetes.io/name in (bluetooth-operator,uinputrelay)'
+}
+
+explain_remains() {
+    say "This node has its radio back, and keeps it until the next ./install here."
+    say "If the cluster still exists, the pairings, the DaemonSets and the label of this node remain in it."
+    say "Run this again when kubectl reaches it from here, or on a server: sudo kubectl label node \
+${node:-$(uname -n | tr '[:upper:]' '[:lower:]')} $LABEL-"
+    # The kernel gives the event numbers of their mirrors to the next input devices.
+    ! ls /var/run/cdi/bluetooth.liken.sh-*.json >/dev/null 2>&1 ||
+        say "Pods on this node have lost their controllers, and could open the input devices that connect next, \
+such as a keyboard. Delete these pods before you remove the label, or reboot."
+}

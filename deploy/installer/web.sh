@@ -1,0 +1,49 @@
+# The settings of the component web, as a further component. The chart does the same in templates/web.yaml.
+
+# A label of the page's ConfigMap and its namespace.
+WEB_SETTINGS=bluetooth.liken.sh/web-settings
+
+# Usage: write_web_settings FOLDER
+write_web_settings() {
+    mkdir "$1"
+    household=$(choice web.household) url=$(choice web.url)
+    data="{RADIOS: \"$(choice web.radios)\", ALLOW: \"$(choice web.allow)\", \
+HOUSEHOLD: \"${household:=default}\", URL: \"${url:-$(url_of_ingress)}\"}"
+    ingress >"$1/ingress.yaml"
+    component 'resources: [ingress.yaml]' >"$1/kustomization.yaml"
+    # The page reads its settings when it starts, so their checksum replaces its pod.
+    cat >>"$1/kustomization.yaml" <<YAML
+patches:
+- target: {kind: ConfigMap, name: bluetooth-web}
+  patch: |
+    - {op: replace, path: /data, value: $data}
+- target: {kind: ConfigMap|Namespace, name: bluetooth-web}
+  patch: |
+    kind: any
+    metadata: {name: all, labels: {$WEB_SETTINGS: "true"}}
+- target: {kind: RoleBinding, name: bluetooth-web-household}
+  patch: |
+    - {op: replace, path: /metadata/namespace, value: "$household"}
+- target: {kind: Deployment, name: bluetooth-web}
+  patch: |
+    kind: Deployment
+    metadata: {name: bluetooth-web}
+    spec: {template: {metadata: {annotations: {checksum/settings: "$(echo "$data" | sha256sum | cut -c 1-64)"}}}}
+YAML
+}
+
+ingress() {
+    host=$(choice web.ingress.host) class=$(choice web.ingress.className) secret=$(choice web.ingress.tlsSecret)
+    [ -n "$host" ] || return 0
+    cat <<YAML
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: bluetooth-web, namespace: bluetooth-web}
+spec:
+  rules:
+  - host: "$host"
+    http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: bluetooth-web, port: {name: http}}}}]}
+YAML
+    [ -z "$class" ] || echo "  ingressClassName: \"$class\""
+    [ -z "$secret" ] || echo "  tls: [{hosts: [\"$host\"], secretName: \"$secret\"}]"
+}

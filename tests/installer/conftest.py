@@ -1,0 +1,31 @@
+"""A node for `./install`. harness.scenario.installer says what is not real."""
+
+import subprocess
+
+import pytest
+
+from harness.cluster import controlplane, store
+from harness.scenario.installer import InstallerNode
+from harness.vm import root
+
+
+@pytest.fixture(scope="module")
+def kubectl():
+    if subprocess.run(["unshare", "--mount", "true"], check=False).returncode:
+        pytest.skip("only root can make the mount namespace that protects this computer")
+    with controlplane.start() as running:
+        yield running.kubectl
+
+
+@pytest.fixture
+def node(kubectl, tmp_path):
+    tree = root.build().tree
+    with store.containerd(tree, tmp_path / "containerd") as address:
+        made = InstallerNode(tmp_path, kubectl, [*root.on_host(tree, "ctr"), "-a", address])
+        made.set_up()
+        yield made
+    kinds = "daemonsets,deployments,pods,resourceclaims,secrets,nodes"
+    kubectl("delete", kinds, "--all", "-A", "--force", "--wait=false")
+    for name in ("bluetooth-installer", "bluetooth-web"):
+        kubectl("delete", "configmaps", "-A", f"--field-selector=metadata.name={name}")
+    kubectl("annotate", "crds", "--all", "bluetooth.liken.sh/installer-namespace-")

@@ -1,0 +1,164 @@
+"""`./install --with`, `--without` and `--set`."""
+
+import json
+import re
+
+import pytest
+
+from harness.scenario.installer import ROOT
+
+pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
+
+SYSTEM, WEB = "--namespace=bluetooth-system", "--namespace=bluetooth-web"
+KEYS = "etc/bluetooth.liken.sh/keys"
+
+
+def operator(node, namespace=SYSTEM):
+    return json.dumps(node.kubectl.get("daemonset", "bluetooth-operator", namespace))
+
+
+def page(node):
+    return node.kubectl.get("configmap", "bluetooth-web", WEB)["data"]
+
+
+def page_pod(node):
+    return node.kubectl.get("deployment", "bluetooth-web", WEB)["spec"]["template"]
+
+
+def applied(node):
+    """Objects of any kind, so that a kind which the script does not delete is noticed."""
+    kinds = set(node.kubectl("api-resources", "--verbs=list,delete", "-o", "name").split())
+    kinds -= {"namespaces", "endpoints", "endpointslices.discovery.k8s.io"}
+    selection = ("-A", "-l", "bluetooth.liken.sh/applied", "-o", "name")
+    return set(node.kubectl("get", ",".join(kinds), *selection).split())
+
+
+def prometheus_crd(kind):
+    plural = f"{kind.lower()}s"
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    return {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": f"{plural}.monitoring.coreos.com"},
+        "spec": {
+            "group": "monitoring.coreos.com",
+            "names": {"kind": kind, "plural": plural},
+            "scope": "Namespaced",
+            "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}],
+        },
+    }
+
+
+def test_the_settings_of_the_page_last_over_an_update_and_an_undo(node):
+    (command,) = re.findall(r"^    sudo (\./install .*)", (ROOT / "docs/web.md").read_text(), re.M)
+    node.succeed(command)
+    expected = {
+        "RADIOS": "*",
+        "ALLOW": "",
+        "HOUSEHOLD": "default",
+        "URL": "https://pads.home.example",
+    }
+    assert page(node) == expected
+
+    node.change_source("update")
+    node.succeed("./install undo")
+    assert applied(node) == set()
+    node.succeed("./install")
+    assert page(node) == expected
+    assert page_pod(node)["spec"]["containers"][0]["image"] in node.running()
+    tls = node.kubectl.get("ingress", "bluetooth-web", WEB)["spec"]["tls"]
+    assert tls == [{"hosts": ["pads.home.example"], "secretName": "pads-tls"}]
+
+
+def test_an_edit_of_the_pages_configmap_is_kept_until_an_option_changes_it(node):
+    node.succeed("./install --with web --set web.ingress.host=old.example")
+    before = page_pod(node)
+    edit = '{"data": {"RADIOS": "*", "ALLOW": "block"}}'
+    node.kubectl("patch", "configmap", "bluetooth-web", WEB, "-p", edit)
+    node.succeed(
+        "./install --set web.allow=unpair --set web.ingress.host= --set=web.household=kube-public"
+    )
+    assert page(node) == {"RADIOS": "*", "ALLOW": "unpair", "HOUSEHOLD": "kube-public", "URL": ""}
+    assert page_pod(node) != before
+    assert node.kubectl.get("ingresses", WEB)["items"] == []
+    named = "--field-selector=metadata.name=bluetooth-web-household"
+    (binding,) = node.kubectl.get("rolebindings", "-A", named)["items"]
+    assert binding["metadata"]["namespace"] == "kube-public"
+
+
+def test_every_component_can_be_added_and_leaves_nothing_when_it_is_removed(node):
+    node.succeed("./install")
+    plain, pod = applied(node), json.loads(operator(node))["spec"]["template"]
+    assert "needs the Prometheus Operator" in node.fail("./install --with monitoring")
+    node.kubectl.apply(prometheus_crd("PodMonitor"), prometheus_crd("PrometheusRule"))
+    node.write(KEYS)
+    folders = {folder.name for folder in (ROOT / "deploy/components").iterdir()}
+    names = folders - {"images", "namespace", "microk8s"} | {"monitoring"}
+
+    node.succeed(f"./install --with {' --with '.join(names)}")
+    assert plain < applied(node)
+    assert node.running() == node.pinned()
+    words = ("BOND_KEYS", "LIKEN_STATUS", "METRICS_ADDRESS", "TRUSTED", "spc_t", "/k0s/", "chroot")
+    daemonset = operator(node)
+    assert [word for word in words if word not in daemonset] == []
+    # With this annotation the script of 0.2.0 would remove them all.
+    assert '"bluetooth.liken.sh/installer"' not in daemonset
+
+    node.succeed(f"./install --without {' --without '.join(names)}")
+    assert (applied(node), json.loads(operator(node))["spec"]["template"]) == (plain, pod)
+    node.kubectl("get", "namespace", "bluetooth-web")
+
+
+def test_the_key_that_decrypts_the_bonds_is_not_taken_away(node):
+    node.write(KEYS)
+    node.succeed("./install --with encrypted-keys")
+    node.kubectl("create", "secret", "generic", "bond", "--type=bluetooth.liken.sh/bond", SYSTEM)
+    node.kubectl("label", "secret", "bond", "bluetooth.liken.sh/key=first", SYSTEM)
+    assert "keys are encrypted" in node.fail("./install --without encrypted-keys")
+    assert "BOND_KEYS" in operator(node)
+    assert "do not move" in node.fail("./install undo; ./install --with namespace")
+
+
+def test_a_first_install_can_choose_its_namespace(node):
+    node.succeed("./install --with namespace --set namespace.name=pads --with web; ./install")
+    assert operator(node, "--namespace=pads")
+    assert node.kubectl.get("daemonsets", SYSTEM)["items"] == []
+    assert page(node)["HOUSEHOLD"] == "default"
+    assert "in the namespace pads" in node.succeed("./install undo")
+    assert node.running() == set()
+
+
+def test_microk8s_gets_its_component_unasked(node):
+    (node.folder / "bin/k3s").unlink()
+    node.program("microk8s", f'shift; exec {" ".join(node.ctr)} -n k8s.io "$@"')
+    node.succeed("./install")
+    assert "/var/snap/microk8s" in operator(node)
+
+
+def test_the_choices_of_a_later_release_are_left_alone(node):
+    node.kubectl("apply", "--server-side", "-f", str(ROOT / "deploy/crds.yaml"))
+    node.kubectl("create", "configmap", "bluetooth-installer", "--from-literal=format=3", SYSTEM)
+    assert "a later release" in node.fail("./install")
+
+
+MISTAKES = {
+    "--with wbe": "no component 'wbe'. These exist: k0s",
+    "--with 'web selinux'": "must not contain spaces",
+    "--with=": "no component ''",
+    "node --with web": "belong to the whole cluster",
+    "--set web.allow=block": "Add --with web",
+    "--with web --set radios=a": "one of these keys",
+    "--with web --set web.radios": "needs KEY=VALUE",
+    "--with web --set web.radios=04:4A:69:66:92:27": "An example: --set web.radios=04-4a",
+    """--with web --set 'web.url=http://a",B:"'""": "is not valid for web.url",
+    "--with web --set web.household=nowhere": "first create the namespace nowhere",
+    "--with web --set web.household=bluetooth-web": "only for the page",
+    "--with encrypted-keys": "first create /etc/bluetooth.liken.sh/keys",
+    "--rebuild --tag mine": "Leave --tag out",
+}
+
+
+@pytest.mark.parametrize(("options", "message"), MISTAKES.items(), ids=MISTAKES)
+def test_a_mistake_is_named_before_anything_is_built(node, options, message):
+    assert message in node.fail(f"./install {options}")
+    assert (node.calls("docker"), node.is_prepared()) == ([], False)

@@ -1,0 +1,88 @@
+"""What `./install` does when pods do not start. tests/contract has a failure under a real kubelet."""
+
+import json
+
+import pytest
+
+from harness.scenario.installer import NAME
+
+pytestmark = [pytest.mark.api, pytest.mark.timeout(300)]
+
+KUBECTL = "kubectl --namespace=bluetooth-system"
+CRASH = {"restartCount": 2, "state": {"terminated": {"reason": "Error", "exitCode": 1}}}
+NO_IMAGE = {"state": {"waiting": {"reason": "ErrImagePull", "message": "denied\n\x1b[2J"}}}
+
+
+def during_the_rollout(node, script):
+    """The first wait for a rollout runs the script and times out, and later ones succeed."""
+    node.program(
+        "rollout", f'cd "$NODE"; [ ! -e waited ] || exit 0; touch waited\n{script}\nexit 1'
+    )
+
+
+def report(node, status, on=NAME):
+    """Create a pod with this status. No DaemonSet has its name, so none adopts it."""
+    container = {"name": "main", "image": "none"}
+    pod = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": "it", "labels": {"app.kubernetes.io/name": "bluetooth-web"}},
+        "spec": {"nodeName": on, "serviceAccountName": "uinputrelay", "containers": [container]},
+        "status": {"containerStatuses": [container | status]},
+    }
+    node.write("pod.json", json.dumps(pod))
+    patch = "patch pod it --subresource=status --patch-file=pod.json"
+    during_the_rollout(node, f"{KUBECTL} create -f pod.json; {KUBECTL} {patch}")
+
+
+def warn(node, reason, message):
+    about = {"kind": "DaemonSet", "name": "uinputrelay", "namespace": "bluetooth-system"}
+    event = {"apiVersion": "v1", "kind": "Event", "metadata": {"generateName": "event"}}
+    details = {"type": "Warning", "reason": reason, "message": message, "involvedObject": about}
+    node.write("event.json", json.dumps(event | details))
+    during_the_rollout(node, f"{KUBECTL} create -f event.json")
+
+
+CAUSES = {
+    f"main of it on {NAME} has failed: Error": lambda node: report(node, CRASH),
+    r'ErrImagePull "denied\n\x1b[2J"': lambda node: report(node, NO_IMAGE),
+    "violates PodSecurity": lambda node: warn(node, "FailedCreate", "violates PodSecurity"),
+    "no matches for kind": lambda node: node.write(
+        "clone/deploy/samples/bluetooth-input/a.yaml",
+        "apiVersion: v1\nkind: A\nmetadata: {name: a}",
+    ),
+}
+
+
+@pytest.mark.parametrize("words", CAUSES)
+def test_a_first_install_that_fails_says_why_and_gives_the_radio_back(node, words):
+    CAUSES[words](node)
+    assert words in node.fail("./install")
+    assert (node.bluetooth(), node.running()) == ({"active", "blocked"}, set())
+
+
+def test_a_failed_update_keeps_the_radio_and_does_not_fail_the_next_one(node):
+    node.succeed("./install")
+    report(node, CRASH)
+    assert "does not start" in node.fail("./install")
+    assert (node.bluetooth(), len(node.running())) == ({"masked"}, 3)
+    (node.folder / "waited").unlink()
+    during_the_rollout(node, "")
+    node.succeed("./install")
+
+
+def test_a_failure_on_another_node_does_not_undo_this_one(node):
+    node.register("kitchen")
+    report(node, CRASH, on="kitchen")
+    assert "on kitchen has failed" in node.fail("./install")
+    assert node.bluetooth() == {"masked"}
+
+
+def test_one_crash_is_waited_for(node):
+    report(node, CRASH | {"restartCount": 0})
+    assert "Installed" in node.succeed("./install")
+
+
+def test_a_warning_is_printed_while_the_script_waits(node):
+    warn(node, "Unhealthy", "The kubelet has not registered the driver yet.")
+    assert "has not registered the driver" in node.succeed("./install 2>&1")

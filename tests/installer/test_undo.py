@@ -1,0 +1,117 @@
+"""`./install undo`, with and without a cluster."""
+
+import pytest
+
+from harness.cluster.kubectl import Kubectl
+from harness.scenario.installer import NAME, RADIO_LABEL
+from tools.manifests import INSTALL_PAGE
+
+pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
+
+BOND = ("secret", "bluetooth-bond-a0-ab-51-33-b7-12", "-n", "bluetooth-system")
+MARK = "var/lib/bluetooth.liken.sh/disabled"
+PREPARE = "sh < deploy/components/prepare-node/prepare-node.sh"
+
+
+def allocate(kubectl: Kubectl, name: str, driver: str, pool: str) -> None:
+    request = {"name": "pad", "exactly": {"deviceClassName": "bluetooth-input"}}
+    claim = {"apiVersion": "resource.k8s.io/v1", "kind": "ResourceClaim"}
+    kubectl.apply(
+        claim | {"metadata": {"name": name}, "spec": {"devices": {"requests": [request]}}}
+    )
+    result = f'{{"request": "pad", "driver": "{driver}", "pool": "{pool}", "device": "a"}}'
+    patch = f'{{"status": {{"allocation": {{"devices": {{"results": [{result}]}}}}}}}}'
+    kubectl("patch", "resourceclaim", name, "--subresource=status", "--type=merge", "-p", patch)
+
+
+def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
+    assert "sudo ./install undo" in INSTALL_PAGE.read_text()
+    node.succeed("./install")
+    node.kubectl("create", BOND[0], "generic", *BOND[1:])
+    allocate(node.kubectl, "pad", "bluetooth.liken.sh", NAME)
+    allocate(node.kubectl, "elsewhere", "bluetooth.liken.sh", "kitchen")
+    allocate(node.kubectl, "gpu", "gpu.example.com", NAME)
+    assert node.run("./install undo").stderr.endswith("use these claims: default/pad\n")
+
+    node.kubectl("delete", "resourceclaim", "pad")
+    node.succeed("./install undo")
+    assert (node.is_prepared(), node.running(), node.pinned()) == (False, set(), set())
+    assert RADIO_LABEL not in node.kubectl.get("node", NAME)["metadata"].get("labels", {})
+    assert node.bluetooth() == {"active", "blocked"}
+    assert not (node.folder / MARK).exists()
+    node.kubectl("get", *BOND)
+
+
+def test_undo_leaves_the_operator_to_the_other_nodes(node):
+    node.succeed("./install")
+    node.add_radio_node()
+    node.succeed("./install undo")
+    assert (node.is_prepared(), len(node.running())) == (False, 3)
+
+
+WITHOUT_CLUSTER = {
+    "an agent without a kubeconfig": 'echo "exit 1" >"$NODE/bin/kubectl"',
+    "k3s is stopped": 'echo "exit 1" | tee "$NODE/bin/kubectl" "$NODE/bin/k3s"',
+    "k3s was removed": 'rm "$NODE/bin/k3s" "$NODE/bin/kubectl"; KUBECONFIG=$NODE/etc',
+}
+
+
+@pytest.mark.parametrize("cause", WITHOUT_CLUSTER.values(), ids=WITHOUT_CLUSTER)
+def test_undo_needs_no_cluster_and_prepare_node_obeys_its_mark(node, cause):
+    node.succeed(PREPARE)
+    node.write("run/udev/rules.d/72-bluetooth.liken.sh.rules")
+    output = node.succeed(f"{cause}; ./install undo")
+    assert "the label of this node remain" in output
+    assert not any((node.folder / "run/udev/rules.d").iterdir())
+    assert "./install undo" in node.succeed(PREPARE)
+    assert (node.is_prepared(), node.bluetooth()) == (False, {"active", "blocked"})
+
+
+def test_the_next_install_removes_the_mark(node):
+    node.write(MARK)
+    node.succeed("./install node")
+    assert ((node.folder / MARK).exists(), node.bluetooth()) == (False, {"masked"})
+
+
+@pytest.mark.parametrize("found", [{"active"}, {"masked"}, {"blocked"}], ids=str)
+def test_undo_restores_what_the_first_preparation_has_found(node, found):
+    (node.folder / "service/active").unlink()
+    for state in found - {"blocked"}:
+        node.write(f"service/{state}")
+    node.write("class/rfkill/rfkill1/soft", f"{int('blocked' in found)}\n")
+    node.succeed(f"{PREPARE}; {PREPARE}; ./install undo; ./install undo")
+    assert node.bluetooth() == found
+
+
+def test_a_node_that_was_prepared_without_a_record_gets_a_running_service(node):
+    node.write("etc/modules-load.d/bluetooth.liken.sh.conf")
+    node.succeed(f"systemctl mask --now bluetooth.service; {PREPARE}; ./install undo")
+    assert node.bluetooth() == {"active"}
+
+
+# container POD NAME FOLDER starts a process with the mounts that a kubelet gives it.
+CONTAINERS = """
+mkfifo /run/started
+container() {
+    log=/var/lib/kubelet/pods/$1/containers/$2/0a1b2c3d
+    mkdir -p "${log%/*}" "$3"; touch "$log"
+    unshare --mount sh -ec "mount --bind $3 $3; mount -t tmpfs tmpfs /dev; touch /dev/termination-log
+        mount --bind $log /dev/termination-log; echo >/run/started; exec sleep 600" &
+    read -r _ </run/started
+    echo "$! $1/$2" >>/run/containers
+}
+container operator bluetoothd /var/lib/bluetooth.liken.sh
+container operator media-bus /run/bluetooth.liken.sh/dbus
+container relay relay /run/bluetooth.liken.sh
+container speaker operator /run/bluetooth.liken.sh/dbus
+container mail relay /run/mail
+container debug shell /run/bluetooth.liken.sh
+./install undo >&2
+while read -r process name; do ! grep -qs sleep "/proc/$process/cmdline" || echo "$name"; done </run/containers
+"""
+
+
+@pytest.mark.quick
+def test_undo_stops_only_our_containers(node):
+    node.program("kubectl", "exit 1")
+    assert node.succeed(CONTAINERS).split() == ["speaker/operator", "mail/relay", "debug/shell"]

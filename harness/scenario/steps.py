@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import evdev
+from bluetooth_operator import __version__
 from bluetooth_operator.kinds.conditions import seconds
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from draplugin.kube import DEVICECLASSES, PODS, RESOURCECLAIMS, RESOURCESLICES, Api, Object
@@ -21,7 +22,7 @@ from harness.cluster.node import Node
 from harness.scenario.scenario import DOMAIN, Scenario, condition
 from harness.scenario.waiting import until
 
-OPERATOR_IMAGE = "bluetooth-operator:0.2.0"
+OPERATOR_IMAGE = f"bluetooth-operator:{__version__}"
 READER = ["/usr/bin/python3", "-S", "-u", "/pad_reader.py", "--all"]
 SHORTEST_SLEEP = 10.0  # seconds without a link, after which the return of a remote is a wake press
 WAKE_PRESS = [["KEY_UNKNOWN", "1"], ["KEY_UNKNOWN", "0"]]

@@ -54,7 +54,8 @@ web.allow={.data.ALLOW}
 web.household={.data.HOUSEHOLD}
 web.url={.data.URL}
 ' >"$work/edits"
-    tr -d ' ' <"$work/edits" | grep -vxF "web.url=$(url_of_ingress)" >>"$work/choices" || true
+    default="web.url=$(url_of_ingress)"
+    tr -d ' ' <"$work/edits" | sed "s|^$default\$|web.url=|" >>"$work/choices"
 }
 
 url_of_ingress() {
@@ -88,6 +89,9 @@ check_choices() {
         fail "'$(choice "$key")' is not valid for $key. An example: --set $key=$example"
     done
     choose_namespace
+    elsewhere=$(other_namespaces)
+    [ -z "$elsewhere" ] ||
+        fail "the operator runs in another namespace. Add --with namespace --set namespace.name=${elsewhere%% *}"
     check_encryption
     ! is_on monitoring || has_prometheus ||
         fail "the component monitoring needs the Prometheus Operator. See docs/metrics.md."
@@ -115,7 +119,7 @@ check_encryption() {
     if is_on encrypted-keys; then
         [ -f /etc/bluetooth.liken.sh/keys ] ||
             fail "first create /etc/bluetooth.liken.sh/keys on each node with a radio. See docs/encryption.md."
-    elif [ -n "$was_encrypted" ] || $replace; then
+    elif [ -n "$was_encrypted" ] || $replace || [ -z "$(installed_images)" ]; then
         encrypted=$(bonds -l bluetooth.liken.sh/key)
         [ -z "$encrypted" ] ||
             fail "the Bluetooth keys are encrypted, so they need the component encrypted-keys. See docs/encryption.md."

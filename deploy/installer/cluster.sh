@@ -1,6 +1,7 @@
 # Finding this node's cluster, and checking that the script may install there. Nothing here changes it.
 
 LABEL=bluetooth.liken.sh/radio
+OURS=app.kubernetes.io/part-of=bluetooth.liken.sh
 # The DaemonSets have one of these annotations. A later kubectl apply of other manifests removes it. The
 # script of 0.2.0 knows only the first, so it refuses an installation whose components it would remove.
 MARK=bluetooth.liken.sh/installer
@@ -36,7 +37,11 @@ kubectl_for_user() (
 )
 
 node_field() { kubectl get node "$node" -o "jsonpath={$1}"; }
-daemonsets() { kubectl -n "$namespace" get daemonsets -o "jsonpath=$1"; }
+daemonsets() { kubectl -n "$namespace" get daemonsets -l $OURS -o "jsonpath=$1"; }
+other_namespaces() {
+    kubectl get daemonsets -A -l $OURS --field-selector "metadata.namespace!=$namespace" \
+        -o 'jsonpath={.items[*].metadata.namespace}'
+}
 installed_images() { daemonsets '{.items[*].spec.template..image}' | xargs -n 1 | sort -u | xargs; }
 
 # These fail if the cluster does not answer, because an empty list permits a deletion.
@@ -48,13 +53,6 @@ claims_in_use() {
     claims=$(kubectl get resourceclaims -A -o "jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.name} \
 {.status.allocation.devices.results[?(@.driver==\"bluetooth.liken.sh\")].pool} {\"\\n\"}{end}") &&
         echo "$claims" | grep -F " $node " | cut -d' ' -f1 | xargs
-}
-
-# Without an answer this is true, so that a failed update is never taken for a first installation.
-serves_this_node() {
-    [ ! -e "$STATE/disabled" ] &&
-        [ -n "$(node_field '.metadata.labels.bluetooth\.liken\.sh/radio' || echo unknown)" ] &&
-        [ -n "$(daemonsets '{.items[*].metadata.name}' || echo unknown)" ]
 }
 
 check_cluster() {
@@ -85,7 +83,7 @@ check_migrated() {
 }
 
 check_not_helm() {
-    release=$(daemonsets '{.items[*].metadata.annotations.meta\.helm\.sh/release-name}')
+    release=$(kubectl get daemonsets -A -l $OURS -o 'jsonpath={.items[*].metadata.annotations.meta\.helm\.sh/release-name}')
     [ -z "$release" ] || fail "Helm manages this installation. See docs/helm.md."
 }
 

@@ -19,6 +19,14 @@ our_processes() {
         }'
 }
 
+containers_see_the_mark() {
+    processes=$(our_processes)
+    for process in $processes; do
+        ! grep -qsF " $STATE " "/proc/$process/mountinfo" || return 0
+    done
+    [ -z "$processes" ]
+}
+
 # A running kubelet starts the containers again, and then they obey the mark. So this waits only for the
 # processes that it has found at first.
 stop_containers() {

@@ -35,7 +35,8 @@ install_plugin() {
     cp -RL $PLUGIN_REQUIREMENTS packages/kubectl-bluetooth/src/kubectl_bluetooth $draft
     launcher __main__ >$draft/kubectl-bluetooth
     launcher completion >$draft/kubectl_complete-bluetooth
-    chmod +x $draft/kubectl*-bluetooth
+    cp deploy/installer/kubectl $draft
+    chmod +x $draft/kubectl $draft/kubectl*-bluetooth
     chmod -R a+rX,go-w $draft
     rm -rf $PLUGIN
     mv $draft $PLUGIN
@@ -59,7 +60,7 @@ launcher() {
 import os, sys
 sys.path[:0] = ["$PLUGIN", "$PLUGIN/libraries"]
 # The plugin calls kubectl, and sudo's path may lack its folder.
-os.environ["PATH"] = os.environ.get("PATH", os.defpath) + ":/usr/local/bin"
+os.environ["PATH"] = os.environ.get("PATH", os.defpath) + ":/usr/local/bin:/snap/bin:$PLUGIN"
 from kubectl_bluetooth.$1 import main
 sys.exit(main())
 PYTHON

@@ -2,8 +2,15 @@
 
 ROLLOUT_SECONDS=600
 OUR_PODS='app.kubernetes.io/name in (bluetooth-operator,uinputrelay,bluetooth-web)'
+HELP="See docs/troubleshooting.md. sudo ./install undo gives the node its radio back."
 
+# $STATE/unfinished exists from the start of a rollout until one succeeds. It has the word `first` if none has yet.
 roll_out() {
+    before=$(installed_images)
+    unfinished=$(cat "$STATE/unfinished" 2>/dev/null || true)
+    mkdir -p "$STATE"
+    if is_first_installation; then undo_on_failure=true; echo first; else echo update; fi >"$STATE/unfinished"
+    prepare_node
     components=$(chosen_components)
     say "Installing $tag on $node${components:+, with $components}"
     forget_failures "$namespace"
@@ -13,7 +20,25 @@ roll_out() {
     wait_for "$namespace" daemonset/uinputrelay
     wait_for "$namespace" daemonset/bluetooth-operator
     undo_on_failure=false
+    rm "$STATE/unfinished"
+    # The images from before stay for a rollback. After a failed update they are not the last ones that worked.
+    after=$(installed_images)
+    [ "$before" = "$after" ] || [ -n "$unfinished" ] || unpin_except "$before" "$after"
     ! is_on web || wait_for bluetooth-web deployment/bluetooth-web
+}
+
+# Without an answer of the cluster this is false, so that an update is never undone.
+is_first_installation() {
+    [ -e "$STATE/disabled" ] || [ -z "$before" ] ||
+        [ -z "$(node_field '.metadata.labels.bluetooth\.liken\.sh/radio' || echo unknown)" ] ||
+        { [ "$unfinished" = first ] && [ -z "$(claims_in_use || echo unknown)" ] && ! is_ready_here; }
+}
+
+is_ready_here() {
+    for app in bluetooth-operator uinputrelay; do
+        kubectl -n "$namespace" get pods -l "app.kubernetes.io/name=$app" --field-selector "spec.nodeName=$node" \
+            -o 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}' | grep -q True || return
+    done
 }
 
 # Prints POD NODE CONTAINER REASON MESSAGE for each container of a namespace that waiting does not cure:
@@ -75,15 +100,15 @@ stop_if_failed() {
         kubectl -n "$1" logs "$pod" -c "$container" --tail=15 </dev/null 2>/dev/null | sed 's/^/    /'
     done <"$work/failed" | printable >&2
     cut -d' ' -f2 "$work/failed" | grep -qxF "$node" || undo_on_failure=false
-    fail "a container does not start, for the reason above. See docs/troubleshooting.md."
+    fail "a container does not start, for the reason above. $HELP"
 }
 
 time_out() {
     cat "$work/progress" >&2
     kubectl -n "$1" get pods -l "$OUR_PODS" -o wide >&2
+    kubectl -n "$1" logs -l "app.kubernetes.io/name=${2#*/}" --all-containers --prefix --tail=5 --ignore-errors |
+        printable >&2
     # A node that is switched off also keeps a rollout from ending.
-    ready=$(kubectl -n "$1" get pods -l "$OUR_PODS" --field-selector "spec.nodeName=$node" \
-        -o 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}')
-    [ "$ready" != "True True" ] || undo_on_failure=false
-    fail "$2 did not start within $((ROLLOUT_SECONDS / 60)) minutes. See docs/troubleshooting.md."
+    ! is_ready_here || undo_on_failure=false
+    fail "$2 did not start within $((ROLLOUT_SECONDS / 60)) minutes. $HELP"
 }

@@ -7,6 +7,8 @@ undo() {
         # Without the operator the kubelet cannot end these pods.
         users=$(claims_in_use)
         [ -z "$users" ] || fail "first delete the pods that use these claims: $users"
+        # The page's ConfigMap is about to be deleted, and may have edits.
+        (read_choices && is_on web && save_choices) || true
     fi
     give_radio_back
     remove_plugin
@@ -21,6 +23,8 @@ give_radio_back() {
     has_left=false
     ! leave_cluster || has_left=true
     # The node's own bluetoothd must not start before ours has ended.
+    obeys=true
+    containers_see_the_mark || obeys=false
     stop_containers
     sh "$PREPARE" undo
     if $has_left; then
@@ -31,17 +35,28 @@ give_radio_back() {
     fi
 }
 
+# With liken's driver no node has the label.
+pods_on_other_nodes() {
+    kubectl -n "$namespace" get pods -l "$OURS" --field-selector "spec.nodeName!=$node,status.phase=Running" -o name
+}
+
 # Succeeds if the cluster has ended our pods on this node, and starts no others.
 leave_cluster() {
-    [ -n "$node" ] && users=$(claims_in_use) && [ -z "$users" ] && others=$(other_nodes) &&
+    [ -n "$node" ] && users=$(claims_in_use) && [ -z "$users" ] &&
+        others=$(other_nodes && other_namespaces && pods_on_other_nodes) &&
         kubectl label node "$node" "$LABEL-" >/dev/null &&
         { [ -n "$others" ] || delete_installation; } &&
         kubectl wait pods --all-namespaces --for=delete --timeout=2m --field-selector "spec.nodeName=$node" \
-            -l 'app.kubernetes.io/part-of=bluetooth.liken.sh,app.kubernetes.io/name in (bluetooth-operator,uinputrelay)'
+            -l "$OURS,$OUR_PODS"
 }
 
 explain_remains() {
-    say "This node has its radio back, and keeps it until the next ./install here."
+    if $obeys; then
+        say "This node has its radio back, and keeps it until the next ./install here."
+    else
+        say "This node has its radio back, but its pods are older than 0.3.0 and disturb it when the kubelet \
+restarts them. Remove the label, and then run this again."
+    fi
     say "If the cluster still exists, the pairings, the DaemonSets and the label of this node remain in it."
     say "Run this again when kubectl reaches it from here, or on a server: sudo kubectl label node \
 ${node:-$(uname -n | tr '[:upper:]' '[:lower:]')} $LABEL-"

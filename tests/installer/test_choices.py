@@ -61,6 +61,8 @@ def test_the_settings_of_the_page_last_over_an_update_and_an_undo(node):
     assert page(node) == expected
 
     node.change_source("update")
+    node.kubectl("patch", "configmap", "bluetooth-web", WEB, "-p", '{"data": {"RADIOS": ""}}')
+    expected["RADIOS"] = ""
     node.succeed("./install undo")
     assert applied(node) == set()
     node.succeed("./install")
@@ -117,6 +119,8 @@ def test_the_key_that_decrypts_the_bonds_is_not_taken_away(node):
     assert "keys are encrypted" in node.fail("./install --without encrypted-keys")
     assert "BOND_KEYS" in operator(node)
     assert "do not move" in node.fail("./install undo; ./install --with namespace")
+    node.kubectl("delete", "configmap", "bluetooth-installer", SYSTEM)
+    assert "keys are encrypted" in node.fail("./install")
 
 
 def test_a_first_install_can_choose_its_namespace(node):
@@ -126,6 +130,15 @@ def test_a_first_install_can_choose_its_namespace(node):
     assert page(node)["HOUSEHOLD"] == "default"
     assert "in the namespace pads" in node.succeed("./install undo")
     assert node.running() == set()
+
+
+def test_an_installation_with_kustomize_in_another_namespace_is_not_damaged(node):
+    overlay = "resources: [deploy/crds, deploy/base]\nnamespace: other"
+    node.write("clone/kustomization.yaml", overlay)
+    node.succeed("kubectl apply --server-side -k .")
+    assert "--set namespace.name=other" in node.fail("./install --replace")
+    node.succeed("./install undo")
+    node.kubectl("get", "clusterrolebinding", "bluetooth.liken.sh")
 
 
 def test_microk8s_gets_its_component_unasked(node):

@@ -64,11 +64,22 @@ def test_a_first_install_that_fails_says_why_and_gives_the_radio_back(node, word
 def test_a_failed_update_keeps_the_radio_and_does_not_fail_the_next_one(node):
     node.succeed("./install")
     report(node, CRASH)
-    assert "does not start" in node.fail("./install")
+    working = node.running()
+    assert "does not start" in node.fail("./install --tag broken")
     assert (node.bluetooth(), len(node.running())) == ({"masked"}, 3)
     (node.folder / "waited").unlink()
     during_the_rollout(node, "")
-    node.succeed("./install")
+    node.succeed("./install --tag next")
+    assert working < node.pinned()
+
+
+def test_a_first_install_that_was_interrupted_is_still_the_first(node):
+    node.program("rollout", "kill $PPID")
+    assert "Interrupted" in node.run("./install").stdout
+    assert node.bluetooth() == {"masked"}
+    report(node, CRASH)
+    node.fail("./install")
+    assert node.bluetooth() == {"active", "blocked"}
 
 
 def test_a_failure_on_another_node_does_not_undo_this_one(node):

@@ -84,6 +84,8 @@ def test_a_kubectl_from_before_k3s_is_passed_over(node):
     node.program("k3s", '[ "$1" = kubectl ] || exec real-k3s "$@"; shift; exec real-kubectl "$@"')
     assert "sudo k3s kubectl bluetooth pair" in node.succeed("./install")
     assert len(node.running()) == 3
+    node.succeed('rm -f "$NODE/bin/kubectl" /usr/bin/kubectl /usr/local/bin/kubectl')
+    node.succeed("PATH=$NODE/bin:/usr/local/bin; k3s kubectl bluetooth list")
 
 
 def test_the_plugin_is_installed_updated_and_removed_with_the_rest(node):

@@ -41,8 +41,8 @@ install_plugin() {
     rm -rf $PLUGIN
     mv $draft $PLUGIN
     link_plugin
-    # This also writes the bytecode, which other users cannot.
-    $PLUGIN/kubectl-bluetooth --version
+    # Other users cannot write bytecode here. The plugin does not import the other libraries.
+    "$python" -Im compileall -q $PLUGIN/kubectl_bluetooth $PLUGIN/libraries/rich $PLUGIN/libraries/segno
 }
 
 # In a container, because Debian's Python comes without pip and venv.

@@ -12,6 +12,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import sysconfig
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -26,12 +27,12 @@ _SAVE = (
     "import sys; from pathlib import Path; from harness.cluster.images import Image, write;"
     " write([Image(sys.argv[1], {'name': sys.argv[1].encode()}, ['/none'])], Path(sys.argv[2]))"
 )
-# Like Docker from a snap, it writes only into pipes. The Python of the tests has the plugin's libraries.
+# Like Docker from a snap, it writes only into pipes.
 _DOCKER = f"""
 case $1 in
     save) [ -p /dev/stdout ] && cd {ROOT} &&
         {shlex.join([sys.executable, "-c", _SAVE])} "$2" "$NODE/image.tar" && cat "$NODE/image.tar" ;;
-    run) tar -c --files-from=/dev/null ;;
+    run) tar -c -C {sysconfig.get_path("purelib")} rich segno ;;
 esac
 """
 _SYSTEMCTL = """
@@ -85,13 +86,14 @@ class InstallerNode:
         self.write("calls")
         self.program("docker", _DOCKER)
         self.program("k3s", f'[ "$1" = ctr ] && shift && exec {shlex.join(self.ctr)} "$@"')
+        self.program("python3", f'exec {sys.executable} -S "$@"')  # without any packages
         self.program("modprobe")
         self.program("udevadm")
         self.program("systemctl", _SYSTEMCTL)
         # No kubelet runs, so the script `rollout` says whether a rollout ends.
         self.program("rollout")
-        real = f"{self.kubectl.program} --cache-dir={self.folder}/cache"
-        self.program("kubectl", f'[ "$3" != rollout ] || exec rollout "$5"; exec {real} "$@"')
+        real = f"KUBECACHEDIR={self.folder}/cache exec {self.kubectl.program}"
+        self.program("kubectl", f'[ "$3" != rollout ] || exec rollout "$5"; {real} "$@"')
         self.register(NAME, bootID=BOOT_ID)
 
     def write(self, name: str, text: str = "") -> None:
@@ -113,7 +115,7 @@ class InstallerNode:
 
     def command(self, script: str) -> list[str]:
         """Return the command that runs shell commands as root in the clone."""
-        path = f"{self.folder}/bin:{Path(sys.executable).parent}:/usr/local/bin:/usr/bin:/bin"
+        path = f"{self.folder}/bin:/usr/local/bin:/usr/bin:/bin"
         variables = [f"NODE={self.folder}", f"PATH={path}", f"KUBECONFIG={self.kubectl.kubeconfig}"]
         own = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
         enter = ["env", f"--chdir={self.clone}", *variables, *own, "sh", "-ec", _ENTER, "-"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import secrets
 import shlex
@@ -86,9 +87,16 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     namespace = f" -n {kubectl.namespace}" if kubectl.namespace else ""
     terminal.say(f"\n{paired.label} is paired. To create the claim, run:")
     place = "".join(f" {shlex.quote(option)}" for option in kubectl.place)
-    printing = f"kubectl bluetooth claim {paired.address}{namespace}{place}"
-    terminal.say(f"{printing} | kubectl apply{place} -f -")
+    program = _typed_kubectl(os.environ.get("SUDO_COMMAND", ""))
+    printing = f"{program} bluetooth claim {paired.address}{namespace}{place}"
+    terminal.say(f"{printing} | {program} apply{place} -f -")
     return OK
+
+
+def _typed_kubectl(sudo_command: str) -> str:
+    """Return how the user has called kubectl. On k3s both halves of a pipe need sudo."""
+    program = sudo_command.partition(" bluetooth ")[0]
+    return f"sudo {program}" if program.endswith("kubectl") else "kubectl"
 
 
 def _manifest(name: str, adapter: str, options: Options) -> Object:

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kubectl_bluetooth import __main__, completion, problem
+from kubectl_bluetooth import __main__, completion, pair, problem
 from kubectl_bluetooth.kubectl import Kubectl, KubectlError
 
 from .conftest import refused
@@ -145,3 +145,16 @@ def test_a_command_in_a_pod_runs_in_the_cluster_that_the_user_has_chosen(kubectl
     kubectl_script('echo "$@"')
     call = Kubectl("--context=home").run("exec", "pod", "--", "sh")
     assert call == "exec pod --context=home -- sh\n"
+
+
+@pytest.mark.parametrize(
+    ("sudo_command", "expected"),
+    [
+        ("", "kubectl"),
+        ("/bin/bash", "kubectl"),
+        ("/usr/local/bin/kubectl bluetooth pair", "sudo /usr/local/bin/kubectl"),
+        ("/usr/local/bin/k3s kubectl bluetooth pair", "sudo /usr/local/bin/k3s kubectl"),
+    ],
+)
+def test_the_command_after_a_pairing_calls_kubectl_as_the_user_has(sudo_command, expected):
+    assert pair._typed_kubectl(sudo_command) == expected

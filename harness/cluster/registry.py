@@ -19,14 +19,17 @@ VARIABLE = "LAB_REGISTRY"
 
 
 @contextmanager
-def running() -> Iterator[str]:
-    """Yield the address of an empty registry. Clients need no TLS for one on localhost."""
+def running(storage: Path | None = None) -> Iterator[str]:
+    """Yield the address of a registry. Clients need no TLS for one on localhost.
+
+    It keeps its images in the folder `storage`. Without one it starts empty.
+    """
     (port,) = ports.free(1)
     with TemporaryDirectory() as folder:
         settings = {
             "version": "0.1",
             "log": {"accesslog": {"disabled": True}},
-            "storage": {"filesystem": {"rootdirectory": folder}},
+            "storage": {"filesystem": {"rootdirectory": str(storage or folder)}},
             "http": {"addr": f"{LOOPBACK}:{port}"},
         }
         file, log = Path(folder, "config.yml"), Path(folder, "log")

@@ -29,6 +29,16 @@ _SOURCES = (
 @contextmanager
 def volumes() -> Iterator[list[str]]:
     """Write the settings to files; yields the options of `buildah build` that mount them."""
+    with files() as paths:
+        yield [
+            f"--volume={source}:{target}{':ro' * source.is_file()}"
+            for target, source in paths.items()
+        ]
+
+
+@contextmanager
+def files() -> Iterator[dict[str, Path]]:
+    """Write the settings to files; yields the file or folder for each path in an image."""
     with TemporaryDirectory() as folder:
         apt, home = Path(folder, "apt.conf"), Path(folder, "home")
         apt.write_text("\n".join([*mirrors.apt_options(), *_SOURCES, ""]))
@@ -38,7 +48,7 @@ def volumes() -> Iterator[list[str]]:
         settings.write_text(pip_configuration(mirrors.pip_environment()))
         if mirrors.CA_BUNDLE.exists():
             shutil.copy(mirrors.CA_BUNDLE, home / _CERTIFICATES)
-        yield [f"--volume={apt}:{_APT_SETTINGS}:ro", f"--volume={home}:{_HOME}"]
+        yield {_APT_SETTINGS: apt, _HOME: home}
 
 
 def pip_configuration(environment: Mapping[str, str]) -> str:

@@ -10,6 +10,9 @@ from pathlib import Path
 # emulator/btdev.c, cmd_inquiry_cancel and inquiry_callback, every 100 ms). On a busy machine one
 # pairing in five ended btvirt with SIGSEGV. The memory that it does not free during a test is negligible.
 WITHOUT_FREE = "/lab/without_free.so"
+# For btvirt on the host, whose kernel may lack AF_ALG. btvirt creates no radio without it, although
+# devices without private addresses need no cipher of their radio.
+WITHOUT_CIPHERS = "/lab/without_ciphers.so"
 # Hides all Bluetooth radios except one.
 ONE_RADIO = "/lab/one_radio.so"
 

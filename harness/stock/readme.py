@@ -1,0 +1,68 @@
+"""Do what README.md says, with the blocks that it has."""
+
+from __future__ import annotations
+
+import re
+import shlex
+
+from harness.stock.node import StockNode
+from harness.vm.qemu import REPOSITORY
+
+INSTALL, PAIR, USE = "## Install it", "## Pair a controller", "## Use it in a pod"
+_INSTALL_SECONDS = 1800.0
+_QUESTION_OR_BUILD = r"(?P<question>Continue\? \[y/N\])|Building"
+_LINES = {"press": "button 304 pressed", "release": "button 304 released"}
+
+
+def block(heading: str, language: str = "sh") -> str:
+    """Return the first block in this language of the section whose heading starts so."""
+    section = (REPOSITORY / "README.md").read_text().partition(f"\n{heading}")[2].split("\n## ")[0]
+    found = re.search(rf"^```{language}\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
+    assert found, f"README.md has no {language} block under {heading}"
+    return found[1]
+
+
+def install(node: StockNode) -> str:
+    """Install, agree to the question that has to precede the builds, and return the output."""
+    with node.terminal(block(INSTALL), _INSTALL_SECONDS) as terminal:
+        assert terminal.expect(_QUESTION_OR_BUILD)["question"], terminal.plain
+        terminal.press("y\n")
+        assert terminal.finish() == 0, terminal.plain
+        return terminal.plain
+
+
+def update(node: StockNode) -> None:
+    """Type the first command of the installation again. It has to build without a question."""
+    with node.terminal(block(INSTALL).splitlines()[0], _INSTALL_SECONDS) as terminal:
+        assert not terminal.expect(_QUESTION_OR_BUILD)["question"], terminal.plain
+        assert terminal.finish() == 0, terminal.plain
+
+
+def pair(node: StockNode) -> None:
+    """Pair the gamepad with the plugin."""
+    with node.terminal(block(PAIR)) as terminal:
+        terminal.expect("The window closes in")
+        node.gamepad("advertise")
+        terminal.press(terminal.expect(rf"(?:HEARD|ago) (\w) [^:]*{node.gamepad('address')}")[1])
+        terminal.expect("Give it a name")
+        terminal.press("\n")
+        assert terminal.finish() == 0, terminal.plain
+    node.gamepad("wait_usable")
+
+
+def start_player(node: StockNode) -> None:
+    """Save the manifest, and type the commands before the last one, which follows the log."""
+    node.type(f"printf %s {shlex.quote(block(USE, 'yaml'))} >player.yaml")
+    node.type("\n".join(block(USE).splitlines()[:-1]))
+
+
+def press(node: StockNode) -> None:
+    """Press a button once. The README's last command has to show that, and nothing else."""
+    expected = node.kubectl("logs", "player").splitlines()
+    with node.terminal(block(USE).splitlines()[-1], seconds=180) as terminal:
+        # The button stays down until the pod has read it; `Scenario.press` says why.
+        for action, line in _LINES.items():
+            node.gamepad(action, "BTN_SOUTH")
+            expected.append(line)
+            terminal.expect(re.escape(" ".join(expected)))
+    assert node.kubectl("logs", "player").splitlines() == expected

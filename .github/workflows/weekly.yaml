@@ -53,6 +53,7 @@ jobs:
           - long relay-arm64
           - long fleet-arm64
           - long kills-arm64
+          - long stock-node
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:

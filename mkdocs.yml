@@ -96,6 +96,7 @@ nav:
       - The demo: docs/demo.md
       - The virtual machine of the tests: harness/vm/README.md
       - The cluster of the tests: harness/cluster/README.md
+      - The stock node: harness/stock/README.md
       - Container images: deploy/images/README.md
       - Keep releases working: docs/compatibility.md
       - Release: docs/release.md

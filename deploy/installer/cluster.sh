@@ -42,9 +42,12 @@ other_namespaces() {
     kubectl get daemonsets -A -l $OURS --field-selector "metadata.namespace!=$namespace" \
         -o 'jsonpath={.items[*].metadata.namespace}'
 }
-installed_images() { daemonsets '{.items[*].spec.template..image}' | xargs -n 1 | sort -u | xargs; }
 
 # These fail if the cluster does not answer, because an empty list permits a deletion.
+installed_images() {
+    listed=$(daemonsets '{.items[*].spec.template..image}') && echo "$listed" | xargs -n 1 | sort -u | xargs
+}
+
 other_nodes() {
     kubectl get nodes -l $LABEL=true --field-selector "metadata.name!=$node" -o 'jsonpath={.items[*].metadata.name}'
 }

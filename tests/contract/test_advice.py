@@ -22,7 +22,7 @@ ROOT = Path(__file__).parents[2]
 # The start of a command -> why it is not run.
 NOT_RUN = {
     "systemctl ": "the guest does not run systemd",
-    "./install ": "test_install_pages.py and the tests of the installer run it",
+    "./install": "test_install_pages.py and the tests of the installer run it",
     "btmgmt ": "a virtual radio cannot get another address",
     "aa-status": "its exit status is not 0 in a guest without an AppArmor policy",
     "pip install ": "the guest cannot reach a registry",

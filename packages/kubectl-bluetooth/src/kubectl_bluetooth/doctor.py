@@ -27,9 +27,12 @@ _STYLES: dict[Status, str] = {"ok": "green", "problem": "bold red", "not visible
 
 # These commands need a copy of the operator's repository.
 INSTALL_KINDS = "kubectl apply --server-side -f deploy/crds.yaml"
-INSTALL = "kubectl apply --server-side -f deploy/install.yaml"
+# The script keeps components and refuses an installation that is not its own. deploy/install.yaml
+# would remove them, and with encrypted-keys the key of the bonds.
+INSTALL = "sudo ./install"
 INSTALL_CLASS = f"kubectl apply -f deploy/samples/{DEVICE_CLASS}"
 MIGRATE = "kubectl bluetooth migrate"
+_AGAIN = "Install again in the way that you did before, such as:"
 
 OLDEST = (1, 34)  # the first Kubernetes with resource.k8s.io/v1
 KINDS = ("adapters", "pairingrequests", "peripherals")
@@ -225,7 +228,7 @@ def daemonsets(answer: str) -> Iterator[Finding]:
         if name in found:
             yield _daemonset(name, found[name])
         else:
-            yield Finding("problem", f"There is no DaemonSet {name}.", INSTALL)
+            yield Finding("problem", f"There is no DaemonSet {name}. {_AGAIN}", INSTALL)
 
 
 def _daemonset(name: str, item: Object) -> Finding:
@@ -263,7 +266,8 @@ def policies(answer: str) -> Iterator[Finding]:
     """Check the bindings of the operator's admission policies."""
     bound = {item["spec"]["policyName"] for item in _items(answer)}
     if missing := ", ".join(policy for policy in POLICIES if policy not in bound):
-        yield Finding("problem", f"These admission policies are missing: {missing}.", INSTALL)
+        text = f"These admission policies are missing: {missing}. {_AGAIN}"
+        yield Finding("problem", text, INSTALL)
     else:
         yield Finding("ok", "The admission policies are in force.")
 

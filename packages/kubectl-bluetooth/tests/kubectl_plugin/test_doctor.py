@@ -73,7 +73,7 @@ ANSWERS: dict[str, tuple[Callable[[str], Iterator[Finding]], Any, str]] = {
     "all kinds": (doctor.kinds, KINDS, ""),
     "no kinds": (doctor.kinds, {}, "deploy/crds.yaml"),
     "running pods": (doctor.daemonsets, daemonsets(), ""),
-    "no operator": (doctor.daemonsets, {"items": []}, "deploy/install.yaml"),
+    "no operator": (doctor.daemonsets, {"items": []}, "sudo ./install"),
     "no labelled node": (doctor.daemonsets, daemonsets(desiredNumberScheduled=0), "kubectl label"),
     "a failing pod": (doctor.daemonsets, daemonsets(numberAvailable=1), "kubectl describe pods"),
     "an old relay": (
@@ -87,7 +87,7 @@ ANSWERS: dict[str, tuple[Callable[[str], Iterator[Finding]], Any, str]] = {
     "containerd 1.6": (doctor.runtimes, node_with("containerd://1.6.20"), "kubectl get nodes"),
     "cri-dockerd, which may have CDI": (doctor.runtimes, node_with("docker://28.3.0"), ""),
     "all policies": (doctor.policies, bindings("own-slices", "bond-secrets", "parameters"), ""),
-    "a missing policy": (doctor.policies, bindings("own-slices"), "deploy/install.yaml"),
+    "a missing policy": (doctor.policies, bindings("own-slices"), "sudo ./install"),
     "a DeviceClass": (doctor.device_classes, {"items": [CLASS]}, ""),
     "no DeviceClass": (doctor.device_classes, {"items": []}, "deploy/samples/bluetooth-input"),
     "no radio": (doctor.adapters, {"items": []}, "kubectl describe nodes"),

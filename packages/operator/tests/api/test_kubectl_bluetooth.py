@@ -89,5 +89,8 @@ async def test_doctor_reads_every_answer_of_a_real_cluster(system: System, plugi
     await system.ready()
     findings = json.loads(await plugin("doctor", "--output=json", status=3))["findings"]
     wrong = {item["text"] for item in findings if item["status"] != "ok"}
-    missing = {f"There is no DaemonSet {name}." for name in ("bluetooth-operator", "uinputrelay")}
+    missing = {
+        f"There is no DaemonSet {name}. Install again in the way that you did before, such as:"
+        for name in ("bluetooth-operator", "uinputrelay")
+    }
     assert wrong == {*missing, f"adapter {RADIO.dashes}: No operator runs on its node {NODE}."}

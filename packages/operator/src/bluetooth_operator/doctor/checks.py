@@ -19,7 +19,10 @@ from .facts import Facts
 
 Status = Literal["ok", "problem", "not visible here"]
 
-INSTALL = "kubectl apply --server-side -f deploy/install.yaml"
+# The script keeps components and refuses an installation that is not its own. deploy/install.yaml
+# would remove them, and with encrypted-keys the key of the bonds.
+INSTALL = "sudo ./install"
+_AGAIN = "Install again in the way that you did before, such as:"
 REBUILD = "sudo ./install --rebuild"
 FROM_OUTSIDE = "kubectl bluetooth doctor"
 OLDEST_KUBERNETES = (1, 34)  # the first with resource.k8s.io/v1
@@ -73,10 +76,10 @@ def radios(facts: Facts) -> Iterator[Finding]:
     """The network of this pod, and the radios of the kernel with their addresses."""
     if not facts.sockets and facts.files.bluetooth:
         text = (
-            "The kernel has Bluetooth, but not for this pod, so the operator finds no radio. Set"
-            " hostNetwork: true in the DaemonSet, as the manifests do:"
+            "The kernel has Bluetooth, but not for this pod, so the operator finds no radio. The"
+            " DaemonSet needs hostNetwork: true, which the manifests have."
         )
-        yield _problem(text, INSTALL)
+        yield _problem(f"{text} {_AGAIN}", INSTALL)
     elif facts.radios is None:
         yield _hidden("The radios. Run this command as root.")
     elif not facts.radios:
@@ -235,10 +238,10 @@ def apparmor(facts: Facts) -> Iterator[Finding]:
     profile = facts.files.profile
     if not facts.files.on_node and profile not in ("", "unconfined"):
         text = (
-            f"The AppArmor profile {profile} applies to this pod, so it cannot use D-Bus. Set"
-            " appArmorProfile: {type: Unconfined} in the DaemonSet, as the manifests do:"
+            f"The AppArmor profile {profile} applies to this pod, so it cannot use D-Bus. The"
+            " DaemonSet needs appArmorProfile: {type: Unconfined}, which the manifests have."
         )
-        yield _problem(text, INSTALL)
+        yield _problem(f"{text} {_AGAIN}", INSTALL)
     if facts.files.denials is None:
         command = "sudo dmesg | grep apparmor=.DENIED"
         yield _hidden("What AppArmor has denied. Run this on the node:", command)
@@ -326,7 +329,7 @@ def operator(facts: Facts) -> Iterator[Finding]:
     """Whether the operator is ready, and may write where it has to."""
     for folder in facts.files.read_only:
         text = f"The operator cannot write to {folder}, so pods with a claim do not start."
-        yield _problem(text, INSTALL)
+        yield _problem(f"{text} {_AGAIN}", INSTALL)
     if facts.files.readiness is None:
         yield _hidden("Whether the operator is ready.", FROM_OUTSIDE)
     elif facts.files.readiness:

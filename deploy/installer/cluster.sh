@@ -9,19 +9,18 @@ MARK_WITH_COMPONENTS=bluetooth.liken.sh/components
 
 kubectl() { command $client "$@"; }
 
-# Sets $client and $node, or $unreachable. A kubectl that is older than k3s does not know its cluster.
+# Sets $client and $node, or the reason $unreachable. A kubectl that is older than k3s does not know its cluster.
 find_node() {
-    unreachable="kubectl cannot reach the cluster. Set KUBECONFIG, or run ./install node here."
     # Host names differ from node names, and nodes from one disk image share a machine ID.
     boot=$(cat /proc/sys/kernel/random/boot_id)
     for client in kubectl 'k3s kubectl' 'k0s kubectl' 'microk8s kubectl'; do
-        if ! error=$(kubectl get --raw /version --request-timeout=20s 2>&1 >/dev/null); then
-            [ "$client" != kubectl ] || unreachable="$unreachable kubectl says: $error"
-            continue
+        if node=$(kubectl get nodes --request-timeout=20s 2>"$work/error" \
+            -o "jsonpath={.items[?(@.status.nodeInfo.bootID==\"$boot\")].metadata.name}"); then
+            [ -z "$node" ] || return 0
+            unreachable="this computer is not a node of the context $(kubectl config current-context)."
+        elif [ "$client" = kubectl ]; then
+            unreachable="kubectl cannot reach the cluster. It says: $(tail -n 1 "$work/error")"
         fi
-        node=$(kubectl get nodes -o "jsonpath={.items[?(@.status.nodeInfo.bootID==\"$boot\")].metadata.name}")
-        [ -z "$node" ] || return 0
-        unreachable="this computer is not a node of the context $(kubectl config current-context)."
     done
     node=''
     return 1

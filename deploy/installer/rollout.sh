@@ -2,7 +2,6 @@
 
 ROLLOUT_SECONDS=600
 OUR_PODS='app.kubernetes.io/name in (bluetooth-operator,uinputrelay,bluetooth-web)'
-HELP="See docs/troubleshooting.md. sudo ./install undo gives the node its radio back."
 
 # $STATE/unfinished exists from the start of a rollout until one succeeds. It has the word `first` if none has yet.
 roll_out() {
@@ -55,11 +54,13 @@ failed_containers() {
         ($1 >= 2 && $5 ~ /Error$|CrashLoopBackOff|OOMKilled/)' | cut -d' ' -f2-
 }
 
-# A repeated event is the same object with a higher count.
+# A repeated event is the same object with a higher count. A probe has "errored" if its container has ended
+# meanwhile, as in each update (pkg/kubelet/prober/prober.go).
 warnings() {
     kubectl -n "$1" get events --field-selector type=Warning -o 'go-template={{range .items}}
 {{- .metadata.uid}}/{{or .count 1}} {{.reason}} of {{.involvedObject.name}}: {{printf "%q" .message}}
-{{end}}' | grep -E '^[^ ]+ [^ ]+ of (bluetooth-operator|uinputrelay|bluetooth-web)' || true
+{{end}}' | grep -E '^[^ ]+ [^ ]+ of (bluetooth-operator|uinputrelay|bluetooth-web)' |
+        grep -Ev '^[^ ]+ Unhealthy of [^ ]+ "[A-Za-z]+ probe errored' || true
 }
 
 # The user may have removed the cause of an earlier failure, while its pod waits in a back-off of minutes.
@@ -100,7 +101,7 @@ stop_if_failed() {
         kubectl -n "$1" logs "$pod" -c "$container" --tail=15 </dev/null 2>/dev/null | sed 's/^/    /'
     done <"$work/failed" | printable >&2
     cut -d' ' -f2 "$work/failed" | grep -qxF "$node" || undo_on_failure=false
-    fail "a container does not start, for the reason above. $HELP"
+    give_up "a container does not start, for the reason above."
 }
 
 time_out() {
@@ -110,5 +111,10 @@ time_out() {
         printable >&2
     # A node that is switched off also keeps a rollout from ending.
     ! is_ready_here || undo_on_failure=false
-    fail "$2 did not start within $((ROLLOUT_SECONDS / 60)) minutes. $HELP"
+    give_up "$2 did not start within $((ROLLOUT_SECONDS / 60)) minutes."
+}
+
+give_up() {
+    ! $undo_on_failure || fail "$1 See docs/troubleshooting.md."
+    fail "$1 See docs/troubleshooting.md. sudo ./install undo gives the node its radio back."
 }

@@ -9,6 +9,8 @@ undo() {
         [ -z "$users" ] || fail "first delete the pods that use these claims: $users"
         # The page's ConfigMap is about to be deleted, and may have edits.
         (read_choices && is_on web && save_choices) || true
+    else
+        say "Going on without the cluster, because $unreachable"
     fi
     give_radio_back
     remove_plugin

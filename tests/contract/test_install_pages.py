@@ -9,6 +9,7 @@ import os
 import re
 import shutil
 import socket
+import subprocess
 from contextlib import asynccontextmanager
 from pathlib import Path
 
@@ -42,11 +43,14 @@ pytestmark = [
 
 INSTALL, HELM = "docs/install.md", "docs/helm.md"
 MODULES = Path("/etc/modules-load.d/bluetooth.liken.sh.conf")
+WITH_TIMES = 'while IFS= read -r line; do echo "$(date -u +%T) $line"; done'
+EVENT = ":firstTimestamp,:involvedObject.fieldPath,:reason,:count"
 
 
 @pytest.fixture
 def clone(node_in_guest, tmp_path):
     MODULES.parent.mkdir(exist_ok=True)
+    MODULES.unlink(missing_ok=True)
     return Clone(node_in_guest, tmp_path)
 
 
@@ -146,14 +150,25 @@ async def test_the_script_installs_updates_rolls_back_and_uninstalls(clone, pad,
     await release_the_objects(clone)
 
 
+@pytest.fixture
+def blocked_radio(dongle):
+    subprocess.run(["rfkill", "block", "bluetooth"], check=True)
+    yield
+    subprocess.run(["rfkill", "unblock", "bluetooth"], check=True)
+
+
 @pytest.mark.long("install")
 async def test_a_first_install_that_cannot_start_says_why_and_is_undone(
-    clone, product, dongle, node
+    clone, product, blocked_radio, node
 ):
     with socket.socket(socket.AF_BLUETOOTH, socket.SOCK_SEQPACKET, socket.BTPROTO_L2CAP) as sdp:
         sdp.bind((socket.BDADDR_ANY, 1))
-        output = await clone.type("! sudo ./install")
-    print(output)
+        output = await clone.type(f"{{ ! sudo ./install 2>&1 || echo succeeded; }} | {WITH_TIMES}")
+    # The two show how long the script needs to report a failure.
+    events = await clone.type(f"kubectl get events -n {NAMESPACE} --output=custom-columns={EVENT}")
+    (product.logs / "failed-install.log").write_text(output + events)
+    assert "succeeded" not in output
+    assert (await clone.type("rfkill --noheadings --output=SOFT")).split() == ["blocked"]
     assert "bluetoothd was not started: another program on this node uses Bluetooth" in output
     assert "a container does not start" in output
     assert f"{node.name} has its radio back" in output

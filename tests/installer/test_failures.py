@@ -1,6 +1,7 @@
 """What `./install` does when pods do not start. tests/contract has a failure under a real kubelet."""
 
 import json
+import re
 
 import pytest
 
@@ -57,7 +58,9 @@ CAUSES = {
 @pytest.mark.parametrize("words", CAUSES)
 def test_a_first_install_that_fails_says_why_and_gives_the_radio_back(node, words):
     CAUSES[words](node)
-    assert words in node.fail("./install")
+    error = node.fail("./install")
+    assert words in error
+    assert "./install undo" not in error
     assert (node.bluetooth(), node.running()) == ({"active", "blocked"}, set())
 
 
@@ -65,7 +68,7 @@ def test_a_failed_update_keeps_the_radio_and_does_not_fail_the_next_one(node):
     node.succeed("./install")
     report(node, CRASH)
     working = node.running()
-    assert "does not start" in node.fail("./install --tag broken")
+    assert re.search("does not start.*./install undo", node.fail("./install --tag broken"))
     assert (node.bluetooth(), len(node.running())) == ({"masked"}, 3)
     (node.folder / "waited").unlink()
     during_the_rollout(node, "")
@@ -97,3 +100,8 @@ def test_one_crash_is_waited_for(node):
 def test_a_warning_is_printed_while_the_script_waits(node):
     warn(node, "Unhealthy", "The kubelet has not registered the driver yet.")
     assert "has not registered the driver" in node.succeed("./install 2>&1")
+
+
+def test_a_probe_of_a_container_that_has_ended_is_no_news(node):
+    warn(node, "Unhealthy", "Readiness probe errored and resulted in unknown state: rpc error")
+    assert "Unhealthy" not in node.succeed("./install 2>&1")

@@ -52,6 +52,7 @@ def test_undo_leaves_the_operator_to_the_other_nodes(node):
 WITHOUT_CLUSTER = {
     "an agent without a kubeconfig": 'echo "exit 1" >"$NODE/bin/kubectl"',
     "k3s is stopped": 'echo "exit 1" | tee "$NODE/bin/kubectl" "$NODE/bin/k3s"',
+    "k3s answers without its datastore": 'echo "[ \\$2 = --raw ]" >"$NODE/bin/kubectl"',
     "k3s was removed": 'rm "$NODE/bin/k3s" "$NODE/bin/kubectl"; KUBECONFIG=$NODE/etc',
 }
 
@@ -61,6 +62,7 @@ def test_undo_needs_no_cluster_and_prepare_node_obeys_its_mark(node, cause):
     node.succeed(PREPARE)
     node.write("run/udev/rules.d/72-bluetooth.liken.sh.rules")
     output = node.succeed(f"{cause}; ./install undo")
+    assert "without the cluster, because kubectl cannot reach the cluster" in output
     assert "the label of this node remain" in output
     assert not any((node.folder / "run/udev/rules.d").iterdir())
     assert "./install undo" in node.succeed(PREPARE)

@@ -6,6 +6,7 @@ from contextlib import suppress
 import pytest
 
 from harness.cluster.kubectl import KubectlError
+from harness.scenario.clone import block
 from harness.stock import keyboard, readme, source
 
 # The first test also waits for all builds.
@@ -72,6 +73,11 @@ def test_the_kubeconfig_stays_private_and_the_plugin_says_to_use_sudo(installed)
     assert re.search(r"permission\s+denied", output)
     assert "sudo" in output
     assert installed.type("stat -c '%U %a' /etc/rancher/k3s/k3s.yaml") == "root 600"
+
+
+def test_the_manuals_way_without_sudo_lists_the_gamepad(playing):
+    assert "DualSense" in playing.type(block("docs/access.md", "## Without sudo"))
+    assert playing.type("stat -c %a ~/.kube/k3s.yaml") == "600"
 
 
 def test_doctor_finds_no_problem_and_shows_the_version_of_bluez(installed):

@@ -60,7 +60,7 @@ FILES: dict[str, tuple[dict[str, str], Check, list[str], str]] = {
     "a container of Docker runs a bluetoothd": (NODE | HOST_DAEMON | {"proc/812/cgroup": "0::/system.slice/docker-1.scope"}, checks.other_daemons, [PROBLEM], "status 812"),
     "only the operator's bluetoothd runs": (NODE | POD_DAEMON, checks.other_daemons, [OK], ""),
     "a pod does not see the node's processes": (HOST_DAEMON, checks.other_daemons, [HIDDEN], ""),
-    "AppArmor confines the pod": ({PROFILE: "cri-containerd.apparmor.d (enforce)\n"}, checks.apparmor, [PROBLEM, HIDDEN], "apply"),
+    "AppArmor confines the pod": ({PROFILE: "cri-containerd.apparmor.d (enforce)\n"}, checks.apparmor, [PROBLEM, HIDDEN], "sudo ./install"),
     "AppArmor does not confine the pod": ({PROFILE: "unconfined\n"}, checks.apparmor, [HIDDEN], ""),
     "AppArmor has denied something": ({"dev/kmsg": DENIED}, checks.apparmor, [PROBLEM], "aa-status"),
     "AppArmor has denied nothing": ({"dev/kmsg": "6,1,1,-;Linux\n"}, checks.apparmor, [OK], ""),

@@ -16,12 +16,12 @@ from pathlib import Path
 
 from harness.bluetooth.controllers.client import ControllerError, DualSense, Keyboard
 from harness.bluetooth.radio import PEER_SOCKET
-from harness.stock import native, uart
+from harness.stock import native, radio
 from harness.vm import preload
 from harness.vm.daemon import Daemon
 from harness.vm.qemu import REPOSITORY, RESULTS
 
-_SOCKET, _UART = "devices", "uart"
+_SOCKET, _RADIO = "devices", "radio"
 _LIBRARIES = (preload.WITHOUT_FREE, preload.WITHOUT_CIPHERS)
 
 
@@ -45,7 +45,7 @@ class Device:
 
 @contextmanager
 def running(lab: Path, folder: Path, logs: Path) -> Iterator[Path]:
-    """Run the devices in the tree `lab`. Yields a socket that speaks HCI like a radio on a UART."""
+    """Run the devices in the tree `lab`. Yields a socket that has the HCI packets of the radio (H4)."""
     for library in _LIBRARIES:
         preload.compile_library(library, folder)
     folders = {"/tmp": folder, "/lab": folder, "/mnt": REPOSITORY, RESULTS: logs}
@@ -54,7 +54,7 @@ def running(lab: Path, folder: Path, logs: Path) -> Iterator[Path]:
     daemon.launch()
     try:
         daemon.wait_until((folder / _SOCKET).exists, "socket", 300)
-        yield folder / _UART
+        yield folder / _RADIO
     finally:
         daemon.kill()
 
@@ -79,9 +79,9 @@ async def _serve(logs: Path) -> None:
                 reply = {"error": str(error)}
             writer.write(json.dumps(reply).encode())
 
-    radio = await asyncio.start_unix_server(uart.serve, PEER_SOCKET.with_name(_UART))
+    packets = await asyncio.start_unix_server(radio.serve, PEER_SOCKET.with_name(_RADIO))
     server = await asyncio.start_unix_server(answer, PEER_SOCKET.with_name(_SOCKET))
-    await asyncio.gather(radio.serve_forever(), server.serve_forever())
+    await asyncio.gather(packets.serve_forever(), server.serve_forever())
 
 
 if __name__ == "__main__":

@@ -120,10 +120,12 @@ def _qemu(debian: Path, folder: Path, radio: Path, accel: str) -> list[str]:
         *("-drive", f"file={debian}/root.img,{disk},snapshot=on"),
         *("-drive", f"file={folder}/files.img,{disk}"),
         *("-drive", f"file={folder}/docker.img,{disk}"),
-        *("-serial", f"file:{folder}/logs/console.log", "-serial", f"unix:{radio}"),
+        *("-serial", f"file:{folder}/logs/console.log"),
         *("-device", "virtio-rng-pci", "-device", "virtio-serial-pci"),
         *("-chardev", f"file,id=journal,path={folder}/logs/journal.log"),
         *("-device", "virtserialport,chardev=journal,name=journal"),
+        *("-chardev", f"socket,id=radio,path={radio}"),
+        *("-device", "virtserialport,chardev=radio,name=radio"),
         *("-netdev", f"user,id=net,ipv6=off,hostfwd=tcp:{LOOPBACK}:{_ssh_port(folder)}-:22"),
         *("-device", "virtio-net-pci,netdev=net,romfile="),
     ]

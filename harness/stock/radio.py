@@ -1,4 +1,4 @@
-"""Connect the node's serial port to a radio of btvirt that cannot report the size of a key.
+"""Connect guest/radio.py of the node to a radio of btvirt that cannot report the size of a key.
 
 Linux asks for that size when a link has been encrypted, and refuses L2CAP channels until it has the
 answer. The gamepad on the host is much faster than an emulated node, so it would open its channels

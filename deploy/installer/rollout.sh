@@ -54,13 +54,16 @@ failed_containers() {
         ($1 >= 2 && $5 ~ /Error$|CrashLoopBackOff|OOMKilled/)' | cut -d' ' -f2-
 }
 
-# A repeated event is the same object with a higher count. A probe has "errored" if its container has ended
-# meanwhile, as in each update (pkg/kubelet/prober/prober.go).
+# What containerd, its shim and runc answer to a probe whose container has ended meanwhile, as in each update
+# (internal/cri/server/container_execsync.go).
+HAS_ENDED='CONTAINER_EXITED|failed to find container|no running task found|cannot exec in a (stopped|deleted)'
+
+# A repeated event is the same object with a higher count.
 warnings() {
     kubectl -n "$1" get events --field-selector type=Warning -o 'go-template={{range .items}}
 {{- .metadata.uid}}/{{or .count 1}} {{.reason}} of {{.involvedObject.name}}: {{printf "%q" .message}}
 {{end}}' | grep -E '^[^ ]+ [^ ]+ of (bluetooth-operator|uinputrelay|bluetooth-web)' |
-        grep -Ev '^[^ ]+ Unhealthy of [^ ]+ "[A-Za-z]+ probe errored' || true
+        grep -Ev "^[^ ]+ Unhealthy of .* probe errored.*($HAS_ENDED)" || true
 }
 
 # The user may have removed the cause of an earlier failure, while its pod waits in a back-off of minutes.

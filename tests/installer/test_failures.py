@@ -102,6 +102,15 @@ def test_a_warning_is_printed_while_the_script_waits(node):
     assert "has not registered the driver" in node.succeed("./install 2>&1")
 
 
-def test_a_probe_of_a_container_that_has_ended_is_no_news(node):
-    warn(node, "Unhealthy", "Readiness probe errored and resulted in unknown state: rpc error")
-    assert "Unhealthy" not in node.succeed("./install 2>&1")
+@pytest.mark.parametrize(
+    ("answer", "printed"),
+    [
+        ("container is in CONTAINER_EXITED state", False),
+        ("OCI runtime exec failed: exec failed: cannot exec in a stopped container", False),
+        ("OCI runtime exec failed: exec failed: executable file not found in PATH", True),
+    ],
+)
+def test_a_probe_that_cannot_run_is_news_unless_its_container_has_ended(node, answer, printed):
+    error = f"rpc error: code = Unknown desc = failed to exec in container: {answer}"
+    warn(node, "Unhealthy", f"Readiness probe errored and resulted in unknown state: {error}")
+    assert (answer in node.succeed("./install 2>&1")) is printed

@@ -18,6 +18,7 @@ from draplugin import cdi
 from uinputrelay import Axis, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber, protocol
 from uinputrelay.engine import _kept
 from uinputrelay.feedback._rumble import Rumble
+from uinputrelay.handover._memory_file import memory_file
 from uinputrelay.handover._store import DescriptorStore, Kept
 from uinputrelay.model import MirrorId
 
@@ -87,7 +88,7 @@ def inherited(monkeypatch):
         kept = {}
         for sent in handover.values():
             name, _, record = sent["packet"].partition("\0")
-            kept[name] = Kept(os.memfd_create("sample"), record.encode())
+            kept[name] = Kept(memory_file("sample"), record.encode())
             os.write(kept[name].fd, bytes.fromhex(sent["hex"]))
         return DescriptorStore(inherited=kept)
 

@@ -42,6 +42,7 @@ from uinputrelay import (
 )
 from uinputrelay.daemon import Daemon
 from uinputrelay.engine import Engine, _kept
+from uinputrelay.handover._memory_file import memory_file
 from uinputrelay.handover._store import DescriptorStore, Kept
 from uinputrelay.inputs import _addresses
 from uinputrelay.model import MirrorId
@@ -261,7 +262,7 @@ def inherited(handover) -> DescriptorStore:
     kept = {}
     for sent in handover.values():
         name, _, record = sent["packet"].partition("\0")
-        kept[name] = Kept(os.memfd_create(name[:9]), record.encode())
+        kept[name] = Kept(memory_file(name[:9]), record.encode())
         os.write(kept[name].fd, sent["content"].encode())
     return DescriptorStore(inherited=kept)
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import chdir
 from dataclasses import replace
 from pathlib import Path
+from tempfile import TemporaryFile
 from types import SimpleNamespace
 from typing import Any
 from unittest import mock
@@ -71,7 +72,7 @@ def _handover() -> Iterator[tuple[str, dict[str, str]]]:
     """Yield each packet for a mirror that rumbles, and the content of its descriptor in hex."""
     mirror_id = MirrorId(PAD.colons, MIRROR.snapshot.fingerprint)
     parent, child = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    with parent, child, os.fdopen(os.memfd_create("device"), "rb") as file:
+    with parent, child, TemporaryFile() as file:
         mirror: Any = SimpleNamespace(
             device=MIRROR.device, owner=file.fileno(), reader=file.fileno()
         )

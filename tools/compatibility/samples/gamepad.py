@@ -8,6 +8,7 @@ import socket
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
+from tempfile import TemporaryFile
 from types import SimpleNamespace
 from typing import Any, cast
 from unittest import mock
@@ -124,7 +125,7 @@ def _handover(desired: DesiredState) -> Iterator[tuple[str, dict[str, str]]]:
     """Yield what the relay sends to its parent: each packet, and the content of its descriptor."""
     mirror_id = MirrorId(PAD.colons, SNAPSHOT.fingerprint)
     parent, child = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    with parent, child, os.fdopen(os.memfd_create("device"), "rb") as device:
+    with parent, child, TemporaryFile() as device:
         store = DescriptorStore(child)
         # The records do not depend on a kernel, so the devices are empty files.
         mirror: Any = SimpleNamespace(device=MIRROR.device, owner=device.fileno(), minor=74)

@@ -21,6 +21,7 @@ from functools import partial
 from .. import _formats, checks
 from ..feedback._effects import SIZE
 from ..feedback._rumble import IS_INSTALLED, NOT_INSTALLED, Rumble
+from ..handover._memory_file import memory_file
 from ..handover._store import DescriptorStore, Kept
 from ..inputs._discovery import InputNode
 from ..inputs._source import Source
@@ -96,7 +97,7 @@ class KeptMirrors:
         if inherited := self._store.inherited.get(f"{_EFFECTS}{name}"):
             _check_effects(inherited)
         kept = self._store.take(f"{_EFFECTS}{name}")
-        table = os.memfd_create("effects") if kept is None else kept.fd
+        table = memory_file("effects") if kept is None else kept.fd
         self._store.keep(f"{_EFFECTS}{name}", table, json.dumps(_formats.MARKER).encode())
         return Rumble(owner, table)
 

@@ -18,6 +18,8 @@ import socket
 from collections.abc import Callable
 from contextlib import suppress
 
+from ._memory_file import memory_file
+
 HANDOFF = "handoff"  # the listening socket on which another relay takes over
 _PREDECESSOR = "predecessor "
 _MAX_PACKET = 1 << 16  # bytes; the snapshot of a node with every code takes a quarter
@@ -75,7 +77,7 @@ class DescriptorStore:
         """Let the parent process keep some data, which can be larger than a record."""
         if self.channel is None:
             return
-        fd = os.memfd_create(name)
+        fd = memory_file(name)
         try:
             os.write(fd, data)
             self.keep(name, fd)

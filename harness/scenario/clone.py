@@ -9,7 +9,6 @@ import asyncio
 import os
 import re
 import shutil
-import textwrap
 from pathlib import Path
 
 from harness.cluster.node import Node
@@ -32,14 +31,6 @@ tar -rf image.tar index.json
 cat image.tar
 rm image.tar
 """
-
-
-def block(page: str, after: str) -> str:
-    """Return the first block of commands that follows a text in a page."""
-    rest = (ROOT / page).read_text().split(after, 1)[1]
-    found = re.search(r"^```sh\n((?s:.*?))^```|\n\n((?: {4}.*\n)+)", rest, re.MULTILINE)
-    assert found, f"{page} has no commands after {after}"
-    return textwrap.dedent(found[1] or found[2])
 
 
 class Clone:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 import shlex
 
+from harness import pages
 from harness.stock.node import StockNode
-from harness.vm.qemu import REPOSITORY
 
-INSTALL, PAIR, USE = "## Install it", "## Pair a controller", "## Use it in a pod"
+INSTALL, PAIR, USE = "Install it", "Pair a controller", "Use it in a pod"
 _INSTALL_SECONDS = 1800.0
 _QUESTION_OR_BUILD = r"(?P<question>Continue\? \[y/N\])|Building"
 _LINES = {"press": "button 304 pressed", "release": "button 304 released"}
@@ -16,10 +16,7 @@ _LINES = {"press": "button 304 pressed", "release": "button 304 released"}
 
 def block(heading: str, language: str = "sh") -> str:
     """Return the first block in this language of the section whose heading starts so."""
-    section = (REPOSITORY / "README.md").read_text().partition(f"\n{heading}")[2].split("\n## ")[0]
-    found = re.search(rf"^```{language}\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
-    assert found, f"README.md has no {language} block under {heading}"
-    return found[1]
+    return pages.block("README.md", heading, language)
 
 
 def install(node: StockNode) -> str:

@@ -20,7 +20,8 @@ from draplugin.kube import NAMESPACES, PODS, SECRETS
 
 from harness.bluetooth.controllers import DualSense
 from harness.cluster import registry
-from harness.scenario.clone import Clone, block
+from harness.pages import block
+from harness.scenario.clone import Clone
 from harness.scenario.installation import (
     OPERATOR,
     RELAY,
@@ -125,13 +126,13 @@ async def assert_uninstalled_with_the_bond_kept(pad):
 
 
 async def release_the_objects(clone):
-    await clone.type(block(INSTALL, "Then release the objects"))
+    await clone.type(block(INSTALL, "Delete everything", containing="finalizers"))
 
 
 @pytest.mark.long("install")
 async def test_the_script_installs_updates_rolls_back_and_uninstalls(clone, pad, product):
     clone.check_out("first")
-    output = await clone.type(block("README.md", "## Install it"))
+    output = await clone.type(block("README.md", "Install it"))
     assert {"uhid", "uinput", "hid-playstation"} <= set(MODULES.read_text().split())
     await pair_and_play(pad)
     assert pad.adapter in output
@@ -140,7 +141,7 @@ async def test_the_script_installs_updates_rolls_back_and_uninstalls(clone, pad,
     for commit in ("second", "first"):
         async with replacing_the_pods(pad, product):
             clone.check_out(commit)
-            await clone.type(block(INSTALL, "## Install on k3s"))
+            await clone.type(block(INSTALL, "Install on k3s"))
         assert (await images(product) == first) is (commit == "first")
 
     await pad.end_pod()
@@ -182,7 +183,7 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
     clone, pad, product, node
 ):
     earlier = await prepare_node(clone, "first")
-    await clone.type(block(INSTALL, "### With kubectl"))
+    await clone.type(block(INSTALL, "With kubectl"))
     await asyncio.to_thread(wait_until_rolled_out, node)
     await pair_and_play(pad)
 
@@ -190,11 +191,11 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
     for tag in (await prepare_node(clone, "second"), earlier):
         async with replacing_the_pods(pad, product):
             file.write_text(re.sub("newTag: .*", f"newTag: {tag}", file.read_text()))
-            await clone.type(block(INSTALL, "If you installed with kubectl"))
+            await clone.type(block(INSTALL, "Update"))
         assert {image.rpartition(":")[2] for image in await images(product)} == {tag}
 
     await pad.end_pod()
-    await clone.type(block(INSTALL, "**Delete everything.**"))
+    await clone.type(block(INSTALL, "Delete everything"))
     assert NAMESPACE not in json.dumps(await pad.api.list(NAMESPACES))
 
 
@@ -203,8 +204,8 @@ async def test_helm_installs_updates_rolls_back_updates_from_a_registry_and_unin
     clone, pad, product, node, published
 ):
     await prepare_node(clone, "first")
-    await clone.type(block(INSTALL, "Then label that node"))
-    commands = block(HELM, "# Install with Helm")
+    await clone.type(block(INSTALL, "Several nodes"))
+    commands = block(HELM, "Install with Helm")
     await clone.type(commands)
     await asyncio.to_thread(wait_until_rolled_out, node)
     await pair_and_play(pad)

@@ -13,6 +13,7 @@ import pytest
 
 from harness.cluster import controlplane
 from harness.cluster.kubectl import Kubectl
+from harness.pages import block
 from tools.manifests import INSTALL_PAGE
 
 pytestmark = pytest.mark.api
@@ -21,10 +22,9 @@ BOND = "secret/bluetooth-bond-a0-ab-51-33-b7-12"
 PAD = "peripheral/a0-ab-51-33-b7-12"
 
 
-def commands(start: str, end: str) -> list[list[str]]:
-    """Return the arguments of the kubectl commands between two texts of the page."""
-    section = INSTALL_PAGE.read_text().split(start)[1].split(end)[0]
-    found = re.findall(r"^ +kubectl (.+)$", section, re.MULTILINE)
+def commands(heading: str) -> list[list[str]]:
+    """Return the arguments of the first kubectl commands under a heading of the page."""
+    found = re.findall(r"^kubectl (.+)$", block(INSTALL_PAGE, heading), re.MULTILINE)
     assert found
     return [shlex.split(command.replace("NODE", "here")) for command in found]
 
@@ -39,7 +39,7 @@ def kubectl(monkeypatch: pytest.MonkeyPatch) -> Iterator[Kubectl]:
 
 
 def install(kubectl: Kubectl) -> None:
-    for command in commands("### With kubectl", "`deviceclass.yaml` has"):
+    for command in commands("With kubectl"):
         kubectl(*command)
 
 
@@ -53,8 +53,8 @@ def read_every_kind(kubectl: Kubectl) -> None:
     kubectl("get", "adapters,peripherals,pairingrequests", "-A", "--chunk-size=0")
 
 
-def uninstall(kubectl: Kubectl, start: str, end: str) -> None:
-    for command in commands(start, end):
+def uninstall(kubectl: Kubectl, heading: str) -> None:
+    for command in commands(heading):
         kubectl(*command, timeout=120)
 
 
@@ -71,11 +71,11 @@ def test_a_cluster_can_be_left_with_the_pairings_or_without_anything(kubectl: Ku
     kubectl.apply(kind | {"metadata": {"name": name}, "spec": {}})
     kubectl("create", "secret", "generic", BOND.split("/")[1], "-n", "bluetooth-system")
 
-    uninstall(kubectl, "**Keep the pairings.**", "**Delete everything.**")
+    uninstall(kubectl, "Keep the pairings")
     assert "daemonset" not in remaining(kubectl)
     install(kubectl)
     kubectl("get", BOND, PAD, "-n", "bluetooth-system")
 
     read_every_kind(kubectl)
-    uninstall(kubectl, "**Delete everything.**", "The first command")
+    uninstall(kubectl, "Delete everything")
     assert remaining(kubectl) == ""

@@ -14,8 +14,8 @@ from bluetooth_operator.kinds.peripheral import Peripheral
 from uinputrelay import AbsInfo, Snapshot
 
 from harness.cluster import controlplane
+from harness.pages import block
 from harness.scenario import go_operator
-from harness.scenario.clone import block
 from harness.scenario.go_operator import GoOperator
 from tools.manifests import CRDS, INSTALL
 
@@ -225,7 +225,7 @@ def test_the_way_back_starts_the_go_operator_again(kubectl, plugin):
         "KUBECONFIG": str(kubectl.kubeconfig),
         "PATH": f"{Path(kubectl.program).parent}:/usr/bin",
     }
-    commands = block("docs/migrating.md", "## The way back")
+    commands = block("docs/migrating.md", "The way back")
     subprocess.run(["sh", "-ec", commands], env=os.environ | variables, check=True)
     (daemonset,) = items(kubectl, "daemonsets", "-n", go_operator.NAMESPACE)
     assert not daemonset["spec"]["template"]["spec"].get("nodeSelector")

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import re
 import shutil
 from collections.abc import Callable
 
 import pytest
 
-from harness.scenario.installer import BOOT_ID, NAME, RADIO_LABEL, ROOT, InstallerNode, tags
+from harness.pages import block
+from harness.scenario.installer import BOOT_ID, NAME, RADIO_LABEL, InstallerNode, tags
 from tools.manifests import CRDS, INSTALL
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
@@ -18,8 +18,7 @@ APPLY = ("apply", "--server-side", "-f", str(CRDS), "-f", str(INSTALL))
 
 @pytest.mark.quick
 def test_the_block_in_the_readme_prepares_the_node_and_installs(node):
-    section = (ROOT / "README.md").read_text().split("## Install it")[1]
-    node.succeed(re.findall(r"```sh\n(.*?)```", section, re.DOTALL)[0].replace("sudo ", ""))
+    node.succeed(block("README.md", "Install it").replace("sudo ", ""))
 
     assert len(node.running()) == 3
     assert node.pinned() == node.running()

@@ -15,6 +15,8 @@ from bluetooth_operator.plan import devices
 from bluetooth_operator.world import World
 from bluezclient import classify
 
+from harness.pages import section
+
 ROOT = Path(__file__).parents[2]
 TEXT = (ROOT / "docs" / "reference.md").read_text()
 
@@ -83,7 +85,7 @@ def test_the_page_lists_every_parameter_with_its_values() -> None:
     }
     assert set().union(*values) == {f.metadata.get("json", f.name) for f in fields(Parameters)}
     assert (values["discovery",], values["feedback",]) == (DISCOVERY, FEEDBACK)
-    explained = (ROOT / "packages/inputid/README.md").read_text().partition("## The classes")[2]
+    explained = section("packages/inputid/README.md", "The classes")
     assert set(re.findall(r"^\| `(\w+)`", explained, re.MULTILINE)) == set(inputid.CLASSES)
     assert {"fuzz", "flat"} <= values["axes",]
     assert {Parameters().api_version, Parameters().kind} <= values["apiVersion", "kind"]

@@ -1,0 +1,35 @@
+"""Take sections and blocks of commands from the manual, so that tests type what users read.
+
+A section is found by its heading, which links use too. Its sentences can be rewritten freely.
+"""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from pathlib import Path
+
+ROOT = Path(__file__).parents[1]
+_FENCED = r"^```(?P<language>\w*)\n(?P<fenced>(?s:.*?))^```$"
+# A comment in a fenced block is no heading.
+_HEADING = re.compile(rf"{_FENCED}|^(?P<level>#+) (?P<title>.+)$", re.MULTILINE)
+_BLOCK = re.compile(rf"{_FENCED}|\n\n(?P<indented>(?: {{4}}.*\n)+)", re.MULTILINE)
+
+
+def section(page: str | Path, heading: str) -> str:
+    """Return the text below the first heading that starts so, with its subsections."""
+    text = (ROOT / page).read_text()
+    headings = (found for found in _HEADING.finditer(text) if found["title"])
+    start = next((found for found in headings if found["title"].startswith(heading)), None)
+    assert start, f"{page} has no heading {heading}"
+    ends = (found.start() for found in headings if len(found["level"]) <= len(start["level"]))
+    return text[start.end() : next(ends, None)]
+
+
+def block(page: str | Path, heading: str, language: str = "sh", *, containing: str = "") -> str:
+    """Return the first block of a section in this language. An indented one has commands."""
+    for found in _BLOCK.finditer(section(page, heading)):
+        text = textwrap.dedent(found["fenced"] or found["indented"] or "")
+        if (found["language"] if found["fenced"] else "sh") == language and containing in text:
+            return text
+    raise AssertionError(f"{page} has no such {language} block under {heading}")

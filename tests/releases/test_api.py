@@ -8,7 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from tools.compatibility import installer, listing, page, python_names
+from harness.pages import section
+from tools import manual
+from tools.compatibility import installer, listing, new_names, page, python_names
 from tools.compatibility.listing import Item
 from tools.compatibility.offer import offer
 from tools.compatibility.signatures import accepts
@@ -45,15 +47,52 @@ def test_all_that_a_release_offers_is_kept_except_what_its_listing_marks() -> No
     )
 
 
-def test_the_python_names_of_today_can_be_recorded() -> None:
-    assert Item("module", "uinputrelay.forwarding") in set(python_names.all_names())
+def test_a_name_that_no_release_has_is_exported_and_documented_or_else_private() -> None:
+    today = {item.name for item in python_names.all_names()}
+    assert "uinputrelay.forwarding" in today
+    released = {item.name for both in LISTINGS.values() for items in both for item in items}
+    exports = set(new_names.exported())
+    pages = [(ROOT / it).read_text() for it in manual.pages()]
+    refused = [
+        f"{name}: {found}"
+        for name in sorted(today - released)
+        if (found := new_names.objection(name, exports, pages))
+    ]
+    assert not refused, "Give each an underscore, unless users need it:\n" + "\n".join(refused)
+
+
+@pytest.mark.parametrize(
+    ("name", "page", "objection"),
+    [
+        ("lib.Pad", "A `Pad` is", ""),
+        ("lib.Pad", "```python\nlib.Pad()\n```", ""),
+        ("lib.Pad", "A Pad is no `Padding`", "no page"),
+        ("lib.pads.Pad", "A `Pad` is", ""),
+        ("lib.pads.helper", "`helper`", "no `__all__`"),
+        ("lib.pads", "`lib.pads`", "no `__all__`"),
+        ("lib.tools", "`lib.tools`", ""),
+        ("lib.tools", "`tools`", "no page"),
+        ("lib.Pad.rumble", "A `Pad` can `rumble()`", ""),
+        ("lib.Pad.rumble", "`rumble()`", "no page"),
+        ("lib.Pad.__aenter__", "`async with Pad()`", ""),
+        ("lib.pads.Inner.rumble", "`Inner.rumble`", "no `__all__`"),
+    ],
+)
+def test_which_new_names_may_be_public(name, page, objection) -> None:
+    exports = {"lib:", "lib:Pad", "lib.pads:Pad", "lib.tools:"}
+    found = new_names.objection(name, exports, [page])
+    assert found.startswith(objection) if objection else found == ""
+
+
+def test_a_name_counts_as_exported_also_in_the_module_that_defines_it() -> None:
+    exports = set(new_names.exported())
+    assert {"inputid:", "inputid:Rule", "inputid.rules:Rule", "draplugin:Plugin"} <= exports
+    assert exports.isdisjoint({"inputid.rules:", "bluezclient.agent:log"})
 
 
 def test_the_exceptions_are_exactly_the_rows_of_the_manual() -> None:
-    section = (
-        (ROOT / "docs/upgrading.md").read_text().partition("## What a program has to change")[2]
-    )
-    first_cells = re.findall(r"^\| (`.*?) \|", section.partition("\n## ")[0], re.MULTILINE)
+    table = section("docs/upgrading.md", "What a program has to change")
+    first_cells = re.findall(r"^\| (`.*?) \|", table, re.MULTILINE)
     rows = {name for cell in first_cells for name in re.findall(r"`(.+?)`", cell)}
     marked = {item.name for _, exceptions in LISTINGS.values() for item in exceptions}
     assert rows == marked

@@ -10,6 +10,7 @@ import platform
 import shutil
 import tarfile
 import time
+import urllib.error
 import urllib.request
 from dataclasses import dataclass
 from http.client import HTTPException
@@ -68,6 +69,8 @@ def download(folder: Path, progress: Progress) -> None:
             progress.detail = f"unpacking {', '.join(archive.programs)}"
             _extract(archive, file, folder)
         except (OSError, HTTPException, tarfile.TarError) as error:
+            if isinstance(error, urllib.error.HTTPError):
+                error.close()  # it is also the response, and Python 3.14 warns if that stays open
             raise UnavailableError(f"cannot download {archive.url}: {error}") from error
         finally:
             file.unlink(missing_ok=True)

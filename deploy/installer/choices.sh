@@ -36,6 +36,7 @@ find_namespace() {
 
 read_choices() {
     find_namespace
+    # shellcheck disable=SC2016 # the variables are those of the template
     kubectl -n "$namespace" get configmap $CHOICES --ignore-not-found \
         -o 'go-template={{range $key, $value := .data}}{{$key}}={{$value}}{{"\n"}}{{end}}' >"$work/choices"
     case $(choice format) in

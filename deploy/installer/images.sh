@@ -74,7 +74,7 @@ build_and_import() {
 
 # Through a pipe, because Docker from a snap can write only into the home folder.
 import() {
-    { $builder save "$1" && : >"$work/saved"; } | store import - >/dev/null && rm "$work/saved" ||
+    { { $builder save "$1" && : >"$work/saved"; } | store import - >/dev/null && rm "$work/saved"; } ||
         fail "$1 was not imported. The node and the cluster are unchanged."
     $builder rmi "$1" >/dev/null || true # a container of the user may use it
 }

@@ -44,6 +44,7 @@ is_ready_here() {
 # it has failed three times, or it has no image or no valid configuration. During its back-off a container is
 # `waiting` or still `terminated`.
 failed_containers() {
+    # shellcheck disable=SC2016 # the variables are those of the template
     kubectl -n "$1" get pods -l "$OUR_PODS" -o 'go-template=
 {{- range $pod := .items}}{{if not .metadata.deletionTimestamp}}
 {{- range $member, $list := .status}}{{if eq $member "initContainerStatuses" "containerStatuses"}}

@@ -1,3 +1,4 @@
+#!/bin/sh
 # native.sh TREE [SOURCE TARGET]... -- PROGRAM...; native.py starts it in new namespaces.
 set -eu
 PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin

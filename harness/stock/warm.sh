@@ -1,3 +1,4 @@
+#!/bin/sh
 # warm.sh REGISTRY UPDATE: build the clone in /mnt before and after the command UPDATE; see warm.py.
 set -eu
 echo "The network namespace exists."

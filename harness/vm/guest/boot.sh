@@ -23,6 +23,7 @@ mount --make-rshared /
 hostname lab
 echo "127.0.0.1 localhost lab" > /etc/hosts
 
+# shellcheck disable=SC2046 # one word for each module
 modprobe --all $(cat /lab/modules)
 # With the first cgroup of a controller, the kernel rewrites code of its page allocator (static keys).
 # If another processor runs that code meanwhile, QEMU 7.2 can keep a temporary int3 in its translation,
@@ -39,6 +40,7 @@ udevadm settle --timeout=30
 
 # The addresses of QEMU's user network are fixed, so no DHCP client is needed.
 ip link set lo up
+# shellcheck disable=SC2010 # the kernel chooses these names
 card=$(ls /sys/class/net | grep -v '^lo$' | head -n 1)
 if [ -n "$card" ]; then
     ip link set "$card" up

@@ -5,8 +5,6 @@ Most sessions share one environment, in which the packages are installed from th
 
 from __future__ import annotations
 
-import fcntl
-import hashlib
 import os
 import shutil
 import sys
@@ -16,21 +14,23 @@ from pathlib import Path
 
 import nox
 
+ROOT = Path(__file__).parent
+sys.path.insert(0, str(ROOT))
+from tools import lock as lock_file  # noqa: E402
+from tools.cache import home, key  # noqa: E402
+from tools.cache import lock as hold  # noqa: E402
+
 nox.needs_version = ">=2025.2.9"
 nox.options.default_venv_backend = "uv"
 nox.options.error_on_external_run = True
-# Skip a session with a warning if its Python is not installed; never download a Python.
-nox.options.download_python = "never"
-nox.options.error_on_missing_interpreters = False
 nox.options.stop_on_first_error = True
 
-ROOT = Path(__file__).parent
-PROJECT = nox.project.load_toml("pyproject.toml")
+PROJECT = nox.project.load_toml(ROOT / "pyproject.toml")
 PYTEST = PROJECT["tool"]["pytest"]["ini_options"]
-CACHE = (
-    Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache").absolute()
-    / "bluetooth.liken.sh"
-)
+# The oldest and the newest that the packages support.
+PYTHONS = ("3.11", "3.15")
+# Dependency groups that are not in the shared environment.
+SEPARATE = ("build", "dev", "sbom", "workflows")
 
 # Folder of each package -> the packages of this repository that it depends on.
 PACKAGES: dict[str, tuple[str, ...]] = {
@@ -44,14 +44,16 @@ PACKAGES: dict[str, tuple[str, ...]] = {
 }
 # Folder of a package -> the optional dependencies that its tests need.
 EXTRAS: dict[str, str] = {"draplugin": "[cel,metrics,testing]", "uinputrelay": "[rumble]"}
-# Makes packages/uinputrelay/hatch_build.py fail if it cannot compile.
-COMPILING = {"HATCH_BUILD_HOOK_ENABLE_CUSTOM": "true"}
+FOLDERS = [f"packages/{name}{EXTRAS.get(name, '')}" for name in PACKAGES]
+# For uv. The variable of hatch makes packages/uinputrelay/hatch_build.py fail if it cannot compile.
+PINNED = {**lock_file.for_uv(), "HATCH_BUILD_HOOK_ENABLE_CUSTOM": "true"}
 SHARED = ROOT / ".nox" / "shared"
 # pytest loads these plugins by name, so no code imports them.
 DEPTRY_IGNORES = "DEP002=pytest-asyncio|pytest-timeout"
 UNIT = "not lab and not api and not cluster and not vm and not oracles and not images and not long"
-SBOM_TOOLS = ("debsbom[cdx]==0.10.2", "cyclonedx-python-lib[json-validation]>=11,<12")
 SLOWEST = ("--durations=20", "--durations-min=5")
+# The unit tests wait for about half of their time.
+PARALLEL = (f"--numprocesses={min(2 * (os.cpu_count() or 1), 8)}", "--dist=worksteal")
 
 
 def group(name: str) -> list[str]:
@@ -64,16 +66,15 @@ def shared_environment(session: nox.Session) -> dict[str, str]:
     """Create the shared environment unless it is up to date, and return its variables."""
     inputs = [
         *(ROOT / "pyproject.toml", *sorted(ROOT.glob("packages/*/pyproject.toml"))),
+        lock_file.FILE,
         # An editable installation does not follow changes of these.
         ROOT / "packages/draplugin/src/_draplugin_pytest.py",
         ROOT / "packages/uinputrelay/src/uinputrelay/forwarding/forward.c",
     ]
-    content = b"".join([f"{ROOT} {sys.version}".encode(), *map(Path.read_bytes, inputs)])
-    done = SHARED / f"done-{hashlib.sha256(content).hexdigest()[:16]}"
+    done = SHARED / f"done-{key(f'{ROOT} {sys.version} {lock_file.is_ignored()}', *inputs)}"
     compiled = ROOT / "packages/uinputrelay/src/uinputrelay/forwarding/forward.so"
     SHARED.parent.mkdir(exist_ok=True)
-    with SHARED.with_suffix(".lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)  # ./dev runs several sessions at the same time
+    with hold(SHARED.with_suffix(".lock")):  # ./dev runs several sessions at the same time
         if not (done.exists() and compiled.exists()):
             _install_shared(session)
             done.touch()
@@ -82,11 +83,10 @@ def shared_environment(session: nox.Session) -> dict[str, str]:
 
 def _install_shared(session: nox.Session) -> None:
     session.run("uv", "venv", "--quiet", "--clear", f"--python={sys.executable}", SHARED)
-    groups = [f"--group={name}" for name in PROJECT["dependency-groups"]]
-    folders = [".", *(f"packages/{name}{EXTRAS.get(name, '')}" for name in PACKAGES)]
+    groups = [f"--group={name}" for name in PROJECT["dependency-groups"] if name not in SEPARATE]
     install = ("uv", "pip", "install", "--quiet", f"--python={SHARED}")
-    editable = [f"--editable={folder}" for folder in folders]
-    session.run(*install, "--refresh-package=uinputrelay", *groups, *editable, env=COMPILING)
+    editable = [f"--editable={folder}" for folder in (".", *FOLDERS)]
+    session.run(*install, "--refresh-package=uinputrelay", *groups, *editable, env=PINNED)
 
 
 def run(session: nox.Session, program: str, *arguments: str | Path, **variables: str) -> None:
@@ -104,7 +104,7 @@ def wheels(session: nox.Session, *names: str) -> list[str]:
     def build(name: str) -> str:
         out = ROOT / ".nox" / "wheels" / name
         command = ("uv", "build", "--quiet", "--wheel", "--clear", f"--out-dir={out}")
-        session.run(*command, f"packages/{name}", external=True, env=COMPILING)
+        session.run(*command, f"packages/{name}", external=True, env=PINNED)
         (wheel,) = out.glob("*.whl")
         return f"{wheel}{EXTRAS.get(name, '')}"
 
@@ -116,16 +116,17 @@ def wheels(session: nox.Session, *names: str) -> list[str]:
 
 @nox.session(venv_backend="none", tags=["units"])
 def lint(session: nox.Session) -> None:
-    """Check style, layers between the packages, declared dependencies, and changelog fragments."""
+    """Check style, shell scripts, layers, declared dependencies, and changelog fragments."""
     run(session, "ruff", "check", ".", "dev")
     run(session, "ruff", "format", "--check", ".", "dev")
+    run(session, "python", "-m", "tools.shell_scripts")
     run(session, "lint-imports")
     for name in PACKAGES:
-        home = f"packages/{name}"
-        deptry = ("deptry", "--config", f"{home}/pyproject.toml")
-        run(session, *deptry, "--per-rule-ignores", DEPTRY_IGNORES, f"{home}/src")
+        folder = f"packages/{name}"
+        deptry = ("deptry", "--config", f"{folder}/pyproject.toml")
+        run(session, *deptry, "--per-rule-ignores", DEPTRY_IGNORES, f"{folder}/src")
         towncrier = (SHARED / "bin/towncrier", "build", "--draft", "--version", "next")
-        session.run(*towncrier, "--dir", home, silent=True)
+        session.run(*towncrier, "--dir", folder, silent=True)
 
 
 @nox.session(venv_backend="none", tags=["units"])
@@ -133,16 +134,32 @@ def types(session: nox.Session) -> None:
     """Run mypy in strict mode on all code except tests."""
     sources = [f"packages/{name}/src" for name in PACKAGES]
     programs = ("noxfile.py", "packages/uinputrelay/hatch_build.py", "tools", "harness", "demo")
-    run(session, "mypy", "--cache-dir", CACHE / "mypy", *sources, *programs)
+    run(session, "mypy", "--cache-dir", home().absolute() / "mypy", *sources, *programs)
 
 
 @nox.session(venv_backend="none", default=False)
 def units(session: nox.Session) -> None:
     """Run all unit tests on all processors."""
-    # The tests wait for about half of their time.
-    workers = min(2 * (os.cpu_count() or 1), 8)
-    parallel = (f"--numprocesses={workers}", "--dist=worksteal")
-    run(session, "pytest", "-q", "-m", UNIT, *parallel, *SLOWEST, *session.posargs)
+    run(session, "pytest", "-q", "-m", UNIT, *PARALLEL, *SLOWEST, *session.posargs)
+
+
+@nox.session(venv_backend="none", default=False)
+def coverage(session: nox.Session) -> None:
+    """Print how many of each package's lines and branches the unit tests run. It is no gate."""
+    try:
+        run(
+            session,
+            "pytest",
+            "-q",
+            "-m",
+            UNIT,
+            *PARALLEL,
+            "--cov",
+            "--cov-report=",
+            *session.posargs,
+        )
+    finally:
+        run(session, "python", "-m", "tools.branch_coverage")
 
 
 @nox.session(name="pytest", venv_backend="none", default=False)
@@ -151,32 +168,50 @@ def any_tests(session: nox.Session) -> None:
     run(session, "pytest", "-v", "--lab=require", *SLOWEST, *session.posargs)
 
 
-@nox.session(tags=["units"])
+def _environment(session: nox.Session, name: str, version: str) -> dict[str, str]:
+    """Create an empty environment with this version of Python, and return its variables."""
+    python = sys.executable
+    if not sys.version.startswith(f"{version}."):
+        find = (SHARED / "bin/python", "-m", "tools.conda", f"python{version}", "-c")
+        code, variables = "import sys; print(sys.executable)", shared_environment(session)
+        python = str(session.run(*find, code, env=variables, silent=True, stderr=None)).strip()
+    folder = ROOT / ".nox" / f"{name}-{version}"
+    session.run("uv", "venv", "--quiet", "--clear", f"--python={python}", folder)
+    return {"PATH": f"{folder}/bin:{os.environ['PATH']}", "VIRTUAL_ENV": str(folder)}
+
+
+def _test_alone(session: nox.Session, venv: dict[str, str], package: str, *ignored: str) -> None:
+    folder = f"packages/{package}/tests"
+    others = [f"--ignore={folder}/{name}" for name in ("api", "cluster", "lab", *ignored)]
+    pytest = f"{venv['VIRTUAL_ENV']}/bin/pytest"
+    session.run(pytest, "-m", UNIT, folder, *others, *session.posargs, env=venv)
+
+
+@nox.session(venv_backend="none", tags=["units"])
 @nox.parametrize("package", [nox.param(name, id=name) for name in PACKAGES])
 def tests(session: nox.Session, package: str) -> None:
-    """Run the unit tests of one package, installed alone from its wheel."""
+    """Run the unit tests of one package, alone from its wheel, on the oldest and newest Python."""
     peers = group("kubectl") if package == "draplugin" else ()
-    session.install(*group("test"), *peers, *wheels(session, package, *PACKAGES[package]))
-    ignored = [f"--ignore=packages/{package}/tests/{name}" for name in ("api", "cluster", "lab")]
-    session.run("pytest", "-m", UNIT, f"packages/{package}/tests", *ignored, *session.posargs)
+    requirements = (*group("test"), *peers, *wheels(session, package, *PACKAGES[package]))
+    for version in PYTHONS:
+        venv = _environment(session, f"tests-{package}", version)
+        session.run("uv", "pip", "install", "--quiet", *requirements, env=venv | PINNED)
+        _test_alone(session, venv, package)
 
 
-# The last Python for which the oldest grpcio has wheels.
-@nox.session(name="tests-oldest", python="3.11", tags=["units"])
+@nox.session(name="tests-oldest", venv_backend="none", tags=["units"])
 def tests_oldest(session: nox.Session) -> None:
     """Run draplugin's unit tests with the oldest dependencies that it allows."""
-    home = "packages/draplugin"
-    oldest = ("--resolution", "lowest-direct", "--all-extras")
-    session.install(*oldest, "-r", f"{home}/pyproject.toml")
-    session.install(*group("test"), *group("kubectl"))
-    session.install("--no-deps", *wheels(session, "draplugin"))
-    names = ", ".join(f"{name!r}" for name in ("grpcio", "protobuf", "aiohttp", "kubernetes"))
-    session.run(
-        "python", "-c", f"from importlib.metadata import version as v; print(*map(v, [{names}]))"
-    )
-    other_sessions = ("api", "cluster", "api_values", "cel", "explain")
-    ignored = [f"--ignore={home}/tests/{name}" for name in other_sessions]
-    session.run("pytest", "-m", UNIT, f"{home}/tests", *ignored, *session.posargs)
+    venv = _environment(session, "tests-oldest", PYTHONS[0])
+    install = ("uv", "pip", "install", "--quiet")
+    tools = (*group("test"), *group("kubectl"))
+    session.run(*install, *tools, env=venv | PINNED)
+    # uv keeps what is installed if it is in the range, so the tools of the tests stay pinned.
+    oldest = ("--resolution=lowest-direct", "--all-extras", "--reinstall-package=pyyaml")
+    session.run(*install, *oldest, "-r", "packages/draplugin/pyproject.toml", env=venv)
+    session.run(*install, "--no-deps", *wheels(session, "draplugin"), env=venv)
+    session.run("uv", "pip", "freeze", env=venv)
+    _test_alone(session, venv, "draplugin", "api_values", "cel", "explain")
 
 
 def _run_marked(session: nox.Session, marks: str) -> None:
@@ -274,7 +309,7 @@ def images(session: nox.Session) -> None:
 @nox.session(default=False)
 def sbom(session: nox.Session) -> None:
     """List the packages in each image as CycloneDX, in a file beside its archive."""
-    session.install(*SBOM_TOOLS)
+    session.install(*group("sbom"), env=PINNED)
     session.run("python", "-m", "tools.images.sbom")
 
 
@@ -290,18 +325,24 @@ OWN = ("bluetooth-operator", "bluetooth-web", *(name for name in PACKAGES if nam
 
 @nox.session(default=False, venv_backend="none")
 def lock(session: nox.Session) -> None:
-    """Write the exact versions and hashes of the packages in each image: requirements.txt."""
+    """Pin the packages of the checks, and of each image. `-- --upgrade` takes the newest."""
+    own = [f"--no-emit-package={name}" for name in OWN]
+    pin = ("uv", "pip", "compile", "--quiet", *own, *session.posargs)
+    header = {"UV_CUSTOM_COMPILE_COMMAND": "./dev nox -s lock"}
+    groups = [f"--group={name}" for name in PROJECT["dependency-groups"]]
+    packages = ROOT / ".nox" / "packages.in"
+    packages.parent.mkdir(exist_ok=True)
+    packages.write_text("\n".join(f"./{folder}" for folder in FOLDERS))
+    every_python = ("--universal", f"--python-version={PYTHONS[0]}", "--no-annotate")
+    session.run(
+        *pin, *every_python, *groups, f"--output-file={lock_file.FILE}", packages, env=header
+    )
     # The platform only selects the dependencies; the hashes are those of all platforms.
     target = ("--python-version=3.14", "--python-platform=linux", "--generate-hashes")
-    own = [f"--no-emit-package={name}" for name in OWN]
     for source in sorted(Path("deploy/images").rglob("requirements.in")):
         excludes = [f"--excludes={path}" for path in source.parent.glob("excludes.txt")]
         output = f"--output-file={source.with_suffix('.txt')}"
-        session.run(
-            *("uv", "pip", "compile", "--quiet", *target, *own, *excludes),
-            *(output, str(source), *session.posargs),
-            env={"UV_CUSTOM_COMPILE_COMMAND": "./dev nox -s lock"},
-        )
+        session.run(*pin, *target, *excludes, output, source, env=header)
 
 
 @nox.session(name="control-plane", venv_backend="none", default=False)
@@ -332,7 +373,9 @@ def release(session: nox.Session) -> None:
 @nox.session(default=False)
 def package(session: nox.Session) -> None:
     """Build everything that a tag releases into dist/: `-- operator-0.3.0`."""
-    session.install(*SBOM_TOOLS, *group("docs"), *group("publish"), "py-rattler", "pyyaml")
+    session.install(
+        *group("sbom"), *group("docs"), *group("publish"), "py-rattler", "pyyaml", env=PINNED
+    )
     session.run("python", "-m", "tools.publishing", "package", *session.posargs)
 
 
@@ -351,7 +394,7 @@ def record_release(session: nox.Session) -> None:
 @nox.session(default=False)
 def workflows(session: nox.Session) -> None:
     """Check the files in .github with actionlint and zizmor."""
-    session.install("zizmor==1.32.0")
+    session.install(*group("workflows"), env=PINNED)
     session.run("zizmor", "--offline", ".github")
     run(session, "python", "-m", "tools.conda", "actionlint")
 

@@ -9,6 +9,8 @@ from collections.abc import Collection, Mapping, Sequence
 
 import pytest
 
+from tools.dev.shards import shards as read_shards
+
 QUICK, FULL = "quick", "full"
 # A test without these markers is a unit test.
 NEEDS = frozenset({"api", "cluster", "images", "lab", "oracles", "vm"})
@@ -28,8 +30,7 @@ def tier(markers: Mapping[str, Sequence[object]], shards: Collection[str]) -> st
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the option `--tier` and the setting `long_shards`."""
-    parser.addini("long_shards", "names of the shards of ./dev test long", type="linelist")
+    """Add the option `--tier`."""
     parser.addoption(
         "--tier",
         action="append",
@@ -41,7 +42,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 @pytest.hookimpl(tryfirst=True)  # before -k and -m deselect tests
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Deselect the tests of other tiers. A test without a tier ends every run that collects it."""
-    shards, selected = config.getini("long_shards"), config.getoption("tier")
+    shards, selected = read_shards(), config.getoption("tier")
     known = (QUICK, FULL, *shards)
     if unknown := set(selected).difference(known):
         raise pytest.UsageError(f"unknown tier {min(unknown)}; accepted: {', '.join(known)}")

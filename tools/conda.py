@@ -12,12 +12,17 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import NoReturn
 
 from tools import cache
 
 CHANNEL = "conda-forge"
-# Programs that need no other file of their packages.
-PROGRAMS = {"helm": "kubernetes-helm 4.*", "actionlint": "actionlint 1.*"}
+PROGRAMS = {
+    "helm": "kubernetes-helm 4.*",
+    "actionlint": "actionlint 1.*",
+    # An exact version, because a new release of a linter may fail on unchanged code.
+    "shellcheck": "shellcheck ==0.11.0",
+}
 
 
 class CondaError(RuntimeError):
@@ -42,15 +47,38 @@ def unpack(specs: Sequence[str], work: Path) -> Path:
 
 
 def program(name: str) -> Path:
-    """Return one of PROGRAMS; download it unless it is cached."""
+    """Return one of PROGRAMS, or a Python such as `python3.15`; download it unless it is cached."""
+    if name.startswith("python"):
+        return _python(name.removeprefix("python"))
     spec = PROGRAMS[name]
 
     def download(folder: Path) -> None:
+        # These programs need no other file of their packages.
         with TemporaryDirectory(dir=folder) as work:
             shutil.copy(unpack([spec], Path(work)) / name, folder)
 
     return cache.entry(f"{name}-{cache.key(spec)}", download) / name
 
 
+def _python(version: str) -> Path:
+    """It is no entry of the cache, because its files name the folder that they were unpacked in."""
+    folder = cache.home() / f"python-{version}"
+    with cache.lock(cache.home() / ".python.lock"):
+        if not (folder / "done").exists():
+            shutil.rmtree(folder, ignore_errors=True)
+            unpack([f"python {version}.*"], folder)
+            (folder / "done").touch()
+    return folder / "usr/bin/python"
+
+
+def run(name: str, arguments: Sequence[str | Path]) -> NoReturn:
+    """Replace this process with a program, or exit with the reason."""
+    try:
+        path = program(name)
+    except CondaError as error:
+        sys.exit(f"{error}. Check the network, and run the command again.")
+    os.execv(path, (path, *arguments))
+
+
 if __name__ == "__main__":
-    os.execv(program(sys.argv[1]), sys.argv[1:])
+    run(sys.argv[1], sys.argv[2:])

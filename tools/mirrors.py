@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import re
 import subprocess
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 DEBIAN = "http://deb.debian.org/debian"
@@ -72,21 +72,3 @@ def pip_environment(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
     for path in ("PIP_FIND_LINKS", "PIP_CERT", "PIP_CONFIG_FILE", "PIP_CACHE_DIR"):
         variables.pop(path, None)
     return variables
-
-
-# Program -> the Debian package that provides it.
-PROGRAMS = {
-    "mmdebstrap": "mmdebstrap",
-    "mke2fs": "e2fsprogs",
-    "qemu-system-x86_64": "qemu-system-x86",
-}
-
-
-def missing_packages(programs: Iterable[str] = tuple(PROGRAMS)) -> list[str]:
-    """Return the Debian packages of those programs that are not installed on the host."""
-    places = [*os.environ.get("PATH", "").split(":"), "/sbin", "/usr/sbin"]
-    return sorted(
-        PROGRAMS[program]
-        for program in programs
-        if not any(os.access(f"{place}/{program}", os.X_OK) for place in places if place)
-    )

@@ -8,7 +8,7 @@ jobs:
   # Without credentials, because it runs the build tools of many other projects.
   package:
     runs-on: ubuntu-24.04
-    # The images for arm64 are built by emulation and without cached layers; see docs/testing.md.
+    # The images for arm64 are built by emulation and without cached layers; see tests/shards.toml.
     timeout-minutes: 180
     permissions:
       contents: read

@@ -6,60 +6,55 @@ on:
   workflow_dispatch:
 permissions: {}
 jobs:
-  tier:
+  shards:
     runs-on: ubuntu-24.04
-    # Each job starts with empty caches, and `full` alone takes two hours on a slow processor.
+    timeout-minutes: 5
+    permissions:
+      contents: read
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "names=$(./dev shards --json)" >>"$GITHUB_OUTPUT"
+  long:
+    needs: shards
+    runs-on: ubuntu-24.04
+    # Each job starts with empty caches.
     timeout-minutes: 180
     permissions:
       contents: read
     strategy:
       fail-fast: false
       matrix:
-        tier:
-          - full
-          - long restarts
-          - long conditions
-          - long operation
-          - long reconnects
-          - long keyboards
-          - long move
-          - long nodes
-          - long samples
-          - long update
-          - long oracles
-          - long rebuild
-          - long arm64
-          - long units-arm64
-          - long simulation-arm64
-          - long walks-1
-          - long walks-2
-          - long drivers
-          - long models-1
-          - long models-2
-          - long models-3
-          - long old-kernel
-          - long recovery
-          - long settings
-          - long programs
-          - long feedback
-          - long installs
-          - long install
-          - long release
-          - long kubernetes-1.34
-          - long kubernetes-1.36
-          - long without-taints
-          - long migration
-          - long web
-          - long relay-arm64
-          - long fleet-arm64
-          - long kills-arm64
-          - long stock-node
+        shard: ${{ fromJSON(needs.shards.outputs.names) }}
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
           # The shard update builds the last release.
           fetch-depth: 0
           persist-credentials: false
-      - run: xargs sudo --preserve-env=CI ./dev test <<<"$TIER"
+      - run: sudo --preserve-env=CI ./dev test long "$SHARD"
         env:
-          TIER: ${{ matrix.tier }}
+          SHARD: ${{ matrix.shard }}
+  full:
+    runs-on: ubuntu-24.04
+    # It takes two hours on a slow processor.
+    timeout-minutes: 180
+    permissions:
+      contents: read
+    strategy:
+      fail-fast: false
+      matrix:
+        # Without the lock file it has the newest releases that the packages allow, as users have.
+        unlocked: ["", "1"]
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: sudo --preserve-env=CI,UNLOCKED ./dev test full
+        env:
+          UNLOCKED: ${{ matrix.unlocked }}

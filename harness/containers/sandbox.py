@@ -12,6 +12,8 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
+from tools import needs
+
 IMAGE = Path(__file__).parents[2] / "deploy/images/bluetooth-bluetoothd"
 BUS_SOCKET = "system_bus_socket"
 
@@ -80,7 +82,7 @@ class Pod:
 
 def missing(*programs: str) -> str:
     """Return why this machine cannot run the programs, or "" if it can."""
-    if os.geteuid() != 0:
-        return "needs root, to run programs as in a container"
+    if obstacle := needs.why_no_mounts():
+        return f"a container needs mounts, and {obstacle}"
     absent = [program for program in programs if not shutil.which(program)]
     return f"not installed: {', '.join(absent)}" if absent else ""

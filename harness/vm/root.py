@@ -21,7 +21,7 @@ from typing import IO
 
 from harness.vm import kernel
 from harness.vm.recipe import HERE, RECIPES, Recipe
-from tools import mirrors
+from tools import mirrors, needs
 from tools.progress import print_progress
 
 
@@ -71,7 +71,7 @@ def build(name: str = "forky") -> Root:
     """
     recipe = RECIPES[name]
     root = Root(name, recipe, cache() / f"root-{recipe.key()}")
-    if root.path.exists() and not mirrors.missing_packages(("qemu-system-x86_64",)):
+    if root.path.exists() and needs.QEMU.exists():
         return root
     if recipe.kernel_of:
         build(recipe.kernel_of)
@@ -148,8 +148,8 @@ _HINTS = {
 
 
 def _check_host() -> None:
-    if missing := mirrors.missing_packages():
-        raise UnavailableError(f"packages are missing; run: apt-get install {' '.join(missing)}")
+    if complaint := needs.complaint(needs.MACHINE):
+        raise UnavailableError(complaint)
     if os.geteuid() != 0:
         raise UnavailableError("only the user root can build a root file system; use sudo")
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import importlib.metadata
+import os
 import re
 import shutil
 import subprocess
@@ -12,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from tools import lock
 from tools.images import build, buildah, container, sizes
 from tools.images.container import Container
 
@@ -101,7 +103,8 @@ def test_the_unit_tests_pass_on_arm64(
     """They use the Python packages of the image, and `kubernetes` for a kubeconfig."""
     target = ("--python-version=3.14", "--python-platform=aarch64-manylinux_2_28")
     install = ("uv", "pip", "install", "--quiet", f"--target={tmp_path}", "--only-binary=:all:")
-    subprocess.run([*install, *target, "--group=test", "kubernetes"], cwd=build.ROOT, check=True)
+    command = [*install, *target, "--group=test", "kubernetes"]
+    subprocess.run(command, cwd=build.ROOT, env=os.environ | lock.for_uv(), check=True)
     for stub in STUBS:
         shutil.copy(stub, tmp_path)
     of_image = arm64_image.site_packages.relative_to(arm64_image.root)

@@ -21,11 +21,13 @@ import bluezclient.cli
 import draplugin.cli
 import inputid.cli
 import kubectl_bluetooth.__main__
+import nox.registry
 import pytest
 import uinputrelay.cli
 import yaml
 from draplugin.explain.lint import Context, is_checked, lint
 
+import noxfile  # noqa: F401 - it registers its sessions
 from tools import manual
 from tools.manifests import CRDS, SAMPLES, documents, objects
 
@@ -160,9 +162,7 @@ def test_the_paths_in_commands_exist(page: Path) -> None:
 
 
 def test_the_sessions_of_nox_on_the_pages_exist() -> None:
-    noxfile = (ROOT / "noxfile.py").read_text()
-    sessions = {*re.findall(r"^def (\w+)\(session", noxfile, re.MULTILINE)}
-    sessions |= {*re.findall(r'^@nox.session\(name="([\w-]+)"', noxfile, re.MULTILINE)}
+    sessions = set(nox.registry.get())
     lines = [line.partition("#")[0] for page in PAGES for line in shell_lines(read(page))]
     named = [
         found for line in lines for found in re.findall(r"nox -s ((?:\"?[a-z][^ ]* ?)+)", line)

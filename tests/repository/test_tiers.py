@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import re
-import runpy
 import subprocess
 import sys
 import tomllib
 from pathlib import Path
 
+import nox.registry
 import pytest
 
+import noxfile
 from harness.tiers import NEEDS, tier
+from tools.dev import plan
+from tools.dev.shards import shards
+from tools.needs import EXTRAS
 
 ROOT = Path(__file__).parents[2]
-DEV = runpy.run_path(str(ROOT / "dev"))
-NOXFILE = (ROOT / "noxfile.py").read_text()
 
 
 def python_files() -> list[Path]:
@@ -60,7 +62,7 @@ def test_the_markers_of_a_test_decide_its_tier(markers, expected) -> None:
 def test_a_test_without_a_tier_fails_even_a_run_that_does_not_select_it(
     tmp_path: Path, marker: str
 ) -> None:
-    (tmp_path / "pytest.ini").write_text("[pytest]\nlong_shards = restarts\nmarkers = long")
+    (tmp_path / "pytest.ini").write_text("[pytest]\nmarkers = long")
     (tmp_path / "test_x.py").write_text(f"import pytest\n@pytest.mark.{marker}\ndef test_x(): ...")
     options = ["--disable-plugin-autoload", "-pharness.tiers", "-m", "not long"]
     command = [sys.executable, "-m", "pytest", *options]
@@ -70,44 +72,57 @@ def test_a_test_without_a_tier_fails_even_a_run_that_does_not_select_it(
 
 
 def sessions(arguments: str) -> set[str]:
-    jobs = [job for stage in DEV["plan"](arguments.split()) for job in stage.values()]
+    jobs = [job for stage in plan.stages(arguments.split()) for job in stage.values()]
     return {word for job in jobs for word in job if not word.startswith("-")}
 
 
-def selected_marks(session: str) -> set[str]:
-    """Return the markers with which a session of the noxfile selects its tests."""
-    body = re.search(rf"^def {session.replace('-', '_')}\(.*?(?=^@|\Z)", NOXFILE, re.M | re.S)
-    marks = re.search(r'_run_marked\(session, "(.+?)(?: and not long)?"\)', body[0])
-    return set(re.findall(r"\w+", marks[1])) - {"or"} if marks else set()
+class Recorder:
+    """A session of nox that runs nothing."""
+
+    posargs = ()
+
+    def __init__(self, monkeypatch):
+        self.commands = []
+        monkeypatch.setattr(noxfile, "run", lambda _, *command, **variables: self.run(*command))
+
+    def run(self, *command, **options):
+        self.commands.append(command)
 
 
-def test_the_tier_full_runs_the_tests_of_each_marker() -> None:
-    assert set().union(*map(selected_marks, sessions("full"))) == NEEDS
+@pytest.mark.parametrize("marker", sorted(NEEDS))
+def test_the_tier_full_runs_the_tests_of_each_marker(marker, monkeypatch) -> None:
+    session, known = Recorder(monkeypatch), nox.registry.get()
+    for name in sessions("full"):
+        if "units" not in known[name].tags:
+            known[name](session)
+    selections = [each[each.index("-m") + 1] for each in session.commands if each[0] == "pytest"]
+    markers = dict.fromkeys([*NEEDS, "long"], False) | {marker: True}
+    assert any(eval(selection, markers) for selection in selections)
 
 
 def test_the_tier_full_has_every_default_session() -> None:
-    decorated = re.findall(r"^@nox\.session(.*)\n(?:@.*\n)*def (\w+)", NOXFILE, re.MULTILINE)
-    default = {
-        name.replace("_", "-") for options, name in decorated if "default=False" not in options
-    }
+    default = {name for name, session in nox.registry.get().items() if session.default}
     assert {"lint", "e2e"} <= default <= sessions("full")
 
 
-def test_each_shard_has_a_test_and_is_in_the_manual() -> None:
-    sources = "".join((ROOT / path).read_text() for path in python_files())
-    page = (ROOT / "docs/testing.md").read_text()
-    for shard in DEV["long_shards"]():
-        assert f'mark.long("{shard}")' in sources or "--tier=quick" in DEV["SHARD_OPTIONS"][shard]
-        assert f"| `{shard}` |" in page
+@pytest.mark.parametrize("name", shards())
+def test_each_shard_has_a_test_and_needs_what_dev_can_install(name, sources) -> None:
+    shard = shards()[name]
+    assert f'mark.long("{name}")' in sources or "--tier=quick" in shard.options
+    assert set(shard.needs) <= EXTRAS.keys()
 
 
-def test_the_tier_long_runs_one_shard_after_the_other(pytestconfig: pytest.Config) -> None:
-    shards = pytestconfig.getini("long_shards")
-    options = DEV["SHARD_OPTIONS"]
-    assert DEV["plan"](["long"]) == [
-        {shard: ["-s", "long", "--", f"--tier={shard}", *options.get(shard, ())]}
-        for shard in shards
-    ]
+@pytest.fixture(scope="module")
+def sources() -> str:
+    return "".join((ROOT / path).read_text() for path in python_files())
+
+
+def test_the_tier_long_runs_one_shard_after_the_other() -> None:
+    stages = plan.stages(["long"])
+    assert [name for (name,) in stages] == list(shards())
+    assert {
+        "old-kernel": ["-s", "long", "--", "--tier=old-kernel", "--lab-root=linux-5.10"]
+    } in stages
 
 
 @pytest.mark.parametrize(
@@ -119,6 +134,7 @@ def test_the_tier_long_runs_one_shard_after_the_other(pytestconfig: pytest.Confi
             "-s pytest -- tests/contract/test_smoke.py::test_x",
         ),
         ("-- -x", "-s pytest -- --tier=quick -x"),
+        ("units -- -k window", "-s units -- -k window"),
         ("quick -- -k window", "-s pytest -- --tier=quick -k window"),
         ("full -- -k window", "-s pytest -- --tier=quick --tier=full -k window"),
         ("long nodes -- -k radio", "-s pytest -- --tier=nodes -k radio"),
@@ -128,11 +144,11 @@ def test_the_tier_long_runs_one_shard_after_the_other(pytestconfig: pytest.Confi
 def test_a_test_that_is_named_is_found_in_any_tier_unless_a_tier_is_named_too(
     arguments, job
 ) -> None:
-    ((planned,),) = (stage.values() for stage in DEV["plan"](arguments.split()))
+    ((planned,),) = (stage.values() for stage in plan.stages(arguments.split()))
     assert planned == job.split()
 
 
 @pytest.mark.parametrize("arguments", ["fast", "long nothing", "quick full"])
 def test_an_unknown_tier_is_refused_with_the_known_ones(arguments: str) -> None:
-    with pytest.raises(SystemExit, match=r"unknown tier.*quick, full, long.*restarts"):
-        DEV["plan"](arguments.split())
+    with pytest.raises(SystemExit, match=r"unknown tier.*units, quick, full, long.*restarts"):
+        plan.stages(arguments.split())

@@ -9,6 +9,7 @@ import sys
 from functools import cache
 from pathlib import Path
 
+from tools import needs
 from tools.cache import home
 
 # Architecture of an image -> its name in the kernel.
@@ -59,8 +60,6 @@ def _driver() -> str:
     return "vfs" if result.returncode else "overlay"
 
 
-# File -> the Debian package that provides it.
-_PROGRAMS = {"/usr/bin/buildah": "buildah", "/usr/bin/mmdebstrap": "mmdebstrap"}
 _BINFMT = Path("/proc/sys/fs/binfmt_misc")
 
 
@@ -71,11 +70,10 @@ def check_host(architecture: str = NATIVE) -> None:
     """
     emulated = architecture != NATIVE
     emulator = Path(f"/usr/lib/binfmt.d/qemu-{MACHINES[architecture]}.conf")
-    emulation = {str(emulator): "qemu-user-static", "/usr/bin/arch-test": "arch-test"}
-    needed = _PROGRAMS | (emulation if emulated else {})
-    missing = [package for file, package in needed.items() if not Path(file).exists()]
-    if missing:
-        raise BuildError(f"packages are missing; run: apt-get install {' '.join(missing)}")
+    if complaint := needs.complaint(needs.IMAGES):
+        raise BuildError(complaint)
+    if emulated and (complaint := needs.complaint(needs.EMULATOR, "./dev setup arm64")):
+        raise BuildError(complaint)
     if os.geteuid() != 0:
         raise BuildError("only the user root can build images without a daemon; use sudo")
     if emulated and subprocess.run(["arch-test", architecture], capture_output=True).returncode:

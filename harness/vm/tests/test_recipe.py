@@ -10,7 +10,7 @@ import pytest
 
 from harness.vm import cpio, kernel, root
 from harness.vm.recipe import HERE, RECIPES, Recipe
-from tools import mirrors
+from tools import mirrors, needs
 
 BASE = RECIPES["forky"]
 
@@ -181,7 +181,7 @@ def test_a_root_file_system_is_built_only_once(
 
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setattr(root, "_check_host", lambda: None)
-    monkeypatch.setattr(mirrors, "missing_packages", lambda _programs: [])
+    monkeypatch.setattr(needs.Need, "exists", lambda _need: True)
     monkeypatch.setattr(root, "_STEPS", (("the step", step),))
     assert root.build() == root.build()
     assert built == ["forky"]

@@ -25,15 +25,15 @@ FORMAT = 1
 def root() -> Path:
     """Return the unpacked root directory, and build it if it is not in the cache."""
     from harness.vm.root import BuildError, cache
-    from tools import mirrors
+    from tools import mirrors, needs
     from tools.progress import print_progress
 
     key = hashlib.sha256(repr((SUITE, PACKAGES, MOUNT_POINTS, FORMAT)).encode()).hexdigest()[:16]
     place = cache() / f"udev-{SUITE}-{key}"
     if place.exists():
         return place
-    if lacking := mirrors.missing_packages(["mmdebstrap"]):
-        raise BuildError(f"missing on this machine: apt-get install {' '.join(lacking)}")
+    if complaint := needs.complaint([needs.MMDEBSTRAP]):
+        raise BuildError(complaint)
     print_progress(f"unpacking the udevadm of Debian {SUITE} (once)")
     cache().mkdir(parents=True, exist_ok=True)
     work = place.with_name(f"building-{place.name}")

@@ -1,0 +1,33 @@
+"""Print one row for each package from the file .coverage: `./dev nox -s coverage`."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+_COLUMNS = (("covered_lines", "num_statements"), ("covered_branches", "num_branches"))
+
+
+def rows(files: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the table for the member `files` of coverage.py's report in JSON."""
+    totals: defaultdict[str, Counter[str]] = defaultdict(Counter)
+    for path, file in files.items():
+        totals[Path(path).parts[1]].update({n: file["summary"][n] for c in _COLUMNS for n in c})
+    yield f"{'package':18}{'lines':>20}{'branches':>20}"
+    for package, total in sorted(totals.items()):
+        cells = (
+            f"{total[run] / (total[all_] or 1):.0%} of {total[all_]}" for run, all_ in _COLUMNS
+        )
+        yield f"{package:18}" + "".join(f"{cell:>20}" for cell in cells)
+
+
+if __name__ == "__main__":
+    command = [sys.executable, "-m", "coverage", "json", "--quiet", "-o", "-"]
+    report = subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout
+    print(*rows(json.loads(report)["files"]), sep="\n")
+    print("The lines that do not run: .nox/shared/bin/coverage report --show-missing")

@@ -1,0 +1,121 @@
+"""Get what is missing from Debian's or Ubuntu's packages: installed, or unpacked into the cache."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import shutil
+import sysconfig
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from tools import cache, needs
+from tools.needs import Need
+
+from .steps import capture, fail, log, run
+
+_INSTALL = ("install", "--yes", "--no-install-recommends")
+
+
+def root_prefix() -> list[str] | None:
+    """Return the command prefix that runs a program as root, or None if that needs a password."""
+    if os.geteuid() == 0:
+        return []
+    has_sudo = shutil.which("sudo") and capture(["sudo", "-n", "true"]).returncode == 0
+    return ["sudo", "-n"] if has_sudo else None
+
+
+def install(wanted: Iterable[Need]) -> None:
+    """Install what is missing, or exit with the command if that needs a password."""
+    missing = _missing(wanted)
+    if not missing:
+        return
+    prefix = root_prefix()
+    if prefix is None:
+        names = " ".join(_known(need) or need.candidates[0] for need in missing)
+        fail(f"packages are missing; run: sudo apt-get install {names}")
+    run("updating the package lists", [*prefix, "apt-get", "update"])
+    packages = [_package(need) for need in missing]
+    log(f"these Debian packages are missing and will be installed: {' '.join(packages)}")
+    command = [*prefix, "apt-get", *_INSTALL, *packages]
+    run("installing the packages, usually within a minute", command)
+    for need, package in zip(missing, packages, strict=True):
+        if not need.exists():
+            fail(_has_moved(need, package))
+
+
+def programs() -> Path:
+    """Return the folder for the PATH that has the unpacked programs."""
+    return cache.home() / "bin"
+
+
+def unpack(wanted: Iterable[Need]) -> None:
+    """Put the missing programs into `programs()`, each with the libraries that this machine lacks."""
+    missing = _missing(need for need in wanted if not (programs() / need.name).exists())
+    if not missing:
+        return
+    programs().mkdir(exist_ok=True)
+    with TemporaryDirectory() as state:
+        # With lists of its own apt needs no root, and no `apt-get update` from the user.
+        Path(state, "partial").mkdir()
+        options = [f"-oDir::State::lists={state}", f"-oDir::Cache={state}", "-oDebug::NoLocking=1"]
+        run("downloading the package lists", ["apt-get", *options, "update"])
+        for need in missing:
+            _unpack(need, options)
+
+
+def _unpack(need: Need, options: Sequence[str]) -> None:
+    package = _package(need, options)
+
+    def extract(tree: Path) -> None:
+        with TemporaryDirectory() as debs:
+            Path(debs, "partial").mkdir()
+            download = ["apt-get", *options, f"-oDir::Cache::archives={debs}", *_INSTALL]
+            run(f"downloading {need.name}", [*download, "--download-only", "--reinstall", package])
+            script = 'for deb in "$1"/*.deb; do dpkg-deb --extract "$deb" "$2"; done'
+            run(f"unpacking {need.name}", ["sh", "-ec", script, "sh", debs, str(tree)])
+        if not shutil.which(need.name, path=f"{tree}/usr/bin:{tree}/bin"):
+            fail(_has_moved(need, package))
+
+    tree = cache.entry(f"unpacked-{need.name}", extract)
+    program = shutil.which(need.name, path=f"{tree}/usr/bin:{tree}/bin")
+    machine = sysconfig.get_config_var("MULTIARCH")
+    libraries = shlex.quote(f"{tree}/usr/lib/{machine}:{tree}/lib/{machine}")
+    starter = programs() / need.name
+    command = f'LD_LIBRARY_PATH={libraries} exec {shlex.quote(str(program))} "$@"'
+    starter.write_text(f"#!/bin/sh\n{command}\n")
+    starter.chmod(0o755)
+
+
+def _missing(wanted: Iterable[Need]) -> list[Need]:
+    missing = needs.missing(wanted)
+    if missing and not shutil.which("apt-get"):
+        names = ", ".join(need.name for need in missing)
+        fail(f"this machine lacks {names}; install them with its package manager, as it has no apt")
+    return missing
+
+
+def _known(need: Need, options: Sequence[str] = ()) -> str | None:
+    """Return the first of the need's packages that apt can install."""
+    for package in need.candidates:
+        policy = capture(["apt-cache", *options, "policy", package]).stdout
+        # apt takes a name that it does not know for a pattern, and lists other packages.
+        if re.search(rf"^{re.escape(package)}:\n.*\n +Candidate: \d", policy, re.MULTILINE):
+            return package
+    return None
+
+
+def _package(need: Need, options: Sequence[str] = ()) -> str:
+    return _known(need, options) or fail(
+        f"apt has no package {' or '.join(need.candidates)}; check its sources and the network,"
+        f" or install {need.name} in another way"
+    )
+
+
+def _has_moved(need: Need, package: str) -> str:
+    return (
+        f"the package {package} no longer has {need.name};"
+        f" install the one that `apt-file search {need.name}` names"
+    )

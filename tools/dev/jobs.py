@@ -1,0 +1,59 @@
+"""Run the stages of `./dev test`, and print the result of each job."""
+
+from __future__ import annotations
+
+import itertools
+import subprocess
+import time
+from collections import deque
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from .plan import Stage
+from .steps import fail, log
+
+_REPEATED_LINES = 80
+
+
+def _run_job(nox: Path, label: str, arguments: list[str], last_lines: deque[str] | None) -> bool:
+    """Run nox and return whether it passed. With `last_lines`, its lines get the label."""
+    if last_lines is None:
+        return subprocess.run([nox, *arguments], check=False).returncode == 0
+    with subprocess.Popen(
+        [nox, *arguments],
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        errors="replace",
+    ) as process:
+        for line in process.stdout or ():
+            last_lines.append(f"{label:6} | {line}")
+            print(last_lines[-1], end="", flush=True)
+    return process.returncode == 0
+
+
+def run_stages(nox: Path, stages: list[Stage]) -> None:
+    """Run all stages, and print the result and the time of each job; exit if one has failed."""
+    results: list[tuple[str, bool, float]] = []
+    began = time.monotonic()
+    # The end of a failed job is printed again, because the output of other jobs has buried it.
+    failures: list[str] = []
+
+    def run_timed(label: str, stage: Stage) -> None:
+        start = time.monotonic()
+        last_lines: deque[str] | None = deque(maxlen=_REPEATED_LINES) if len(stage) > 1 else None
+        passed = _run_job(nox, label, stage[label], last_lines)
+        if last_lines and not passed:
+            failures.extend(last_lines)
+        results.append((label, passed, time.monotonic() - start))
+
+    for stage in stages:
+        with ThreadPoolExecutor(len(stage)) as pool:
+            list(pool.map(run_timed, stage, itertools.repeat(stage)))
+    print(*failures, sep="", end="", flush=True)
+    for label, passed, seconds in results:
+        log(f"{label:10} {'passed' if passed else 'FAILED'} {seconds:5.0f} s")
+    log(f"{'together':17} {time.monotonic() - began:5.0f} s")
+    if failed := [label for label, passed, _ in results if not passed]:
+        fail(f"failed: {', '.join(failed)}")

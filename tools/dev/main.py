@@ -1,0 +1,117 @@
+"""Run the main commands of this repository, after installing the tools that they need."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import shutil
+import sys
+from pathlib import Path
+
+from tools import cache, lock, needs
+
+from . import apt, jobs, plan
+from .shards import shards
+from .steps import fail, log, run
+
+_EXAMPLES = """examples:
+  ./dev test units              style, types and the unit tests; needs no root
+  ./dev test                    also the main path on real components
+  ./dev test full               also all other tests that take less than a minute each
+  ./dev test long [SHARD ...]   the remaining tests: restarts, updates, several nodes, arm64
+  ./dev test -- -k window       only the tests with this word in their name, from any tier
+  ./dev demo -- --keep          stay up after the demo, for kubectl and your own pods
+
+Arguments after the command are passed to nox, and those after -- to pytest or the demo."""
+_COMMANDS = {
+    "test": "run a tier of the tests: units, quick (the default), full or long",
+    "demo": "pair an emulated gamepad and read it in a pod; print each step",
+    "control-plane": "run a Kubernetes control plane until Ctrl-C",
+    "nox": "run nox, which has a session for each check; ./dev nox -l lists them",
+    "shards": "list the shards of the tier long; with --json only their names",
+    "setup": "only install the tools",
+}
+
+
+def main() -> int:
+    """Return the exit status, unless nox replaces this process."""
+    command, options = _command(), sys.argv[2:]
+    if command == "shards":
+        _list_shards(as_json="--json" in options)
+        return 0
+    stages = plan.stages(options) if command == "test" else []
+    try:
+        nox = _set_up(command, options, stages)
+    except OSError as error:
+        fail(f"cannot set up: {error}. The cache is in $XDG_CACHE_HOME, or else in ~/.cache.")
+    os.chdir(plan.ROOT)
+    if command == "setup":
+        log("all tools are installed")
+    elif command == "test":
+        jobs.run_stages(nox, stages)
+    else:
+        os.execv(nox, ["nox", *([] if command == "nox" else ["-s", command]), *options])
+    return 0
+
+
+def _command() -> str:
+    parser = argparse.ArgumentParser(
+        prog="./dev",
+        description=__doc__,
+        epilog=_EXAMPLES,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
+    for name, text in _COMMANDS.items():
+        commands.add_parser(name, help=text)
+    wants_help = sys.argv[1:3] in ([], ["test", "-h"], ["test", "--help"])
+    return str(parser.parse_args(["--help"] if wants_help else sys.argv[1:2]).command)
+
+
+def _list_shards(*, as_json: bool) -> None:
+    if as_json:
+        print(json.dumps([*shards()]))
+        return
+    for name, shard in shards().items():
+        print(f"{name:17} {shard.minutes:3} min  {shard.runs}")
+
+
+def _set_up(command: str, options: list[str], stages: list[plan.Stage]) -> Path:
+    """Install what the command needs, put it into the PATH, and return the path of nox."""
+    labels = {label for stage in stages for label in stage}
+    obstacle = needs.why_no_mounts()
+    if obstacle and (command == "demo" or "vm" in labels):
+        fail(
+            f"the virtual machine and the images need mounts, and {obstacle}. Use sudo on a machine"
+            " or in a privileged container, or run all that works without: ./dev test units"
+        )
+    if not os.access(plan.ROOT, os.W_OK):
+        fail(
+            f"the environments are made in {plan.ROOT}, where you cannot write; use your own clone"
+        )
+    words = [*options, *(word for stage in stages for job in stage.values() for word in job)]
+    only_units = command == "test" and labels <= {"checks", "units"}
+    lab = () if obstacle or only_units else needs.LAB
+    apt.install([*needs.PYTHON, *lab, *([] if only_units else plan.extras(words))])
+    if command != "demo":  # its first run starts sooner without them
+        apt.unpack(needs.UNPACKED)
+    tools = _install_nox()
+    os.environ["PATH"] = f"{tools}:{os.environ['PATH']}:{apt.programs()}"
+    # Without bytecode files each of the many processes would compile a thousand modules again.
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+    return tools / "nox"
+
+
+def _install_nox() -> Path:
+    """Return the folder that has nox and uv, installed once for each lock file."""
+    home = cache.home() / f"tools-{cache.key(sys.version, sys.prefix, lock.FILE)}"
+    with cache.lock(cache.home() / ".tools.lock"):
+        # No entry of the cache, because the programs of an environment name its path.
+        if not (home / "done").exists():
+            shutil.rmtree(home, ignore_errors=True)
+            run("creating an environment for nox", [sys.executable, "-m", "venv", str(home)])
+            pip = [str(home / "bin/pip"), "install", "--quiet", f"--constraint={lock.FILE}"]
+            run("installing nox and uv", [*pip, "nox", "uv"])
+            (home / "done").touch()
+    return home / "bin"

@@ -1,0 +1,24 @@
+"""The shards of `./dev test long`, which tests/shards.toml defines."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+FILE = Path(__file__).parents[2] / "tests/shards.toml"
+
+
+class Shard(NamedTuple):
+    """The head of the file explains the fields."""
+
+    runs: str
+    minutes: int
+    options: Sequence[str] = ()
+    needs: Sequence[str] = ()
+
+
+def shards() -> dict[str, Shard]:
+    """Return the shards by name, in the order of the file."""
+    return {name: Shard(**fields) for name, fields in tomllib.loads(FILE.read_text()).items()}

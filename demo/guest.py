@@ -21,7 +21,7 @@ from harness.bluetooth.radio import VirtualRadios
 from harness.cluster.node import NAME, Folders
 from harness.scenario.installation import Installation
 from harness.scenario.scenario import DUALSENSE, REMOTE, ControllerModel, Scenario
-from harness.scenario.waiting import StateTimeoutError
+from harness.waiting import StateTimeoutError
 
 CONTROLLERS: Mapping[str, tuple[type[DualSense | Remote], ControllerModel]] = {
     "dualsense": (DualSense, DUALSENSE),

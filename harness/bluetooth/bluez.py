@@ -5,13 +5,13 @@ It does not use bluezclient, so that a bug in bluezclient cannot fail the tests 
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable
 from typing import Any, Self
 
 from dbus_fast import BusType, Message, MessageType, Variant
 from dbus_fast.aio import MessageBus
 
+from harness import waiting
 from harness.bluetooth.virtualnode import WHOLE_GUEST, VirtualNode
 
 _AGENT = "/lab/agent"
@@ -95,17 +95,13 @@ class Bluetoothctl:
 
         `expected` names the state in the AssertionError that is raised after `seconds`.
         """
-        try:
-            async with asyncio.timeout(seconds):
-                while True:
-                    properties = await self.device(address)
-                    if properties and accept(properties):
-                        return properties
-                    await asyncio.sleep(0.2)
-        except TimeoutError:
-            properties = await self.device(address)
-            message = f"{address}: no {expected} in {seconds:.0f} s; {properties}"
-            raise AssertionError(message) from None
+        return await waiting.until(
+            lambda: self.device(address),
+            f"{expected} of {address}",
+            accept=lambda properties: properties and accept(properties),
+            seconds=seconds,
+            interval=0.2,
+        )
 
     async def find(self, address: str) -> None:
         """Scan until bluetoothd has found the device."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import errno
 import re
-import time
-from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
+
+from harness.waiting import wait_until
 
 
 @dataclass(frozen=True)
@@ -32,22 +32,15 @@ def of(address: str) -> list[Node]:
     return [node for node in nodes() if node.uniq.upper() == address.upper()]
 
 
-def wait(done: Callable[[], object], expected: str, seconds: float = 60.0) -> None:
-    """Wait until `done` returns true. Raises AssertionError with the list of nodes after `seconds`.
-
-    `expected` names the state in the message.
-    """
-    end = time.monotonic() + seconds
-    while not done():
-        if time.monotonic() > end:
-            raise AssertionError(f"no {expected} in {seconds:.0f} s; the kernel has {nodes()}")
-        time.sleep(0.05)
-
-
 def wait_for(address: str, count: int, seconds: float = 60.0) -> list[Node]:
     """Wait until the peripheral has `count` nodes that receive its reports, and return them."""
-    wait(lambda: len(of(address)) == count, f"{count} nodes of {address}", seconds)
-    found = of(address)
+    found = wait_until(
+        lambda: of(address),
+        f"{count} nodes of {address}",
+        accept=lambda found: len(found) == count,
+        seconds=seconds,
+        error=lambda text: AssertionError(f"{text}\nthe kernel has {nodes()}"),
+    )
     for node in found:
         wait_for_driver(node.path)
     return found

@@ -27,6 +27,7 @@ from harness.bluetooth import mgmt
 from harness.bluetooth.virtualnode import BONDS, BUS_SOCKET, WHOLE_GUEST, VirtualNode
 from harness.vm.daemon import POLL_SECONDS, Daemon, DaemonError
 from harness.vm.preload import WITHOUT_FREE
+from harness.waiting import StateTimeoutError, wait_until
 
 PEER_SOCKET = Path("/tmp/bt-server-bredrle")
 # The address of btvirt's first radio; the next ones count up from it (bluez, emulator/btdev.c).
@@ -220,12 +221,12 @@ class Dongle:
 
     def _is_initialised(self, index: int) -> bool:
         """Wait until the kernel has initialised the radio; return whether it has."""
-        end = time.monotonic() + _PLUG_SECONDS
-        while time.monotonic() < end:
-            if index in mgmt.radios():
-                return True
-            time.sleep(POLL_SECONDS)
-        return False
+        try:
+            return wait_until(
+                lambda: index in mgmt.radios(), seconds=_PLUG_SECONDS, interval=POLL_SECONDS
+            )
+        except StateTimeoutError:
+            return False
 
     def unplug(self) -> None:
         """Unplug the radio, which ends its connections."""

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import http.client
 import json
-import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -15,6 +14,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from harness.cluster.api import tls_context
+from harness.waiting import wait_until
 
 Object = dict[str, Any]
 
@@ -25,7 +25,7 @@ DRY_RUN = f"{STRICT}&dryRun=All"
 _REQUEST_TIMEOUT = 30
 # The API server reads policies through a watch and compiles them once a second (1.37,
 # policy/generic).
-_POLICY_TIMEOUT, _POLL = 60, 0.05
+_POLICY_TIMEOUT = 60
 
 
 @dataclass(frozen=True)
@@ -96,10 +96,12 @@ class ApiClient:
         This is for policies, which take effect with a delay. Raises
         AssertionError with the last error after a minute.
         """
-        deadline = time.monotonic() + _POLICY_TIMEOUT
-        while not accept(error := self.call("POST", path, body, headers).error):
-            assert time.monotonic() < deadline, f"after {_POLICY_TIMEOUT} s still: {error}"
-            time.sleep(_POLL)
+        wait_until(
+            lambda: self.call("POST", path, body, headers).error,
+            f"another answer to POST {path}",
+            accept=accept,
+            seconds=_POLICY_TIMEOUT,
+        )
 
     def create(self, path: str, body: Mapping[str, Any]) -> dict[str, Any]:
         """Create an object and return it. Raises AssertionError with the message of the server."""

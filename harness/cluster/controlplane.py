@@ -14,7 +14,6 @@ import re
 import ssl
 import subprocess
 import threading
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Mapping, Sequence
@@ -30,11 +29,11 @@ from harness.cluster.kubectl import Kubectl
 from harness.cluster.pki import Authority, Pair, new_key, private_pem
 from harness.cluster.processes import Component, ComponentDiedError, ComponentGroup
 from harness.cluster.tunnel import Tunnel
+from harness.waiting import wait_until
 from tools.progress import Log, Progress, to_stderr
 
 # Seconds.
 _READY_TIMEOUT = 180.0
-_POLL = 0.05
 # Another program may take a free port before the component does.
 _ATTEMPTS = 3
 # The feature gate and the API that add device taints to Kubernetes 1.35; later releases have them on.
@@ -192,17 +191,13 @@ class ControlPlane:
         context = ssl.create_default_context(cafile=str(self.path / "pki" / "ca.crt"))
         pki = self.path / "pki"
         context.load_cert_chain(pki / "kubelet-client.crt", pki / "kubelet-client.key")
-        deadline = time.monotonic() + _READY_TIMEOUT
-        response = ""
-        while time.monotonic() < deadline:
+
+        def look() -> str:
             self._group.check()
-            response = _probe(f"https://{LOOPBACK}:{port}{path}", context)
-            if is_ready(response):
-                return
-            time.sleep(_POLL)
-        raise TimeoutError(
-            f"port {port} was not ready ({path}) after {_READY_TIMEOUT:.0f} s: {response}"
-        )
+            return _probe(f"https://{LOOPBACK}:{port}{path}", context)
+
+        expected = f"port {port} is ready ({path})"
+        wait_until(look, expected, accept=is_ready, seconds=_READY_TIMEOUT, error=TimeoutError)
 
     def _kubeconfig(self, server: str, user: str, pair: Pair) -> str:
         return kubeconfig(server, self._authority.pair.certificate, user, pair)

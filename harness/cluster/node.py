@@ -19,7 +19,6 @@ import socket
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -32,6 +31,7 @@ from harness.cluster.api import Api
 from harness.cluster.components import KUBERNETES_SERVICE
 from harness.cluster.kubectl import Kubectl
 from harness.cluster.processes import Component, ComponentDiedError, ComponentGroup
+from harness.waiting import wait_until
 from tools.progress import Log, Progress, to_stderr
 
 # The nodes that the guest can be: first one, and after `Node.replace` the other.
@@ -281,19 +281,24 @@ class Node:
         return next((item for item in self._conditions() if item["type"] == "Ready"), {})
 
     def _wait(self, expected: str, timeout: float, done: Callable[[], bool]) -> None:
-        deadline = time.monotonic() + timeout
-        last_error = ""
-        while time.monotonic() < deadline:
+        def look() -> bool | OSError:
             self.check()
             try:
-                if done():
-                    return
-                last_error = ""
+                return bool(done())
             except OSError as error:
-                last_error = str(error)
-            time.sleep(_POLL)
-        state = last_error or self._describe_conditions()
-        raise NodeError(f"no {expected} within {timeout:.0f} s; {state}; logs: {self.logs}")
+                return error
+
+        def failure(text: str) -> NodeError:
+            return NodeError(f"{text}\n{self._describe_conditions()}; logs: {self.logs}")
+
+        wait_until(
+            look,
+            expected,
+            accept=lambda it: it is True,
+            seconds=timeout,
+            interval=_POLL,
+            error=failure,
+        )
 
     def _describe_conditions(self) -> str:
         try:

@@ -7,7 +7,6 @@ lab's guest, which is a node of the same control plane.
 from __future__ import annotations
 
 import os
-import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -23,6 +22,7 @@ from harness.containers import program_images
 from harness.vm import IN_GUEST
 from harness.vm.disk import Disk
 from harness.vm.hooks import GuestPreparation
+from harness.waiting import wait_until
 from tools.images import build as product_images
 from tools.images import earlier
 
@@ -36,7 +36,6 @@ _TIMEOUTS = {"api": 300, "cluster": 600}
 EARLIER_RELEASE = "EARLIER_RELEASE"
 EARLIER_FOLDER = Path("/run/k8s/earlier")
 _WITHOUT_TAINTS = {"DRADeviceTaints": False, "DRADeviceTaintRules": False}
-_POLL = 0.05
 _ACCOUNT_TIMEOUT = 60.0
 _RUNNING = pytest.StashKey["ControlPlane"]()
 
@@ -211,9 +210,7 @@ def new_namespace(kubeconfig: Path) -> Iterator[str]:
 
 def _wait_for_account(server: Api, namespace: str) -> None:
     """Wait for the default service account, without which the API server refuses pods."""
-    deadline = time.monotonic() + _ACCOUNT_TIMEOUT
     path = f"/api/v1/namespaces/{namespace}/serviceaccounts/default"
-    while server.get(path) is None:
-        if time.monotonic() > deadline:
-            pytest.fail(f"{namespace} got no service account in {_ACCOUNT_TIMEOUT:.0f} s")
-        time.sleep(_POLL)
+    wait_until(
+        lambda: server.get(path), f"a service account in {namespace}", seconds=_ACCOUNT_TIMEOUT
+    )

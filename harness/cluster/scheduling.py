@@ -5,16 +5,14 @@ No pod runs, because the allocation happens before that.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from typing import Any
 
-import pytest
-
 from harness.cluster.client import ApiClient
 from harness.cluster.controlplane import ControlPlane
+from harness.waiting import wait_until
 from tools.manifests import SAMPLES
 
 Object = dict[str, Any]
@@ -96,7 +94,6 @@ class Scheduling:
     """Publishes devices and applies samples; reads the decisions of the scheduler."""
 
     def __init__(self, cluster: ControlPlane, client: ApiClient) -> None:
-        self._deadline = time.monotonic() + _TIMEOUT
         self.kubectl = cluster.kubectl
         self.client = client
         self.slice_paths: list[str] = []
@@ -131,23 +128,26 @@ class Scheduling:
 
         Returns True if the pod is scheduled, and False if it is unschedulable for this reason.
         """
-        while True:
-            condition = self._condition(pod, namespace)
-            if condition.get("status") == "True":
-                return True
-            if reason in condition.get("message", ""):
-                return False
-            self._check_deadline(f"no decision on pod {pod}: {condition}")
+        condition = wait_until(
+            lambda: self._condition(pod, namespace),
+            f"a decision on pod {pod}",
+            accept=lambda it: it.get("status") == "True" or reason in it.get("message", ""),
+            seconds=_TIMEOUT,
+        )
+        return bool(condition.get("status") == "True")
 
     def wait_until_scheduled(self, pod: str, namespace: str = "default") -> None:
         """Wait until a pod is scheduled. It may have been unschedulable before."""
-        while self._condition(pod, namespace).get("status") != "True":
-            self._check_deadline(f"pod {pod} is not scheduled: {self._condition(pod, namespace)}")
+        wait_until(
+            lambda: self._condition(pod, namespace),
+            f"pod {pod} is scheduled",
+            accept=lambda condition: condition.get("status") == "True",
+            seconds=_TIMEOUT,
+        )
 
     def wait_until_evicted(self, pod: str) -> None:
         """Wait until a pod is deleted by the taint eviction controller."""
-        while not self.is_evicted(pod):
-            self._check_deadline(f"pod {pod} is not evicted")
+        wait_until(lambda: self.is_evicted(pod), f"pod {pod} is evicted", seconds=_TIMEOUT)
 
     def is_evicted(self, pod: str) -> bool:
         """Return whether a pod is being deleted."""
@@ -177,7 +177,3 @@ class Scheduling:
     def _get(self, path: str, namespace: str) -> Object:
         group = "/apis/resource.k8s.io/v1" if path.startswith("resourceclaims") else "/api/v1"
         return self.client.call("GET", f"{group}/namespaces/{namespace}/{path}").body
-
-    def _check_deadline(self, message: str) -> None:
-        if time.monotonic() > self._deadline:
-            pytest.fail(message)

@@ -12,12 +12,12 @@ import shutil
 import socket
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from harness.vm.disk import Disk
 from harness.vm.root import on_host
+from harness.waiting import wait_until
 from tools import cache
 
 # The folder of containerd in the guest, which is the default one.
@@ -88,14 +88,17 @@ _UNNEEDED = (
 
 
 def _wait_for_socket(address: Path, process: subprocess.Popen[bytes], log: Path) -> None:
-    end = time.monotonic() + _SOCKET_SECONDS
-    while process.poll() is None and time.monotonic() < end:
-        with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as probe:
-            probe.connect(str(address))
-            return
-        time.sleep(0.05)
-    tail = "\n".join(log.read_text(errors="replace").splitlines()[-10:])
-    raise StoreError(f"containerd cannot run on this machine:\n{tail}")
+    def failure(_text: str = "") -> StoreError:
+        tail = "\n".join(log.read_text(errors="replace").splitlines()[-10:])
+        return StoreError(f"containerd cannot run on this machine:\n{tail}")
+
+    def listens() -> bool:
+        if process.poll() is not None:
+            raise failure()
+        with socket.socket(socket.AF_UNIX) as probe:
+            return probe.connect_ex(str(address)) == 0
+
+    wait_until(listens, seconds=_SOCKET_SECONDS, error=failure)
 
 
 def _run(tree: Path, name: str, *arguments: str | Path) -> None:

@@ -1,9 +1,8 @@
-"""Wait for a state; on a timeout, report the expected and the last observed state."""
+"""Wait for a state of the product on a node; on a timeout, also name the folder with its logs."""
 
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from pathlib import Path
@@ -11,16 +10,16 @@ from typing import TypeVar
 
 from draplugin.kube import Api, NotFound, Object, Resource
 
+from harness import waiting
+from harness.waiting import StateTimeoutError, timed_out
+
 Value = TypeVar("Value")
 
 POLL = 0.3
 
 
-class StateTimeoutError(AssertionError):
-    """The expected state was not reached in time. The message names the folder with the logs."""
-
-    def __init__(self, expected: str, observed: object, logs: Path) -> None:
-        super().__init__(f"expected: {expected}\nobserved: {observed}\nlogs:     {logs}")
+def _naming(logs: Path) -> Callable[[str], StateTimeoutError]:
+    return lambda text: StateTimeoutError(f"{text}\nlogs:     {logs}")
 
 
 async def until(
@@ -31,18 +30,10 @@ async def until(
     logs: Path,
     seconds: float = 120.0,
 ) -> Value:
-    """Call `read` until `accept` returns true for its value, and return that value.
-
-    Raises `StateTimeoutError` with the expected state and the last value after `seconds`.
-    """
-    deadline = time.monotonic() + seconds
-    while True:
-        value = await read()
-        if accept(value):
-            return value
-        if time.monotonic() > deadline:
-            raise StateTimeoutError(f"{expected} within {seconds:.0f} s", value, logs)
-        await asyncio.sleep(POLL)
+    """Like `harness.waiting.until`, but seldom, because each look takes time from the product."""
+    return await waiting.until(
+        read, expected, accept=accept, seconds=seconds, interval=POLL, error=_naming(logs)
+    )
 
 
 async def until_objects(
@@ -88,4 +79,4 @@ async def until_objects(
                 if accept([*objects.values()]):
                     return [*objects.values()]
                 await asyncio.sleep(POLL)
-    raise StateTimeoutError(f"{expected} within {seconds:.0f} s", [*objects.values()], logs)
+    raise _naming(logs)(timed_out(expected, seconds, [*objects.values()]))

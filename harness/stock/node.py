@@ -13,6 +13,7 @@ from harness.cluster.api import Api
 from harness.cluster.kubectl import Kubectl
 from harness.stock.devices import Device
 from harness.vm.terminal import Terminal
+from harness.waiting import wait_until
 
 NAME = "stock"
 CLONE = "bluetooth.liken.sh"
@@ -61,10 +62,7 @@ class StockNode:
     def wait(self, expected: str, done: Callable[[], object], seconds: float = _SECONDS) -> None:
         """Wait until `done` returns true. `expected` names the state in the AssertionError."""
         self._record(f"# waiting until {expected}")
-        end = time.monotonic() + seconds
-        while not done():
-            assert time.monotonic() < end, f"expected: {expected}\nlogs: {self.logs}"
-            time.sleep(2)
+        wait_until(done, f"{expected} (logs: {self.logs})", seconds=seconds, interval=2)
 
     def containers(self, namespace: str) -> dict[str, dict[str, Any]]:
         """Return the status of each container in a namespace, by its name."""

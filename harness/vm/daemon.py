@@ -6,9 +6,10 @@ import errno
 import os
 import signal
 import subprocess
-import time
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
+
+from harness.waiting import wait_until
 
 POLL_SECONDS = 0.05
 STOP_SECONDS = 20.0
@@ -58,13 +59,14 @@ class Daemon:
 
         `expected` names the state in the message.
         """
-        end = time.monotonic() + seconds
-        while not done():
-            if not self.running:
+
+        def look() -> bool:
+            is_done = done()
+            if not is_done and not self.running:
                 raise self.error(f"ended while waiting for {expected}")
-            if time.monotonic() > end:
-                raise self.error(f"no {expected} in {seconds:.0f} s")
-            time.sleep(POLL_SECONDS)
+            return is_done
+
+        wait_until(look, expected, seconds=seconds, interval=POLL_SECONDS, error=self.error)
 
     def stop(self) -> None:
         """Send SIGTERM and wait. Raises DaemonError if it had ended before or does not end."""

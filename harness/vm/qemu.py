@@ -30,6 +30,7 @@ from typing import Any
 
 from harness.vm import accelerator, console, cpio, preload, results, root, setpriv
 from harness.vm.disk import Disk
+from harness.waiting import StateTimeoutError, wait_until
 from tools.progress import print_progress
 
 REPOSITORY = Path(__file__).resolve().parents[2]
@@ -384,16 +385,16 @@ class Machine:
 
     def _has_console_output(self, qemu: subprocess.Popen[bytes]) -> bool:
         """Wait for the first output on the console. Returns False if none appears."""
-        end = time.monotonic() + accelerator.FIRST_OUTPUT_SECONDS
-        log = self.logs / "qemu.log"
-        while not self.console():
-            stopped = qemu.poll() is not None or accelerator.STOPPED in log.read_text(
-                errors="replace"
+
+        def has_stopped() -> bool:
+            log = (self.logs / "qemu.log").read_text(errors="replace")
+            return qemu.poll() is not None or accelerator.STOPPED in log
+
+        with contextlib.suppress(StateTimeoutError):
+            wait_until(
+                lambda: self.console() or has_stopped(), seconds=accelerator.FIRST_OUTPUT_SECONDS
             )
-            if stopped or time.monotonic() > end:
-                return False
-            time.sleep(0.05)
-        return True
+        return bool(self.console())
 
     def _shares(self) -> tuple[Share, ...]:
         repository = Share(REPOSITORY, str(REPOSITORY), "scratch")

@@ -15,6 +15,7 @@ from draplugin.kube import Api
 
 from harness.cluster.client import DRY_RUN
 from harness.scenario import web
+from harness.waiting import wait_until
 from tools.manifests import DEPLOY
 
 from .conftest import APPLY
@@ -44,9 +45,7 @@ def request(name="new", metadata=None, **spec):
 
 def until(call, is_expected):
     """The API server learns of policies and their parameters by a watch."""
-    end = time.monotonic() + 30
-    while not is_expected(call().error):
-        assert time.monotonic() < end
+    wait_until(lambda: call().error, "another answer", accept=is_expected)
 
 
 def allow(client, account, actions):

@@ -13,7 +13,10 @@ import sys
 import tempfile
 from pathlib import Path
 
+from harness.waiting import until
+
 # The import of bumble took over a minute on a busy emulated machine.
+_Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 _SECONDS = 300.0
 
 _process: subprocess.Popen[bytes] | None = None
@@ -47,24 +50,28 @@ def stop() -> None:
         _folder.cleanup()
 
 
-async def connect() -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+async def connect() -> _Streams:
     """Fork a controller and return the connection to it.
 
     Starts the fork server if necessary, and waits until it is ready. Raises RuntimeError with its
     log if it ends.
     """
     start()
+    connection: _Streams | None = await until(
+        _try_connecting, "the fork server", seconds=_SECONDS, interval=0.1
+    )
+    assert connection
+    return connection
+
+
+async def _try_connecting() -> _Streams | None:
     assert _process
-    async with asyncio.timeout(_SECONDS):
-        while not _socket().is_socket():
-            if _process.poll() is not None:
-                raise RuntimeError(f"the fork server ended:\n{_log().read_text()[-3000:]}")
-            await asyncio.sleep(0.1)
-    while True:
-        try:
-            return await asyncio.open_unix_connection(str(_socket()))
-        except ConnectionRefusedError:  # the server has bound the socket but does not listen yet
-            await asyncio.sleep(0.05)
+    if _process.poll() is not None:
+        raise RuntimeError(f"the fork server ended:\n{_log().read_text()[-3000:]}")
+    try:
+        return await asyncio.open_unix_connection(str(_socket()))
+    except (FileNotFoundError, ConnectionRefusedError):  # the server does not listen yet
+        return None
 
 
 def _socket() -> Path:

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 import pytest
@@ -13,10 +12,9 @@ from harness.cluster import images
 from harness.cluster.api import Api
 from harness.cluster.kubectl import Kubectl
 from harness.cluster.node import Node
+from harness.waiting import wait_until
 
 pytestmark = pytest.mark.cluster
-
-_TIMEOUT = 120.0
 
 
 def pod(name: str, image: str, *command: str) -> dict[str, Any]:
@@ -52,13 +50,6 @@ class Pods:
 @pytest.fixture
 def pods(node: Node, namespace: str) -> Pods:
     return Pods(node, namespace)
-
-
-def wait_until(done: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + _TIMEOUT
-    while not done():
-        assert time.monotonic() < deadline, f"state not reached in {_TIMEOUT:.0f} s"
-        time.sleep(0.2)
 
 
 def test_the_node_is_registered_with_its_own_identity(node: Node) -> None:

@@ -20,6 +20,8 @@ from bluezclient.cli.output import Output, plain
 from bluezclient.testing import FakeBluez, Peer
 from rich.console import Console
 
+from harness.waiting import until
+
 from .conftest import ADAPTER, PAD
 from .test_storage import KEY, PAD_CACHE, PAD_INFO, bond, place
 
@@ -98,9 +100,7 @@ async def test_watch_shows_each_change_of_a_link(
 
 
 async def until_shown(shown: io.StringIO, text: str) -> None:
-    async with asyncio.timeout(45):
-        while text not in shown.getvalue():  # noqa: ASYNC110 -- a terminal has no event to wait for
-            await asyncio.sleep(0.01)
+    await until(shown.getvalue, text, accept=lambda screen: text in screen)
 
 
 async def test_pair_on_a_terminal_shows_devices_and_the_remaining_time(
@@ -424,9 +424,7 @@ async def test_an_unanswered_prompt_does_not_delay_the_end(
         fake.peers.append(quick(COMPARE))
         pairing = asyncio.ensure_future(COMMANDS["pair"](options, output))
         if end == "Ctrl-C":
-            async with asyncio.timeout(45):
-                while "does A0:AB" not in capsys.readouterr().err:  # noqa: ASYNC110
-                    await asyncio.sleep(0.01)
+            await until(lambda: "does A0:AB" in capsys.readouterr().err, "the prompt")
             pairing.cancel()
         await asyncio.wait({pairing}, timeout=10)
         assert pairing.done()

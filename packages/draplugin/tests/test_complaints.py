@@ -23,10 +23,12 @@ from draplugin.parameters import ParameterError, decode
 from draplugin.testing import FakeKubelet, PrepareFailed, UnprepareFailed
 from draplugin.testing.pluginclient import PluginClient
 
+from harness.waiting import until
+
 from .builders import DRIVER, NODE, claim_object, claim_path, ref
 from .driver import Fortune, make
+from .giving_up import give_up
 from .scripted import ScriptedServer, json_reply, status
-from .waiting import give_up, until
 
 
 async def test_cdi_file_is_written_again_after_reboot(

@@ -10,10 +10,11 @@ from draplugin import DeviceHealth, cdi
 from draplugin.driver.health import HealthFeed
 from draplugin.testing import FakeKubelet
 
+from harness.waiting import until
+
 from .builders import DRIVER, NODE
 from .driver import Fortune, make
 from .scripted import ScriptedServer
-from .waiting import until
 
 GOOD = DeviceHealth(NODE, "cookie-1", True)
 BAD = DeviceHealth(NODE, "cookie-1", False, "broken", timeout=20)

@@ -23,8 +23,9 @@ from draplugin.driver.wire import (
 )
 from draplugin.testing import FakeKubelet, PrepareFailed, Timings, UnprepareFailed
 
+from harness.waiting import until
+
 from .builders import DRIVER, NODE, ref
-from .waiting import until
 
 QUICK = Timings(retry_initial=0.05, retry_maximum=0.1, wipe=0.2, health_reconnect=0.05)
 

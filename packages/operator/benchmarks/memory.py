@@ -31,13 +31,14 @@ from bluezclient import Address
 from bluezclient.testing import FakeBluez, Peer, private_bus
 from draplugin.kube import NODES, Api
 from draplugin.testing import FakeKubelet
-from tests.api.conftest import FakeRelay, until
+from tests.api.conftest import FakeRelay
 from uinputrelay import DesiredState, NodeState, Observed, PeripheralState
 from uinputrelay.daemon import Daemon
 
 from harness.cluster.controlplane import ControlPlane, start
 from harness.scenario import load
 from harness.scenario.system import NAMESPACE, account_token, install
+from harness.waiting import until
 
 NODE, RADIO = "desk", Address("04:4A:69:66:92:27")
 DISCOVERY = 20.0  # seconds in which the fake bluetoothd finds the advertisers
@@ -147,8 +148,8 @@ async def wait_for_controllers(api: Api, pid: int) -> None:
     """Wait until each controller has a Peripheral, and report the operator's memory."""
     await until(
         lambda: api.list(PERIPHERALS),
-        lambda found: sum("status" in item for item in found) == load.CONTROLLERS,
         f"{load.CONTROLLERS} Peripherals",
+        accept=lambda found: sum("status" in item for item in found) == load.CONTROLLERS,
     )
     await asyncio.sleep(SETTLE)
     report(f"{load.CONTROLLERS} controllers", pid)
@@ -164,8 +165,8 @@ async def open_window(api: Api, bluez: FakeBluez, pid: int) -> None:
     await load.open_window(api, RADIO, "default")
     await until(
         lambda: asyncio.sleep(0, len(bluez.objects)),
-        lambda count: count > load.ADVERTISERS,
         f"{load.ADVERTISERS} devices",
+        accept=lambda count: count > load.ADVERTISERS,
     )
     await asyncio.sleep(SETTLE)
     report(f"{load.ADVERTISERS} advertisers", pid)

@@ -10,7 +10,9 @@ from draplugin.driver.status import StatusWriter
 from draplugin.kube import NODES, RESOURCECLAIMS, RESOURCESLICES, Api
 from draplugin.kube.resources import uid_of
 
-from .slices import slices_of, until
+from harness.waiting import until
+
+from .slices import slices_of
 
 pytestmark = pytest.mark.api
 

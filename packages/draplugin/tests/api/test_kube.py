@@ -22,6 +22,8 @@ from draplugin.kube import (
     reference,
 )
 
+from harness.waiting import until
+
 pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 WIDGETS = Resource("test.example.com", "v1", "widgets", "Widget")
@@ -107,9 +109,7 @@ async def resource(request: pytest.FixtureRequest, client: Api) -> AsyncIterator
     spec = {"group": WIDGETS.group, "scope": "Namespaced", "names": names, "versions": [version]}
     name = f"{WIDGETS.plural}.{WIDGETS.group}"
     await client.create(CRDS, {"metadata": {"name": name}, "spec": spec})
-    async with asyncio.timeout(60):
-        while not await _is_served(client):  # noqa: ASYNC110 - there is no event to wait for
-            await asyncio.sleep(0.1)
+    await until(lambda: _is_served(client), "the resource is served")
     yield WIDGETS
     await client.delete(CRDS, name)
 

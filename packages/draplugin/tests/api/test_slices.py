@@ -8,7 +8,9 @@ import pytest
 from draplugin import Device, Semver, SlicePublisher, Taint
 from draplugin.kube import RESOURCESLICES, Api, NotFound
 
-from .slices import slices_of, until
+from harness.waiting import until
+
+from .slices import slices_of
 
 pytestmark = [pytest.mark.api, pytest.mark.quick]
 

@@ -7,10 +7,10 @@ import contextlib
 import os
 import signal
 import sys
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from functools import partial
 from pathlib import Path
-from typing import Any
 
 import pytest
 from draplugin.kube import (
@@ -26,6 +26,7 @@ from draplugin.kube import (
 from harness.cluster import images
 from harness.cluster.kubectl import Kubectl
 from harness.cluster.node import Node
+from harness.waiting import until
 
 pytestmark = [pytest.mark.cluster, pytest.mark.timeout(1800)]
 
@@ -42,14 +43,7 @@ runpy.run_path(sys.argv[2], run_name="__main__")
 """
 
 
-async def eventually(condition: Callable[[], Awaitable[Any]], what: str) -> Any:
-    try:
-        async with asyncio.timeout(TIMEOUT):
-            while not (value := await condition()):  # noqa: ASYNC110 - there is no event to wait for
-                await asyncio.sleep(0.3)
-    except TimeoutError:
-        raise AssertionError(f"timeout after {TIMEOUT:.0f} s: {what}") from None
-    return value
+eventually = partial(until, seconds=TIMEOUT, interval=0.3)
 
 
 class Lab:

@@ -26,6 +26,8 @@ from draplugin.explain.eviction import evictions
 from draplugin.explain.matching import AllocatedDevice, DeviceId
 from draplugin.explain.report import Explanation, explain
 
+from harness.waiting import wait_until
+
 from ..api_values.server import ApiClient
 from . import generate
 from .generate import NAMESPACE, NODES, Object, Scenario
@@ -117,13 +119,13 @@ def _is_tried(pod: Object) -> bool:
 def _observe(server: ApiClient, scenarios: list[Scenario], since: str) -> dict[str, Observation]:
     """Wait until the scheduler has tried every pod; return the results by scenario."""
     names = {scenario.name for scenario in scenarios}
-    deadline = time.monotonic() + _SCHEDULING_TIMEOUT
-    while True:
-        remaining = server.call("GET", _PLURALS["Pod"])[1]["items"]
-        if all(_is_tried(pod) for pod in remaining if pod["metadata"]["name"] in names):
-            break
-        assert time.monotonic() < deadline, "the scheduler has not tried every pod"
-        time.sleep(0.2)
+    remaining = wait_until(
+        lambda: server.call("GET", _PLURALS["Pod"])[1]["items"],
+        "the scheduler has tried every pod",
+        accept=lambda pods: all(_is_tried(pod) for pod in pods if pod["metadata"]["name"] in names),
+        seconds=_SCHEDULING_TIMEOUT,
+        interval=0.2,
+    )
     pods = _last(server, "Pod", since, lambda pod: True)
     claims = _last(server, "ResourceClaim", since, lambda obj: "allocation" in obj["status"])
     remaining_names = {pod["metadata"]["name"] for pod in remaining}

@@ -7,7 +7,7 @@ from __future__ import annotations
 import asyncio
 import tempfile
 import threading
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -27,10 +27,10 @@ from uinputrelay.daemon import Daemon
 
 from harness.cluster.kubectl import Kubectl
 from harness.scenario.system import NAMESPACE, install
+from harness.waiting import until
 
 NODE = "desk"
 RADIO, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")
-TIMEOUT = 30.0  # seconds until a state counts as never reached
 
 PAD_NODE = Snapshot(
     *("Pad", 5, 0x054C, 0x0CE6, 1),
@@ -39,15 +39,6 @@ PAD_NODE = Snapshot(
 )
 
 T = TypeVar("T")
-
-
-async def until(look: Callable[[], Awaitable[T]], expected: Callable[[T], object], what: str) -> T:
-    """Wait for a state; returns it."""
-    end = asyncio.get_running_loop().time() + TIMEOUT
-    while not expected(state := await look()):
-        assert asyncio.get_running_loop().time() < end, f"not reached: {what}; it is {state}"
-        await asyncio.sleep(0.05)
-    return state
 
 
 class FakeRelay:
@@ -150,7 +141,7 @@ class System:
         def matches(found: Object) -> object:
             return found and expected(found)
 
-        return await until(look, matches, f"{resource.kind} {name}")
+        return await until(look, f"{resource.kind} {name}", accept=matches)
 
     async def create_request(self) -> None:
         """Create a PairingRequest for the radio, without an approved device."""
@@ -172,7 +163,7 @@ class System:
                 return True
             return False
 
-        await until(look, bool, f"no {resource.kind} {name}")
+        await until(look, f"no {resource.kind} {name}")
 
     async def ready(self) -> None:
         """Wait until the readiness probe of the operator's container would succeed."""
@@ -180,7 +171,9 @@ class System:
         async def look() -> dict[str, str]:
             return {path.name: path.read_text() for path in self.config.health.glob("[!.]*")}
 
-        await until(look, lambda files: files.keys() == {"alive", "ready"}, "a ready operator")
+        await until(
+            look, "a ready operator", accept=lambda files: files.keys() == {"alive", "ready"}
+        )
 
     async def bluez_property(self, path: str, name: str, value: object) -> None:
         """Wait until a property of a radio or a device of bluetoothd has this value."""
@@ -189,7 +182,7 @@ class System:
             interfaces = self.bluez.objects.get(path, {}).values()
             return next((found[name] for found in interfaces if name in found), None)
 
-        await until(look, lambda found: found == value, f"{path} {name}={value}")
+        await until(look, f"{path} {name}={value}", accept=lambda found: found == value)
 
 
 @pytest.fixture

@@ -6,7 +6,9 @@ import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
 from draplugin.kube import CRDS, ApiError
 
-from .conftest import System, until
+from harness.waiting import until
+
+from .conftest import System
 
 pytestmark = [pytest.mark.api, pytest.mark.quick]
 
@@ -35,10 +37,10 @@ async def test_a_request_whose_passkey_is_a_string_is_repaired_and_goes_on(syste
         await api.patch(
             CRDS, CRD, [{"op": "replace", "path": PASSKEY, "value": {"type": "string"}}]
         )
-        await until(is_accepted, bool, "the earlier schema is served")
+        await until(is_accepted, "the earlier schema is served")
     finally:
         await api.patch(CRDS, CRD, [{"op": "replace", "path": PASSKEY, "value": today}])
-    await until(is_accepted, lambda accepted: not accepted, "today's schema is served")
+    await until(is_accepted, "today's schema is served", accept=lambda accepted: not accepted)
 
     system.start()
     request = await system.wait_for(

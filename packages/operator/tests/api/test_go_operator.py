@@ -12,8 +12,9 @@ from bluezclient import Address
 
 from harness.scenario import go_operator
 from harness.scenario.go_operator import GoOperator
+from harness.waiting import until
 
-from .conftest import NODE, PAD, RADIO, until
+from .conftest import NODE, PAD, RADIO
 from .test_operator import DEVICE, pair, reason
 
 pytestmark = pytest.mark.api
@@ -36,7 +37,7 @@ async def test_the_radios_of_the_go_operator_are_left_alone_here_and_on_other_no
     )
     restoring = asyncio.create_task(restore.restore_in_pod(system.config))
     problem = system.config.health / "problem"
-    await until(lambda: asyncio.to_thread(problem.exists), bool, "a problem")
+    await until(lambda: asyncio.to_thread(problem.exists), "a problem")
     assert 'Run "kubectl bluetooth migrate"' in problem.read_text()
     assert not (system.config.bluetooth / restore.RESTORED).exists()
     restoring.cancel()

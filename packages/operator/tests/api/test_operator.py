@@ -17,8 +17,9 @@ from draplugin.kube import PODS, RESOURCECLAIMS, RESOURCESLICES, SECRETS, Object
 from draplugin.testing.kubelet import PrepareFailed
 
 from harness.cluster.kubectl import Kubectl
+from harness.waiting import until
 
-from .conftest import NODE, PAD, RADIO, System, until
+from .conftest import NODE, PAD, RADIO, System
 
 pytestmark = [pytest.mark.api, pytest.mark.quick]
 
@@ -135,7 +136,7 @@ async def delivered(system: System, expected: frozenset[int] | None) -> None:
         peripherals = system.relay.desired.peripherals
         return peripherals[0].nodes[0].types if peripherals and peripherals[0].nodes else "?"
 
-    await until(types, lambda it: it == expected, f"event types {expected}")
+    await until(types, f"event types {expected}", accept=lambda it: it == expected)
 
 
 async def test_a_controller_from_its_pairing_to_a_claim_to_its_end(system: System) -> None:
@@ -225,7 +226,7 @@ async def test_a_number_is_compared_and_kubectl_describe_tells_the_whole_story(
         command = ("describe", "pairingrequest", "pad", "-n", system.namespace)
         return (await asyncio.to_thread(kubectl, *command)).partition("Events:")[2]
 
-    text = await until(described, lambda text: "Paired" in text, "the event Paired")
+    text = await until(described, "the event Paired", accept=lambda text: "Paired" in text)
     assert [name for name in STORY if re.search(rf"Normal +{name} ", text)] == list(STORY), text
     assert "Warning" not in text
 
@@ -283,5 +284,7 @@ async def test_kubectl_describe_node_shows_why_there_is_no_adapter(
     async def look() -> str:
         return await asyncio.to_thread(kubectl, "describe", "node", NODE)
 
-    await until(look, lambda text: re.search("NoAdapter .* Plug in a radio.", text), "an event")
+    await until(
+        look, "an event", accept=lambda text: re.search("NoAdapter .* Plug in a radio.", text)
+    )
     events.stop()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import base64
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -15,9 +16,11 @@ from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
 from bluezclient import Address
 from bluezclient.testing import Peer
 
+from harness import waiting
+
 from .bluetoothd import ADAPTER, DEVICE, key_in
 from .node import Node
-from .server import Server, now
+from .server import Server
 
 
 @dataclass
@@ -159,7 +162,6 @@ def secret_key(secret: Any) -> int | None:
 
 async def until(condition: Callable[[], Any], seconds: float) -> bool:
     """Wait until the condition holds, at most for some seconds; returns whether it does."""
-    end = now() + seconds
-    while not condition() and now() < end:  # noqa: ASYNC110
-        await asyncio.sleep(0.1)
+    with suppress(waiting.StateTimeoutError):
+        await waiting.until(condition, seconds=seconds, interval=0.1)
     return bool(condition())

@@ -30,6 +30,8 @@ from uinputrelay.mirrors._spec import MirrorSpec
 from uinputrelay.mirrors._uinput import Mirror
 from uinputrelay.model import Axis, NodeState, ReservedNumber
 
+from harness.waiting import wait_until
+
 Event = tuple[int, int, int]
 SYN: Event = (codes.EV_SYN, codes.SYN_REPORT, 0)
 PREFIX = "lab.test"  # of the mirrors of a Bench
@@ -250,15 +252,6 @@ def motion(code: int, value: int) -> Event:
 
 Plug = Callable[..., Source]
 Read = Callable[[str], Reader]
-
-
-def wait_until(condition: Callable[[], bool], what: str) -> None:
-    """Wait for a state of the kernel that is not announced."""
-    end = time.monotonic() + TIMEOUT
-    while not condition():
-        if time.monotonic() > end:
-            raise AssertionError(f"timeout while waiting for {what}")
-        time.sleep(0.05)
 
 
 def wait_typed(terminal: int, last: bytes) -> bytes:

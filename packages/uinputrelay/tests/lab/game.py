@@ -12,8 +12,9 @@ from inputid import codes
 from uinputrelay import kernel
 
 from harness.bluetooth.controllers.outputs import Shown, after, shown_by
+from harness.waiting import wait_until
 
-from .devices import ADDRESS, wait_until
+from .devices import ADDRESS
 from .uhid import Hid, dualsense
 
 FULL, HALF = 0xFFFF, 0x8000

@@ -14,7 +14,9 @@ from pathlib import Path
 from inputid import codes
 from uinputrelay import Client, DesiredState, Observed
 
-from .devices import TIMEOUT, Event, Reader, await_events, wait_until
+from harness.waiting import wait_until
+
+from .devices import TIMEOUT, Event, Reader, await_events
 
 PREFIX = "lab.daemon"
 

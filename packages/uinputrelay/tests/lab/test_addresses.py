@@ -9,7 +9,9 @@ import pytest
 from uinputrelay import DesiredPeripheral
 from uinputrelay.inputs._ownership import select_by_address
 
-from .devices import ADDRESS, OTHER, Bench, wait_until
+from harness.waiting import wait_until
+
+from .devices import ADDRESS, OTHER, Bench
 from .uhid import ADAPTER, Emulate, dualsense, keyboard
 
 SELECT = select_by_address

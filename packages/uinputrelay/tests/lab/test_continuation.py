@@ -12,7 +12,9 @@ import pytest
 from inputid import codes
 from uinputrelay import Client, DesiredPeripheral, DesiredState
 
-from .devices import ADDRESS, KEY_A, Event, Read, Reader, desired, key, wait_until
+from harness.waiting import wait_until
+
+from .devices import ADDRESS, KEY_A, Event, Read, Reader, desired, key
 from .relayprocess import Relay, all_connected, devices, has_applied, keys, until
 from .uhid import Emulate, Hid, keyboard
 

@@ -10,6 +10,8 @@ import pytest
 from uinputrelay import DesiredPeripheral
 from uinputrelay.kernel import _ioctls
 
+from harness.waiting import wait_until
+
 from .devices import (
     ADDRESS,
     BTN_SOUTH,
@@ -27,7 +29,6 @@ from .devices import (
     key,
     keyboard_and_mouse,
     wait_typed,
-    wait_until,
 )
 
 pytestmark = pytest.mark.lab

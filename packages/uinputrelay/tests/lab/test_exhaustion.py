@@ -14,6 +14,7 @@ from uinputrelay.kernel import _ioctls
 from uinputrelay.model import MAX_NODES
 
 from harness.bluetooth import inputs
+from harness.waiting import wait_until
 
 from .devices import (
     ADDRESS,
@@ -27,7 +28,6 @@ from .devices import (
     gamepad,
     is_readable,
     key,
-    wait_until,
 )
 
 pytestmark = pytest.mark.lab

@@ -10,7 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from .devices import KEY_A, KEY_B, SYN, desired, key, keyboard_and_mouse, wait_until
+from harness.waiting import wait_until
+
+from .devices import KEY_A, KEY_B, SYN, desired, key, keyboard_and_mouse
 
 pytestmark = pytest.mark.lab
 

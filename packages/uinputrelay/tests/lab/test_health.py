@@ -4,22 +4,13 @@ from __future__ import annotations
 
 import subprocess
 import sys
-import time
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
-from .devices import TIMEOUT
+from harness.waiting import wait_until
 
 pytestmark = pytest.mark.lab
-
-
-def _wait_until(condition: Callable[[], bool]) -> None:
-    end = time.monotonic() + TIMEOUT
-    while not condition():
-        assert time.monotonic() < end
-        time.sleep(0.05)
 
 
 def test_the_relay_is_ready_as_soon_as_the_uinput_module_is_loaded(tmp_path: Path) -> None:
@@ -27,10 +18,10 @@ def test_the_relay_is_ready_as_soon_as_the_uinput_module_is_loaded(tmp_path: Pat
     command = [sys.executable, "-m", "uinputrelay", "serve", "--socket", str(tmp_path / "socket")]
     process = subprocess.Popen([*command, "--health", str(tmp_path)])
     try:
-        _wait_until((tmp_path / "alive").exists)
+        wait_until((tmp_path / "alive").exists)
         assert 'Load the kernel module with "modprobe uinput"' in (tmp_path / "problem").read_text()
         subprocess.run(["modprobe", "uinput"], check=True)
-        _wait_until((tmp_path / "ready").exists)
+        wait_until((tmp_path / "ready").exists)
     finally:
         process.terminate()
         process.wait(30)

@@ -7,7 +7,9 @@ import pytest
 from uinputrelay import Client, DesiredPeripheral, DesiredState, Lights
 from uinputrelay.inputs._ownership import select_by_address
 
-from .devices import ADDRESS, wait_until
+from harness.waiting import wait_until
+
+from .devices import ADDRESS
 from .game import Pad
 from .relayprocess import has_applied, until
 

@@ -22,8 +22,8 @@ from uinputrelay.mirrors._keyboard import create_mirror
 from uinputrelay.mirrors._spec import mirror_spec
 from uinputrelay.mirrors._uinput import Mirror
 
-from harness.bluetooth import inputs
 from harness.bluetooth.radio import VirtualRadios
+from harness.waiting import wait_until
 
 from .devices import (
     ADDRESS,
@@ -173,8 +173,10 @@ class Radio:
     def wait_for(self, state: str) -> None:
         """Wait until the radio is "on" or "off"."""
         soft_blocked = {"on": "0", "off": "1"}[state]
-        inputs.wait(
-            lambda: self._soft.read_text().strip() == soft_blocked, f"radio that is {state}", 10
+        wait_until(
+            lambda: self._soft.read_text().strip() == soft_blocked,
+            f"radio that is {state}",
+            seconds=10,
         )
 
 

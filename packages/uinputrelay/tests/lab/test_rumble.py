@@ -21,7 +21,9 @@ from uinputrelay import Client, DesiredPeripheral, DesiredState, ReservedNumber
 from uinputrelay.feedback._motors import PACE
 from uinputrelay.inputs._ownership import select_by_address
 
-from .devices import ADDRESS, BTN_SOUTH, OTHER, TIMEOUT, desired, key, wait_until
+from harness.waiting import wait_until
+
+from .devices import ADDRESS, BTN_SOUTH, OTHER, TIMEOUT, desired, key
 from .game import FULL, HALF, Game, Pad
 from .relayprocess import all_connected, has_applied, until
 

@@ -15,6 +15,8 @@ from uinputrelay.inputs._discovery import InputNode
 from uinputrelay.inputs._ownership import Selection
 from uinputrelay.kernel import _ioctls
 
+from harness.waiting import wait_until
+
 from .devices import (
     ADDRESS,
     BTN_SOUTH,
@@ -32,7 +34,6 @@ from .devices import (
     key,
     keyboard_and_mouse,
     select_by_phys,
-    wait_until,
 )
 
 pytestmark = pytest.mark.lab

@@ -12,7 +12,9 @@ from uinputrelay.mirrors._spec import mirror_spec
 from uinputrelay.mirrors._udevrule import PROPERTY, UdevRule
 from uinputrelay.mirrors._uinput import Mirror
 
-from .devices import ADDRESS, PREFIX, wait_until
+from harness.waiting import wait_until
+
+from .devices import ADDRESS, PREFIX
 from .uhid import Emulate, keyboard
 
 pytestmark = pytest.mark.lab

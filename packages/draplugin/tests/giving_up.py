@@ -1,17 +1,12 @@
-"""Wait for a condition that another thread or process fulfils."""
+"""End a call as a kubelet does that has waited too long."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine, Sized
+from collections.abc import Coroutine, Sized
 from typing import Any
 
-
-async def until(condition: Callable[[], Any], seconds: float = 30.0) -> None:
-    """Wait until the condition is true. Raises TimeoutError after the given time."""
-    async with asyncio.timeout(seconds):
-        while not condition():  # noqa: ASYNC110 - there is no event to wait for
-            await asyncio.sleep(0.01)
+from harness.waiting import until
 
 
 async def give_up(call: Coroutine[Any, Any, object], arrivals: Sized) -> None:

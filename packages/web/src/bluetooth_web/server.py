@@ -17,16 +17,23 @@ from .settings import Settings
 from .streams import STREAMS
 
 
+def application(cluster: Cluster) -> web.Application:
+    """Return every route behind the guard."""
+    app = web.Application(middlewares=[guard], client_max_size=MAX_BODY)
+    app[CLUSTER] = cluster
+    app[ATTEMPTS], app[WRITES], app[STREAMS] = Limit(10, 100), Limit(60, 300), {}
+    app.add_routes(routes)
+    app.on_response_prepare.append(_add_headers)
+    return app
+
+
 @asynccontextmanager
 async def serve(
     api: Api, settings: Settings, host: str, port: int, clock: Callable[[], float] = time.time
 ) -> AsyncIterator[str]:
     """Serve the page within this context, and yield its URL. An empty host is every address."""
-    app = web.Application(middlewares=[guard], client_max_size=MAX_BODY)
-    app[CLUSTER] = cluster = Cluster(api, settings, clock)
-    app[ATTEMPTS], app[WRITES], app[STREAMS] = Limit(10, 100), Limit(60, 300), {}
-    app.add_routes(routes)
-    app.on_response_prepare.append(_add_headers)
+    cluster = Cluster(api, settings, clock)
+    app = application(cluster)
     runner = web.AppRunner(app, access_log=None, shutdown_timeout=0.2, keepalive_timeout=75)
     await runner.setup()
     try:

@@ -4,7 +4,7 @@ import pytest
 from bluetooth_web import __main__
 from bluetooth_web.pages import live_parts
 from bluetooth_web.settings import Settings
-from bluetooth_web.views import Controller, Pairing
+from bluetooth_web.views import Controller, Pairing, Radio
 
 PAD, ATTACK = "A0:AB:51:33:B7:12", "<img src=x onerror=alert(1)>\u202e"
 
@@ -57,6 +57,51 @@ def test_a_controller_has_its_battery_its_users_and_the_words_of_its_condition(b
     for template in ("controllers", "controller"):
         assert all(it in shown(template, **values) for it in ("9 %", "a/b", "It has no driver."))
     assert "Used by a/b" in shown("question", action="unpair", **values)
+
+
+@pytest.mark.parametrize(
+    ("metadata", "spec", "connected", "state"),
+    [
+        ({}, {}, "True", "connected"),
+        ({}, {"trusted": True}, "False", "asleep"),
+        ({}, {}, "Unknown", "unknown"),
+        ({}, {"trusted": False}, "True", "blocked"),
+        ({"deletionTimestamp": "now"}, {"trusted": False}, "True", "unpairing"),
+    ],
+)
+def test_the_state_of_a_controller(metadata, spec, connected, state):
+    conditions = [{"type": "Ready", "status": "True"}, {"type": "Connected", "status": connected}]
+    item = {
+        "metadata": {"name": "it"} | metadata,
+        "spec": spec,
+        "status": {"conditions": conditions},
+    }
+    assert f">{state.capitalize()}<" in shown(
+        "controllers", controllers={"it": Controller.of(item)}
+    )
+
+
+@pytest.mark.parametrize("text", [ATTACK, "a\x1b[2J\u2067"])
+def test_the_names_and_problems_of_radios_and_controllers_stay_text(text):
+    ready = {"type": "Ready", "status": "False", "message": text}
+    status = {"node": text, "deviceName": text, "conditions": [ready]}
+    item = {"metadata": {"name": "it"}, "status": status}
+    values = {"radios": {"it": Radio.of(item)}, "controllers": {"it": Controller.of(item)}}
+    for template in ("radios", "controllers", "controller"):
+        assert {"\x1b", "\u2067"}.isdisjoint(shown(template, **values))
+
+
+def test_a_user_who_has_answered_is_not_asked_again():
+    asking = {"type": "Complete", "reason": "ConfirmationRequired"}
+    status = {"phase": "Open", "observedGeneration": 1, "conditions": [asking]}
+    item = {"metadata": {"name": "it", "generation": 2}, "spec": {"adapter": "a"}, "status": status}
+    assert Pairing.of(item, 0).step == "pairing"
+
+
+def test_by_default_the_page_is_local_and_neither_blocks_nor_unpairs(monkeypatch):
+    monkeypatch.delenv("ALLOW", raising=False)
+    options = __main__.parser().parse_args([])
+    assert (options.listen, options.allow) == (("127.0.0.1", 8080), frozenset())
 
 
 @pytest.mark.parametrize("template", ["controller", "question", "pairing"])

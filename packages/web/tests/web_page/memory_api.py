@@ -1,0 +1,113 @@
+"""The calls of `draplugin.kube.Api` that the page makes, on objects in memory.
+
+tests/deploy/test_web_access.py has the page on a real API server.
+"""
+
+import asyncio
+import copy
+from contextlib import asynccontextmanager
+
+from draplugin.kube import Conflict, NotFound
+
+CREATED = "2026-01-01T00:00:00Z"
+
+
+def _is_selected(item, namespace, query):
+    metadata, selectors = item["metadata"], dict(query)
+    label, field = selectors.get("labelSelector"), selectors.get("fieldSelector")
+    return (
+        namespace in (None, metadata.get("namespace"))
+        and (label is None or label in metadata.get("labels", {}))
+        and (field is None or field == f"type={item.get('type')}")
+    )
+
+
+class MemoryApi:
+    def __init__(self):
+        self.objects, self.version = {}, 0
+        #: What the page has changed: verb, kind and name.
+        self.writes = []
+        #: Each call raises this.
+        self.error = None
+        #: The watches tell nothing, as after a router has forgotten their connections.
+        self.is_behind = False
+        self._watches = []
+
+    def put(self, resource, item):
+        """Store an object as somebody else than the page."""
+        self.version += 1
+        defaults = {"uid": item["metadata"]["name"], "generation": 1, "creationTimestamp": CREATED}
+        metadata = defaults | item["metadata"] | {"resourceVersion": str(self.version)}
+        stored = copy.deepcopy(item | {"metadata": metadata})
+        self.objects[resource.kind, metadata.get("namespace"), metadata["name"]] = stored
+        self._announce(resource, "MODIFIED", stored)
+        return stored
+
+    def remove(self, resource, name, namespace=None):
+        self._announce(resource, "DELETED", self.objects.pop((resource.kind, namespace, name)))
+
+    def _announce(self, resource, kind, item):
+        for watched, namespace, query, queue in [] if self.is_behind else self._watches:
+            if watched == resource and _is_selected(item, namespace, query):
+                queue.put_nowait((kind, item))
+
+    async def _call(self):
+        await asyncio.sleep(0)  # other requests go on meanwhile
+        if self.error:
+            raise self.error
+
+    async def server_version(self):
+        await self._call()
+        return 1, 37
+
+    async def get(self, resource, name, namespace=None):
+        await self._call()
+        if (resource.kind, namespace, name) not in self.objects:
+            raise NotFound(name)
+        return self.objects[resource.kind, namespace, name]
+
+    async def list_with_version(self, resource, namespace=None, query=()):
+        await self._call()
+        of_kind = (item for key, item in self.objects.items() if key[0] == resource.kind)
+        return [it for it in of_kind if _is_selected(it, namespace, query)], str(self.version)
+
+    async def list(self, resource, namespace=None, *, field_selector=None):
+        query = [("fieldSelector", field_selector)]
+        return (await self.list_with_version(resource, namespace, query))[0]
+
+    @asynccontextmanager
+    async def watch(self, resource, namespace, query, *, timeout):
+        queue = asyncio.Queue()
+        self._watches.append((resource, namespace, query, queue))
+
+        async def events():
+            while True:
+                yield await queue.get()
+
+        yield events()
+
+    async def create(self, resource, body):
+        await self._call()
+        self.writes.append(("create", resource.kind, body["metadata"]["name"]))
+        return self.put(resource, body)
+
+    async def replace(self, resource, body):
+        metadata = body["metadata"]
+        old = await self.get(resource, metadata["name"], metadata.get("namespace"))
+        if metadata.get("resourceVersion") not in (None, old["metadata"]["resourceVersion"]):
+            raise Conflict(metadata["name"])
+        self.writes.append(("replace", resource.kind, metadata["name"]))
+        return self.put(resource, body)
+
+    async def patch(self, resource, name, patch, namespace=None):
+        old = await self.get(resource, name, namespace)
+        spec = {key: it for key, it in (old["spec"] | patch["spec"]).items() if it is not None}
+        self.writes.append(("patch", resource.kind, name))
+        return self.put(resource, old | {"spec": spec})
+
+    async def delete(self, resource, name, namespace=None):
+        await self._call()
+        if existed := (resource.kind, namespace, name) in self.objects:
+            self.writes.append(("delete", resource.kind, name))
+            self.remove(resource, name, namespace)
+        return existed

@@ -16,7 +16,9 @@ from urllib.parse import urlsplit
 import pytest
 from draplugin.kube import SECRETS
 
-from .conftest import PAD, RADIO, TIMEOUT, System
+from .conftest import PAD, RADIO, System
+
+TIMEOUT = 30.0  # seconds
 from .test_operator import pair
 
 pytestmark = [pytest.mark.api, pytest.mark.quick]

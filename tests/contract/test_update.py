@@ -9,6 +9,7 @@ import asyncio
 import base64
 import os
 import shutil
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -81,9 +82,12 @@ def installed(node_in_guest: Node, dongle: Dongle, earlier: tuple[Path, Path]) -
     """The earlier release is installed, with its own manifests and images, and a key file."""
     KEYS.parent.mkdir(exist_ok=True)
     KEYS.write_text(f"# format 2\nlab {base64.b64encode(os.urandom(32)).decode()}\n")
+    # 0.2.0 takes this module's socket for another bluetoothd, so no node on which it runs has it.
+    subprocess.run(["modprobe", "--remove", "rfcomm"], check=True)
     install(node_in_guest, *earlier)
     yield
     uninstall(node_in_guest)
+    subprocess.run(["modprobe", "rfcomm"], check=True)
     KEYS.unlink()
 
 

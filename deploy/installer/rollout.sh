@@ -57,7 +57,7 @@ failed_containers() {
 
 # What containerd, its shim and runc answer to a probe whose container has ended meanwhile, as in each update
 # (internal/cri/server/container_execsync.go).
-HAS_ENDED='CONTAINER_EXITED|failed to find container|no running task found|cannot exec in a (stopped|deleted)'
+HAS_ENDED='CONTAINER_EXITED|failed to find container|task [0-9a-f]+ not found|cannot exec in a (stopped|deleted)'
 
 # A repeated event is the same object with a higher count.
 warnings() {

@@ -106,6 +106,7 @@ def test_a_warning_is_printed_while_the_script_waits(node):
     ("answer", "printed"),
     [
         ("container is in CONTAINER_EXITED state", False),
+        ("failed to create exec e79e7ceb: task 76c2a7ed not found", False),
         ("OCI runtime exec failed: exec failed: cannot exec in a stopped container", False),
         ("OCI runtime exec failed: exec failed: executable file not found in PATH", True),
     ],

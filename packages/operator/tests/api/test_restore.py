@@ -17,11 +17,11 @@ import pytest
 from draplugin.kube import SECRETS
 
 from .conftest import PAD, RADIO, System
-
-TIMEOUT = 30.0  # seconds
 from .test_operator import pair
 
 pytestmark = [pytest.mark.api, pytest.mark.quick]
+
+TIMEOUT = 30.0  # seconds
 
 
 def files(root: Path) -> Mapping[str, bytes]:

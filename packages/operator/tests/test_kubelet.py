@@ -145,3 +145,12 @@ def test_a_pod_is_only_said_to_be_evicted_where_taints_exist(build: Any, taints_
     world = build.world(device=build.pad(), prepared=(moved,), taints_kept=taints_kept)
     assert f"{advice}: games/claim-c1." in reason_to_evict(world, build.pad_address)
     assert [action.is_evicted for action in claim_nodes(world)] == [taints_kept]
+
+
+async def test_a_blocked_controller_goes_to_no_new_pod_but_a_pod_that_has_it_can_restart(build):
+    blocked = build.cluster(peripherals=[build.peripheral_object(trusted=False)])
+    world = build.world(device=build.pad(), cluster=blocked)
+    with pytest.raises(Refused, match="is blocked"):
+        await prepared(world, claim())
+    world = replace(world, prepared=(build.claim(nodes=[build.mirror()]),))
+    assert [node.minor for node in (await prepared(world, claim())).device_nodes] == [71]

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+from itertools import groupby
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 from bluetooth_operator.act.presence import Presence
+from bluetooth_operator.names import LEADER_LEASE
 from bluezclient import Address
-from draplugin.kube import LEASES, Api, Forbidden, Unavailable
+from draplugin.kube import LEASES, Api, Conflict, Forbidden, Unavailable
 
 from .simulation.network import Connection, Network
 from .simulation.server import Server, now
@@ -158,3 +161,42 @@ async def test_a_lease_lists_the_radios_of_the_node_and_is_deleted_with_it(start
     operator.presence.follow()
     await asyncio.sleep(0.5)
     assert operator.operators == {"one": frozenset()}
+
+
+async def test_a_leader_that_hangs_stops_leading_before_the_next_one_begins(start) -> None:
+    one = start("one")
+    await asyncio.sleep(1)
+    two = start("two")
+    await asyncio.sleep(20)
+    one.task.cancel()
+    leaders = []
+    for _ in range(120):
+        await asyncio.sleep(1)
+        leaders.append([it.operators is not None for it in (one, two)])
+    assert [key for key, _ in groupby(leaders)] == [[True, False], [False, False], [False, True]]
+
+
+async def test_a_leader_whose_lease_was_taken_stops_with_its_next_renewal(start) -> None:
+    one = start("one")
+    await asyncio.sleep(1)
+    one.server.update(LEASES, LEADER_LEASE, spec={"holderIdentity": "two", "renewTime": "later"})
+    await asyncio.sleep(15)
+    assert one.operators is None
+
+
+async def test_a_leader_whose_renewal_has_a_conflict_stops_at_once(start, monkeypatch) -> None:
+    one = start("one")
+    await asyncio.sleep(1)
+    monkeypatch.setattr(Api, "apply", AsyncMock(side_effect=Conflict("409")))
+    await one.presence.leadership.step({"name": "one", "uid": "one"}, now())
+    assert one.operators is None
+
+
+async def test_only_the_leader_calls_a_node_or_a_radio_abandoned(start) -> None:
+    one = start("one")
+    await asyncio.sleep(1)
+    two = start("two")
+    await asyncio.sleep(1)
+    for node in ("three", ""):
+        answers = [await it.presence.leadership.is_abandoned(node, RADIO) for it in (one, two)]
+        assert answers == [True, False]

@@ -1,0 +1,95 @@
+"""The identity key of a radio is made once, never replaced, and readable only by whom it is for."""
+
+import base64
+import os
+import stat
+
+import pytest
+from bluetooth_operator import names
+from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
+from bluetooth_operator.bonds.identity import read_privacy, stored_identity, write_privacy
+from bluetooth_operator.world import Privacy
+from bluezclient import Address
+from draplugin.kube import SECRETS, Api
+
+from .conftest import RADIO
+from .simulation.network import Connection, Network
+from .simulation.server import Server
+
+NAME = f"{names.IDENTITY_PREFIX}{RADIO.dashes}"
+KEYS = {name: os.urandom(32) for name in ("old", "new")}
+pytestmark = pytest.mark.looptime
+
+
+@pytest.fixture
+def server():
+    return Server()
+
+
+@pytest.fixture
+def identity(server):
+    async def read(keyring=NO_KEYS, radio=RADIO):
+        return await stored_identity(Api(Connection(Network(server))), "system", keyring, radio)
+
+    return read
+
+
+def secret(server):
+    return server.stored["Secret", NAME]
+
+
+async def test_each_radio_has_a_key_of_its_own_which_stays(identity, server):
+    first = await identity()
+    before = secret(server)
+    assert await identity() == first != await identity(radio=Address("11:22:33:44:55:66"))
+    assert secret(server) == before
+
+
+@pytest.mark.parametrize(("first", "then"), [("", "new"), ("old", "new"), ("old", "")])
+async def test_the_same_key_is_stored_again_when_the_encryption_changes(
+    identity, server, first, then
+):
+    content = await identity(Keyring(first, KEYS))
+    for current in (first, then):
+        assert await identity(Keyring(current, KEYS)) == content
+        stored = secret(server)
+        assert stored["metadata"]["labels"].get(names.KEY_LABEL) == (current or None)
+        assert stored["data"].keys() == ({"identity", "data-key"} if current else {"identity"})
+        assert (content in base64.b64decode(stored["data"]["identity"])) == (not current)
+
+
+@pytest.mark.parametrize(
+    ("change", "problem"),
+    [
+        ({"data": {"identity": base64.b64encode(b"[General]\n").decode()}}, "has no key"),
+        ({"data": None}, "has no key"),
+        ({"metadata": {"annotations": {names.FORMAT_ANNOTATION: "99"}}}, "format"),
+        ({"metadata": {"labels": {names.KEY_LABEL: "lost"}}}, "which this node lacks"),
+    ],
+)
+async def test_a_secret_that_cannot_be_read_is_not_replaced(identity, server, change, problem):
+    await identity()
+    await Api(Connection(Network(server))).patch(SECRETS, NAME, change, "system")
+    before = secret(server)
+    with pytest.raises(ValueError, match=problem):
+        await identity(Keyring("new", KEYS))
+    assert secret(server) == before
+
+
+def test_only_root_can_read_the_key_on_disk(tmp_path):
+    privacy = Privacy("device", frozenset({RADIO}))
+    umask = os.umask(0)
+    try:
+        for content in (b"first", b"second"):
+            write_privacy(tmp_path, privacy, {RADIO: content})
+    finally:
+        os.umask(umask)
+    file = tmp_path / RADIO.colons / "identity"
+    assert [stat.S_IMODE(it.stat().st_mode) for it in (file.parent, file)] == [0o700, 0o600]
+    assert (file.read_bytes(), read_privacy(tmp_path)) == (b"second", privacy)
+
+
+def test_a_setting_of_a_later_format_is_not_read(tmp_path):
+    write_privacy(tmp_path, Privacy("device"), {})
+    (tmp_path / "privacy.format").write_text("99\n")
+    assert "cannot be read" in read_privacy(tmp_path).problem

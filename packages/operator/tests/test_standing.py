@@ -1,0 +1,206 @@
+"""Which key wins, that of bluetoothd or that of the Secret: one row for each case."""
+
+from dataclasses import replace
+
+import pytest
+from bluetooth_operator.bonds.ownership import (
+    controllers,
+    foreign_bonds,
+    is_first_to_approve,
+    owned_bonds,
+    paired_device,
+)
+from bluetooth_operator.bonds.standing import Standing, standings, ticket_of
+from bluetooth_operator.kinds.ledger import Ledger, Pairing, Ticket, digests
+from bluetooth_operator.world import WindowState
+from bluezclient import Address
+
+from .conftest import PAD, RADIO
+
+STORED, NEWER, OUTDATED, FOREIGN = Standing
+OTHER_RADIO, PRIVATE = Address("11:22:33:44:55:66"), Address("4A:00:00:00:00:01")
+TICKET = Ticket("uid-pad", "games", 7)
+
+
+def files(digit):
+    return {"info": b"[LinkKey]\nKey=%s\nType=4\n" % (digit.encode() * 32)}
+
+
+ON_DISK, ANOTHER, A_THIRD = map(files, "123")
+
+
+def world_with(
+    build,
+    *,
+    secret=None,
+    shared=None,
+    ticket=None,
+    ticket_for=(RADIO, PAD),
+    peripheral=None,
+    request=None,
+    unread=False,
+    window=None,
+):
+    """bluetoothd has the key ON_DISK. `peripheral` is the radio of the Peripheral."""
+    item = build.peripheral_object()
+    item["metadata"]["labels"] = (
+        {"bluetooth.liken.sh/adapter": peripheral.dashes} if peripheral else {}
+    )
+    cluster = build.cluster(
+        peripherals=[] if peripheral is None else [item],
+        bonds=[] if secret is None else [replace(build.stored(files=ANOTHER, pairing=5), **secret)],
+        requests=[]
+        if request is None
+        else [build.request_object(PAD.colons, **{"phase": "Open"} | request)],
+    )
+    ledger = Ledger(
+        {} if shared is None else {(RADIO, PAD): Pairing(digests(shared[0]), shared[1])},
+        {} if ticket is None else {ticket_for: replace(TICKET, **ticket)},
+    )
+    return build.world(
+        device=build.pad(),
+        cluster=replace(cluster, unread=frozenset([PAD] if unread else [])),
+        ledger=ledger,
+        bond_files={(RADIO, PAD): ON_DISK},
+        windows={"uid-pad": WindowState(**window)} if window else {},
+    )
+
+
+ELSEWHERE, THEIRS = {"adapter": OTHER_RADIO}, {"namespace": "theirs"}
+# Unless a row says otherwise, a Secret has another key and the number 5, and a ticket the number 7.
+CASES = {
+    "the same key": ({"secret": {"files": ON_DISK}}, STORED),
+    "the same key, stored for another radio": ({"secret": {"files": ON_DISK, **ELSEWHERE}}, FOREIGN),
+    "another key of unknown age": ({"secret": {}}, OUTDATED),
+    "only the Secret has changed": ({"secret": {}, "shared": (ON_DISK, 4)}, OUTDATED),
+    "only the Secret has changed, without a later number": ({"secret": {}, "shared": (ON_DISK, 5)}, OUTDATED),
+    "both have changed": ({"secret": {}, "shared": (A_THIRD, 4)}, OUTDATED),
+    "only the disk has changed": ({"secret": {}, "shared": (ANOTHER, 5)}, NEWER),
+    "the Secret is from an older backup": ({"secret": {}, "shared": (ON_DISK, 6)}, NEWER),
+    "a later ticket": ({"secret": {}, "ticket": {}}, NEWER),
+    "a ticket with the Secret's number": ({"secret": {}, "ticket": {"number": 5}}, OUTDATED),
+    "an overtaken ticket, whatever was shared": ({"secret": {}, "ticket": {"number": 4}, "shared": (ANOTHER, 5)}, OUTDATED),
+    "a ticket of another radio": ({"secret": {}, "ticket": {}, "ticket_for": (OTHER_RADIO, PAD)}, OUTDATED),
+    "a ticket of another device": ({"secret": {}, "ticket": {}, "ticket_for": (RADIO, PRIVATE)}, OUTDATED),
+    "a ticket that has made no new key": ({"secret": {}, "ticket": {"before": {PAD: digests(ON_DISK)}}}, OUTDATED),
+    "a ticket that has replaced a key": ({"secret": {}, "ticket": {"before": {PAD: digests(ANOTHER)}}}, NEWER),
+    "it moves here within its namespace": ({"secret": ELSEWHERE, "ticket": {}}, NEWER),
+    "it moves here without an owner": ({"secret": ELSEWHERE | {"namespace": ""}, "ticket": {}}, NEWER),
+    "another namespace takes it from another radio": ({"secret": ELSEWHERE | THEIRS, "ticket": {}}, OUTDATED),
+    "another namespace has overwritten its only key": ({"secret": THEIRS, "ticket": {}}, NEWER),
+    "it has moved away": ({"secret": ELSEWHERE, "shared": (ON_DISK, 4), "peripheral": RADIO}, OUTDATED),
+    "only its Secret was deleted": ({"peripheral": RADIO, "shared": (ON_DISK, 4)}, NEWER),
+    "its Peripheral is on another radio": ({"peripheral": OTHER_RADIO}, FOREIGN),
+    "it was unpaired": ({"shared": (ON_DISK, 4)}, OUTDATED),
+    "nobody knows it": ({}, FOREIGN),
+    "a first pairing": ({"ticket": {}, "request": {}}, NEWER),
+    "its request was deleted": ({"ticket": {}}, OUTDATED),
+    "its request has ended": ({"ticket": {}, "request": {"phase": "Expired"}}, OUTDATED),
+    "it was unpaired while it was paired again": ({"ticket": {"had_secret": True}, "request": {}}, OUTDATED),
+    "a ticket, and a Peripheral on another radio": ({"ticket": {"had_secret": True}, "peripheral": OTHER_RADIO}, NEWER),
+    "a ticket, and objects that are not read yet": ({"ticket": {"had_secret": True}, "unread": True}, NEWER),
+    **{
+        f"a ticket for its private address, and {name}": ({"ticket": {}, "ticket_for": (RADIO, PRIVATE), "request": {}} | facts, NEWER)
+        for name, facts in {
+            "a running pairing": {"window": {"bonding": PAD}},
+            "a finished pairing": {"window": {"paired": PAD}},
+            "a status from before a restart": {"request": {"peripheral": PAD.dashes}},
+        }.items()
+    },
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("facts", "expected"), CASES.values(), ids=CASES)
+def test_the_standing_of_a_bond(build, facts, expected):
+    assert standings(world_with(build, **facts)) == {(RADIO, PAD): expected}
+
+
+def test_the_bonds_of_a_radio_that_is_not_served_have_no_standing(build):
+    world = world_with(build, shared=(ON_DISK, 4))
+    assert standings(replace(world, cluster=replace(world.cluster, radios=frozenset()))) == {}
+
+
+def test_of_two_tickets_for_one_bond_the_later_counts(build):
+    world = world_with(build, ticket={}, request={"peripheral": PAD.dashes})
+    later = replace(TICKET, number=8)
+    assert (
+        ticket_of(
+            replace(world, ledger=world.ledger.with_ticket((RADIO, PRIVATE), later)), (RADIO, PAD)
+        )
+        == later
+    )
+
+
+def on_two_radios(build, world, **facts):
+    """bluetoothd also has the pad on a second radio."""
+    second = build.radio(path="/org/bluez/hci1", address=OTHER_RADIO)
+    path = f"{second.path}/{PAD.path_segment}"
+    device = build.pad(path=path, adapter=second.path, adapter_address=OTHER_RADIO, **facts)
+    adapters, devices = (
+        {**world.bluez.adapters, second.path: second},
+        {**world.bluez.devices, path: device},
+    )
+    return replace(world, bluez=replace(world.bluez, adapters=adapters, devices=devices))
+
+
+@pytest.mark.parametrize(("number", "owner"), [(6, RADIO), (8, OTHER_RADIO)])
+def test_of_two_new_bonds_of_one_device_the_later_is_kept(build, number, owner):
+    world = on_two_radios(build, world_with(build, secret={}, ticket={}))
+    ledger = world.ledger.with_ticket((OTHER_RADIO, PAD), replace(TICKET, number=number))
+    assert owned_bonds(replace(world, ledger=ledger)) == {PAD: owner}
+
+
+@pytest.mark.parametrize("bonded", [True, False])
+def test_a_bond_is_foreign_only_on_the_radio_that_does_not_own_it(build, bonded):
+    world = on_two_radios(build, world_with(build, secret={"files": ON_DISK}), bonded=bonded)
+    assert foreign_bonds(world, RADIO) == ()
+    assert [it.adapter_address for it in foreign_bonds(world, OTHER_RADIO)] == [
+        OTHER_RADIO
+    ] * bonded
+    assert [(it.adapter, it.device.adapter_address) for it in controllers(world)] == [
+        (RADIO, RADIO)
+    ]
+
+
+def test_a_stranger_never_stands_in_for_a_stored_controller(build):
+    stranger = build.pad(address=PRIVATE, path=f"/org/bluez/hci0/{PRIVATE.path_segment}")
+    world = build.world(device=stranger, cluster=build.cluster(bonds=[build.stored()]))
+    assert [(it.address, it.device) for it in controllers(world)] == [(PAD, None)]
+
+
+@pytest.mark.parametrize(
+    ("facts", "is_paired"),
+    [
+        ({"ticket": {}}, True),
+        ({"secret": {"files": ON_DISK}}, True),
+        ({"secret": {"files": ON_DISK}, "request": {"phase": "Expired"}}, False),
+        ({"secret": {"files": ON_DISK, "request": "uid-earlier"}}, False),
+        ({"secret": {}, "ticket": {"request": "uid-earlier"}}, False),
+        ({"secret": {}, "ticket": {"number": 4}}, False),
+        ({"secret": THEIRS, "ticket": {}}, False),
+    ],
+)
+def test_a_request_has_paired_only_with_its_own_valid_key(build, facts, is_paired):
+    world = world_with(build, **{"request": {}} | facts)
+    assert paired_device(world, *world.objects.requests) == (PAD if is_paired else None)
+
+
+@pytest.mark.parametrize(
+    ("other", "is_first"),
+    [
+        ({}, False),
+        ({"at": "2027-01-15T07:59:40Z"}, True),
+        ({"phase": "Expired"}, True),
+        ({"device": PRIVATE.colons}, True),
+        ({"adapter": OTHER_RADIO.dashes}, True),
+    ],
+)
+def test_only_an_earlier_open_approval_of_the_same_device_goes_first(build, other, is_first):
+    def approved(name, at="2027-01-15T07:59:20Z", **facts):
+        facts = {"device": PAD.colons, "phase": "Open"} | facts
+        return build.request_object(name=name, conditions=build.recorded_approval(at), **facts)
+
+    requests = [approved("pad", "2027-01-15T07:59:30Z"), approved("other", **other)]
+    world = build.world(cluster=build.cluster(requests=requests))
+    (own,) = (it for it in world.objects.requests if it.metadata.name == "pad")
+    assert is_first_to_approve(world, own) is is_first

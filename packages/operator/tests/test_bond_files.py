@@ -16,14 +16,10 @@ from bluezclient.storage import read_bond
 
 from harness.waiting import until
 
+from .bond_worlds import files
 from .conftest import PAD, RADIO
 
 KEY = (RADIO, PAD)
-
-
-def files(digit):
-    general = b"[General]\nSupportedTechnologies=BR/EDR;\n"
-    return {"info": general + b"[LinkKey]\nKey=%s\nType=4\n" % (digit.encode() * 32)}
 
 
 OLD, NEW = files("1"), files("2")

@@ -83,6 +83,10 @@ def move(secret: Any) -> None:
     secret["metadata"]["name"] = "bluetooth-bond-11-22-33-44-55-66"
 
 
+def relabel(secret: Any) -> None:
+    secret["metadata"]["labels"]["bluetooth.liken.sh/adapter"] = "11-22-33-44-55-66"
+
+
 def swap(secret: Any) -> None:
     data = secret["data"]
     data["info"], data["nodes.json"] = data["nodes.json"], data["info"]
@@ -96,7 +100,7 @@ def lose(secret: Any) -> None:
     del secret["data"]["data-key"]
 
 
-@pytest.mark.parametrize("change", [move, swap, damage, lose])
+@pytest.mark.parametrize("change", [move, relabel, swap, damage, lose])
 def test_a_changed_secret_is_refused(
     build: Any, keyring: KeyFile, change: Callable[[Any], None]
 ) -> None:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from bluetooth_operator.kinds.bond_secret import StoredBond
+from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret, secret_manifest
+from bluetooth_operator.kinds.form import MalformedObject
 from bluetooth_operator.plan.secrets import secrets
 from bluezclient import Address
 
@@ -131,3 +132,24 @@ def test_keys_are_in_no_repr(build: Any) -> None:
         cluster=build.cluster(bonds=[build.stored(files=bond("7"))]),
     )
     assert "7" * 32 not in repr(world) + repr(list(secrets(world)))
+
+
+@pytest.mark.parametrize(("number", "read"), [(4, 4), (5, 5), (6, 0)])
+def test_a_number_above_the_version_of_its_secret_is_from_another_cluster(build, number, read):
+    secret = secret_manifest(build.stored(pairing=number), "system")
+    secret["metadata"]["resourceVersion"] = "5"
+    assert parse_secret(secret).pairing == read
+
+
+def test_a_deleted_secret_gives_no_key(build):
+    secret = build.secret()
+    secret["metadata"]["deletionTimestamp"] = "2027-01-15T08:00:00Z"
+    with pytest.raises(MalformedObject, match="it is deleted"):
+        parse_secret(secret)
+
+
+def test_a_secret_of_a_later_format_is_neither_used_nor_replaced(build):
+    secret = build.secret()
+    secret["metadata"]["annotations"] = {"bluetooth.liken.sh/format": "99"}
+    bond = parse_secret(secret)
+    assert (bond.files, bool(bond.problem), bool(bond.refusal)) == ({}, True, True)

@@ -11,63 +11,23 @@ from bluetooth_operator.bonds.ownership import (
     paired_device,
 )
 from bluetooth_operator.bonds.standing import Standing, standings, ticket_of
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, Ticket, digests
-from bluetooth_operator.world import WindowState
-from bluezclient import Address
+from bluetooth_operator.kinds.ledger import digests
 
+from .bond_worlds import (
+    A_THIRD,
+    ANOTHER,
+    ELSEWHERE,
+    ON_DISK,
+    OTHER_RADIO,
+    PRIVATE,
+    THEIRS,
+    TICKET,
+    world_with,
+)
 from .conftest import PAD, RADIO
 
 STORED, NEWER, OUTDATED, FOREIGN = Standing
-OTHER_RADIO, PRIVATE = Address("11:22:33:44:55:66"), Address("4A:00:00:00:00:01")
-TICKET = Ticket("uid-pad", "games", 7)
 
-
-def files(digit):
-    return {"info": b"[LinkKey]\nKey=%s\nType=4\n" % (digit.encode() * 32)}
-
-
-ON_DISK, ANOTHER, A_THIRD = map(files, "123")
-
-
-def world_with(
-    build,
-    *,
-    secret=None,
-    shared=None,
-    ticket=None,
-    ticket_for=(RADIO, PAD),
-    peripheral=None,
-    request=None,
-    unread=False,
-    window=None,
-):
-    """bluetoothd has the key ON_DISK. `peripheral` is the radio of the Peripheral."""
-    item = build.peripheral_object()
-    item["metadata"]["labels"] = (
-        {"bluetooth.liken.sh/adapter": peripheral.dashes} if peripheral else {}
-    )
-    cluster = build.cluster(
-        peripherals=[] if peripheral is None else [item],
-        bonds=[] if secret is None else [replace(build.stored(files=ANOTHER, pairing=5), **secret)],
-        requests=[]
-        if request is None
-        else [build.request_object(PAD.colons, **{"phase": "Open"} | request)],
-    )
-    ledger = Ledger(
-        {} if shared is None else {(RADIO, PAD): Pairing(digests(shared[0]), shared[1])},
-        {} if ticket is None else {ticket_for: replace(TICKET, **ticket)},
-    )
-    return build.world(
-        device=build.pad(),
-        cluster=replace(cluster, unread=frozenset([PAD] if unread else [])),
-        ledger=ledger,
-        bond_files={(RADIO, PAD): ON_DISK},
-        windows={"uid-pad": WindowState(**window)} if window else {},
-    )
-
-
-ELSEWHERE, THEIRS = {"adapter": OTHER_RADIO}, {"namespace": "theirs"}
-# Unless a row says otherwise, a Secret has another key and the number 5, and a ticket the number 7.
 CASES = {
     "the same key": ({"secret": {"files": ON_DISK}}, STORED),
     "the same key, stored for another radio": ({"secret": {"files": ON_DISK, **ELSEWHERE}}, FOREIGN),

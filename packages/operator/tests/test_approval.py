@@ -1,0 +1,81 @@
+"""Which device a namespace may pair, and what a blocked device cannot do."""
+
+from dataclasses import replace
+
+import pytest
+from bluetooth_operator import names
+from bluetooth_operator.plan.actions import SetBlocked, SetPowered
+from bluetooth_operator.plan.adapters import adapters
+from bluetooth_operator.plan.approval import approved_device
+from bluetooth_operator.plan.blocking import unwanted
+from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.peripherals import peripherals
+from bluetooth_operator.plan.relay import desired_state
+from draplugin import ClaimRef
+
+from .bond_worlds import ON_DISK, OTHER_RADIO, THEIRS, world_with
+from .conftest import PAD, RADIO, claim, recorded_approval
+
+OURS, OTHERS = claim(), replace(claim("c2"), claim=ClaimRef("theirs", "claim", "c2"))
+KNOWN = {"files": ON_DISK, "request": "uid-earlier"}
+CASES = {
+    "a new device": ({"device": None}, True),
+    "its own device": ({"secret": KNOWN}, True),
+    "its own device, which another namespace uses": ({"secret": KNOWN, "prepared": (OTHERS,)}, True),
+    "the device of another namespace": ({"secret": KNOWN | THEIRS}, False),
+    "the same, although it uses it": ({"secret": KNOWN | THEIRS, "prepared": (OURS,)}, False),
+    "no owner, and only it uses the device": ({"prepared": (OURS,)}, True),
+    "no owner, and both use the device": ({"prepared": (OURS, OTHERS)}, False),
+    "the owner is not read yet": ({"unread": True}, False),
+    "the owner may have changed": ({"is_connected": False}, False),
+    "the stored key is not loaded yet": ({"secret": KNOWN, "device": None}, False),
+    "it is being unpaired": ({"peripheral": RADIO, "deleting": True}, False),
+    "the approval is not recorded": ({"request": {}}, False),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("facts", "is_approved"), CASES.values(), ids=CASES)
+def test_whether_a_request_may_pair_its_device(build, facts, is_approved):
+    world = world_with(build, **{"request": {"conditions": recorded_approval()}} | facts)
+    assert approved_device(world, *world.objects.requests) == (PAD if is_approved else None)
+
+
+def blocked(build, **changes):
+    cluster = build.cluster(peripherals=[build.peripheral_object(trusted=False)])
+    return build.world(**{"device": build.pad(), "cluster": cluster} | changes)
+
+
+def test_a_blocked_controller_is_not_offered_to_the_scheduler(build):
+    (pad,) = (it for it in devices(blocked(build)) if it.name == PAD.dashes)
+    assert [(it.key, it.effect) for it in pad.taints] == [(names.TAINT_NO_INPUT_NODE, "NoSchedule")]
+
+
+@pytest.mark.parametrize(
+    ("is_blocked", "action"),
+    [(False, SetBlocked(RADIO, PAD, True)), (True, SetPowered(RADIO, True))],
+)
+def test_a_radio_is_switched_on_only_after_the_device_is_blocked(build, is_blocked, action):
+    world = blocked(build, device=build.pad(blocked=is_blocked), adapter=build.radio(powered=False))
+    assert [it for it in adapters(world) if isinstance(it, SetBlocked | SetPowered)] == [action]
+    assert list(unwanted(world, OTHER_RADIO)) == []
+
+
+@pytest.mark.parametrize(
+    ("window", "is_unblocked"), [({}, True), ({"approved": OTHER_RADIO}, False)]
+)
+def test_unblocking_waits_for_a_pairing_which_its_restart_would_end(build, window, is_unblocked):
+    world = build.world(device=build.pad(blocked=True), windows=build.window(**window))
+    assert (SetBlocked(RADIO, PAD, False) in list(peripherals(world))) is is_unblocked
+
+
+@pytest.mark.parametrize(
+    ("spec", "is_grabbed"), [(None, True), ({}, True), ({"sharedWithNode": True}, False)]
+)
+def test_the_node_gets_the_input_of_a_device_only_if_its_peripheral_says_so(
+    build, spec, is_grabbed
+):
+    known = [] if spec is None else [build.peripheral_object(**spec)]
+    world = build.world(
+        device=build.pad(), cluster=build.cluster(peripherals=known, bonds=[build.stored()])
+    )
+    assert [it.exclusive for it in desired_state(world).peripherals] == [is_grabbed]

@@ -1,0 +1,141 @@
+"""A node loads the keys that it lacks, and removes only those that are certainly outdated."""
+
+from dataclasses import replace
+
+import pytest
+from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
+from bluetooth_operator.plan.actions import LoadBonds, SaveBond, SetPrivacy, Unpair
+from bluetooth_operator.plan.local_bonds import awaits_bonds, local_bonds, storage
+from bluetooth_operator.plan.secrets import secrets
+from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.world import Privacy
+
+from .bond_worlds import ANOTHER, ELSEWHERE, ON_DISK, OTHER_RADIO, THEIRS, TICKET, world_with
+from .conftest import PAD, RADIO, radio
+
+KEY = (RADIO, PAD)
+UNPAIRED, MISSING = {"shared": (ON_DISK, 4)}, {"secret": {}, "device": None}
+OFF, PAIRING = {"adapter": radio(powered=False)}, {"window": {"approved": OTHER_RADIO}}
+ACTIONS = {
+    "unpaired meanwhile": (UNPAIRED, Unpair),
+    "moved to another radio": (UNPAIRED | {"secret": ELSEWHERE}, Unpair),
+    "unpaired, but its objects are not read": (UNPAIRED | {"unread": True}, None),
+    "unpaired, but the radio is off": (UNPAIRED | OFF, None),
+    "unpaired, but a pairing runs": (UNPAIRED | PAIRING, None),
+    "a foreign bond": ({}, None),
+    "paired again here by another node: replaced, not removed": (UNPAIRED | {"secret": {}}, LoadBonds),
+    "never loaded": (MISSING, LoadBonds),
+    "never loaded, but a pairing runs": (MISSING | PAIRING, None),
+    "never loaded, but the folder is full": (MISSING | {"storage_problem": "full"}, None),
+    "never loaded, and being unpaired": (MISSING | {"peripheral": RADIO, "deleting": True}, None),
+    "lost by bluetoothd": (MISSING | {"shared": (ANOTHER, 5)}, None),
+    "the key of another radio": (MISSING | {"secret": ELSEWHERE}, None),
+    "a key that bluetoothd would refuse": (MISSING | {"secret": {"refusal": "debug key"}}, None),
+    "a Secret without a key": (MISSING | {"secret": {"files": {}}}, None),
+    "the same key": ({"secret": {"files": ON_DISK}}, None),
+    "a newer key on disk": ({"secret": {}, "ticket": {}}, None),
+    "another privacy": ({"privacy": Privacy("device")}, SetPrivacy),
+    "a privacy of a later release": ({"privacy": Privacy(problem="format 99")}, None),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("facts", "action"), ACTIONS.values(), ids=ACTIONS)
+def test_what_is_done_with_the_bond_of_bluetoothd(build, facts, action):
+    assert [type(it) for it in local_bonds(world_with(build, **facts))] == [action] * bool(action)
+
+
+def test_only_the_radio_with_a_missing_key_waits_for_it(build):
+    world = world_with(build, **MISSING)
+    assert [awaits_bonds(world, it) for it in (RADIO, OTHER_RADIO)] == [True, False]
+
+
+@pytest.mark.parametrize("facts", [UNPAIRED, MISSING, {"peripheral": RADIO}])
+def test_a_node_whose_objects_may_be_outdated_neither_removes_nor_writes_a_key(build, facts):
+    def with_keys(world):
+        whole = plan(world)
+        kinds = {type(it) for it in whole.actions} & {Unpair, LoadBonds, SaveBond}
+        return bool(kinds), whole.storage is not None
+
+    world = world_with(build, **facts)
+    assert with_keys(world) == (True, True)
+    assert with_keys(replace(world, is_connected=False)) == (False, False)
+
+
+def unlisted(world):
+    return replace(world, cluster=replace(world.cluster, radios=frozenset()))
+
+
+def moved_away(world):
+    adapter = world.cluster.adapters[RADIO]
+    adapters = {RADIO: replace(adapter, status=replace(adapter.status, node="other"))}
+    return replace(world, cluster=replace(world.cluster, adapters=adapters))
+
+
+GONE, FAILED = UNPAIRED | {"device": None}, UNPAIRED | {"secret": {}, "device": None, "ticket": {}}
+EARLIER = {"request": "uid-earlier"}
+# What remains: the files, the ledger's number of the shared key, and the ticket.
+STORAGE = {
+    "stored": ({"secret": {"files": ON_DISK}}, None, (True, 5, False)),
+    "stored for its ticket": ({"secret": {"files": ON_DISK, "pairing": 7}, "ticket": {}, "request": {}}, None, (True, 7, False)),
+    "unpaired, and still in bluetoothd": (UNPAIRED, None, (True, 4, False)),
+    "unpaired, and gone from bluetoothd": (GONE, None, (False, None, False)),
+    "gone, but its objects are not read": (GONE | {"unread": True}, None, (True, 4, False)),
+    "gone, but it has a Secret": (GONE | {"secret": {}}, None, (True, 4, False)),
+    "gone, but its radio is not listed": (GONE, unlisted, (True, 4, False)),
+    "its radio is on another node": (GONE | {"secret": {}, "adapter": None}, moved_away, (False, None, False)),
+    "a first pairing runs": ({"device": None, "ticket": {}, "request": {}}, None, (True, None, True)),
+    "a first pairing was given up": ({"device": None, "ticket": {}}, None, (False, None, False)),
+    "given up, and the radio is off": ({"device": None, "ticket": {}} | OFF, None, (False, None, False)),
+    "a second pairing runs": (FAILED | {"secret": EARLIER, "request": {}}, None, (True, 4, True)),
+    "a second pairing has failed: the old key is loaded again": (FAILED, None, (True, None, False)),
+    "it has failed before it removed the old key": (UNPAIRED | {"secret": {}, "ticket": {"before": {PAD: digests(ON_DISK)}}}, None, (True, 4, False)),
+    "it may have failed, but the radio is off": (FAILED | OFF, None, (True, 4, True)),
+    "it may have failed, but the radio is unplugged": (FAILED | {"adapter": None}, None, (True, 4, True)),
+    "its new key is not saved yet": (UNPAIRED | {"secret": EARLIER, "ticket": {}}, None, (True, 4, True)),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("facts", "change", "expected"), STORAGE.values(), ids=STORAGE)
+def test_what_a_node_keeps_of_a_bond(build, facts, change, expected):
+    world = world_with(build, **facts)
+    kept = storage(change(world) if change else world)
+    shared = kept.ledger.stored.get(KEY)
+    assert (
+        KEY not in kept.removed,
+        shared and shared.number,
+        KEY in kept.ledger.tickets,
+    ) == expected
+
+
+def test_a_restored_key_does_not_count_as_that_of_an_earlier_ticket(build):
+    ledger = (
+        Ledger().with_ticket(KEY, TICKET).with_restored([build.stored(files=ANOTHER, pairing=5)])
+    )
+    assert ledger == Ledger({KEY: Pairing(digests(ANOTHER), 5)})
+
+
+OWN = {"peripheral": RADIO}
+# The namespace, the request and the number that are saved with the key on disk.
+SAVED = {
+    "a first pairing": (OWN | {"ticket": {}}, ("games", "uid-pad", 7)),
+    "a second pairing": ({"secret": EARLIER, "ticket": {}}, ("games", "uid-pad", 7)),
+    "it had no owner": ({"secret": {"namespace": ""}, "ticket": {}}, ("games", "uid-pad", 7)),
+    "another namespace stays its owner": ({"secret": THEIRS, "ticket": {}}, ("theirs", "", 7)),
+    "it moves here": ({"secret": ELSEWHERE, "ticket": {}}, ("games", "uid-pad", 7)),
+    "a new key without a request": ({"secret": {}, "shared": (ANOTHER, 5)}, ("games", "", 5)),
+    "the Secret is from a backup": ({"secret": {}, "shared": (ON_DISK, 6)}, ("games", "", 6)),
+    "the Secret was deleted": (OWN | UNPAIRED, ("", "", 4)),
+    "the Secret is newer": (OWN | UNPAIRED | {"secret": {}}, None),
+    "the Secret cannot be read": ({"secret": {"problem": "format 99"}, "ticket": {}}, None),
+    "the Secret is not read yet": (OWN | {"ticket": {}, "unread": True}, None),
+    "it is being unpaired": (OWN | {"ticket": {}, "deleting": True}, None),
+    "no Peripheral shows that it is wanted": ({"ticket": {}, "request": {}}, None),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("facts", "expected"), SAVED.values(), ids=SAVED)
+def test_when_the_key_on_disk_is_saved_and_for_whom(build, facts, expected):
+    bonds = [action.bond for action in secrets(world_with(build, **facts))]
+    saved = [(it.namespace, it.request, it.pairing) for it in bonds if it.files == ON_DISK]
+    assert saved == [expected] * bool(expected)
+    assert all(it.adapter == RADIO and it.files in (ON_DISK, ANOTHER) for it in bonds)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import errno
 import socket
 from collections.abc import Iterator
 
@@ -12,6 +13,7 @@ from bluezclient import Address
 from draplugin.kube import NODES, PODS, Object
 from draplugin.kube.resources import uid_of
 
+from harness import waiting
 from harness.cluster.node import Node
 from harness.scenario import load, permissions
 from harness.scenario.installation import (
@@ -130,8 +132,18 @@ async def test_a_new_operator_pod_is_never_ready_while_another_program_uses_blue
         assert not any(map(is_ready, pods))
         return bool(bluetoothd.get("restartCount", 0) >= 2)
 
-    with socket.socket(socket.AF_BLUETOOTH, socket.SOCK_SEQPACKET, socket.BTPROTO_L2CAP):
+    def take_the_port() -> bool:
+        try:
+            sdp.bind((socket.BDADDR_ANY, 1))
+        except OSError as error:
+            assert error.errno == errno.EADDRINUSE  # noqa: PT017
+            return False
+        return True
+
+    with socket.socket(socket.AF_BLUETOOTH, socket.SOCK_SEQPACKET, socket.BTPROTO_L2CAP) as sdp:
         await gamepad.api.delete(PODS, old["metadata"]["name"], NAMESPACE)
+        # The next pod is only created seconds later, when the kubelet has removed this one.
+        await waiting.until(take_the_port, "the end of the old bluetoothd")
         await until(
             "two refusals", read_new_pods, has_refused_twice, logs=product.logs, seconds=400
         )

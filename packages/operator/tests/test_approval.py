@@ -4,16 +4,18 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.plan.actions import SetBlocked, SetPowered
+from bluetooth_operator.plan.actions import Adopt, FinishUnpairing, SetBlocked, SetPowered
 from bluetooth_operator.plan.adapters import adapters
 from bluetooth_operator.plan.approval import approved_device
 from bluetooth_operator.plan.blocking import unwanted
 from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.pairing_window import MAX_OPEN, desired_windows, has_to_wait
 from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.plan.relay import desired_state
+from bluetooth_operator.world import Uninstall
 from draplugin import ClaimRef
 
-from .bond_worlds import ON_DISK, OTHER_RADIO, THEIRS, world_with
+from .bond_worlds import ELSEWHERE, ON_DISK, OTHER_RADIO, THEIRS, world_with
 from .conftest import PAD, RADIO, claim, recorded_approval
 
 OURS, OTHERS = claim(), replace(claim("c2"), claim=ClaimRef("theirs", "claim", "c2"))
@@ -79,3 +81,67 @@ def test_the_node_gets_the_input_of_a_device_only_if_its_peripheral_says_so(
         device=build.pad(), cluster=build.cluster(peripherals=known, bonds=[build.stored()])
     )
     assert [it.exclusive for it in desired_state(world).peripherals] == [is_grabbed]
+
+
+OPEN = {"conditions": recorded_approval(), "windowClosesAt": "2027-01-15T08:02:00Z"}
+
+
+@pytest.mark.parametrize(
+    ("facts", "is_open"),
+    [
+        ({"device": None}, True),
+        ({"request": OPEN | {"windowClosesAt": "2027-01-15T07:59:59Z"}}, False),
+        ({"request": OPEN | {"phase": "Expired"}}, False),
+        ({"adapter": None}, False),
+        # After a restart of the operator a second pairing would remove the new key.
+        ({"ticket": {}}, False),
+    ],
+)
+def test_a_window_is_open_only_while_its_request_needs_it(build, facts, is_open):
+    assert bool(list(desired_windows(world_with(build, **{"request": OPEN} | facts)))) is is_open
+
+
+def test_a_deleted_request_opens_no_window(build):
+    request = build.request_object(phase="Open", **OPEN)
+    request["metadata"]["deletionTimestamp"] = "2027-01-15T08:00:00Z"
+    assert list(desired_windows(build.world(cluster=build.cluster(requests=[request])))) == []
+
+
+@pytest.mark.parametrize(
+    ("others", "waits"),
+    [
+        ({"phase": "Open"}, True),
+        ({"phase": "Open", "namespace": "theirs"}, False),
+        ({"phase": "Open", "adapter": OTHER_RADIO.dashes}, False),
+        ({"phase": "Expired"}, False),
+        ({}, False),
+    ],
+)
+def test_a_namespace_has_a_limit_of_its_own_for_open_windows(build, others, waits):
+    later = [build.request_object(name=f"other-{n}", **others) for n in range(MAX_OPEN)]
+    world = build.world(cluster=build.cluster(requests=[build.request_object(), *later]))
+    assert has_to_wait(world, world.objects.requests[0]) is waits
+
+
+@pytest.mark.parametrize(
+    ("facts", "is_created"),
+    [
+        ({"ticket": {}, "request": {}}, True),
+        ({"secret": {"files": ON_DISK}}, True),
+        ({"secret": {"files": ON_DISK}, "unread": True}, False),
+        ({"secret": ELSEWHERE, "ticket": {}, "request": {}}, False),
+    ],
+)
+def test_a_peripheral_is_created_only_for_a_secret_or_an_open_request(build, facts, is_created):
+    adopted = [it for it in peripherals(world_with(build, **facts)) if isinstance(it, Adopt)]
+    assert [it.witness is not None for it in adopted] == [True] * is_created
+
+
+@pytest.mark.parametrize(
+    ("facts", "is_finished"),
+    [({}, True), ({"uninstall": Uninstall()}, False), ({"secret": ELSEWHERE}, False)],
+)
+def test_a_deleted_peripheral_without_a_bond_here_may_still_have_a_key(build, facts, is_finished):
+    """Its whole kind may be deleted, which keeps the keys, or another radio has it."""
+    world = world_with(build, device=None, peripheral=RADIO, deleting=True, **facts)
+    assert any(isinstance(it, FinishUnpairing) for it in peripherals(world)) is is_finished

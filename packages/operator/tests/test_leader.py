@@ -66,3 +66,11 @@ def test_a_request_for_a_radio_without_an_adapter_is_left_to_a_node_that_has_it(
         bool(actions(build, request={"adapter": OTHER_RADIO.dashes}, operators=operators))
         is is_answered
     )
+
+
+@pytest.mark.parametrize(("deleting", "phase"), [(True, "Failed"), (False, "Open")])
+def test_unpairing_ends_the_open_request_of_a_gone_node(build, deleting, phase):
+    # The device advertised a private address, so only the status has its own.
+    request = APPROVED | {"device": OTHER_RADIO.colons, "peripheral": PAD.dashes}
+    planned = (it.action for it in actions(build, deleting=deleting, request=request))
+    assert [it.status.phase for it in planned if it.resource.kind == "PairingRequest"] == [phase]

@@ -7,7 +7,7 @@ from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
 from bluetooth_operator.plan.actions import LoadBonds, SaveBond, SetPrivacy, Unpair
 from bluetooth_operator.plan.local_bonds import awaits_bonds, local_bonds, storage
 from bluetooth_operator.plan.secrets import secrets
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.whole import Plan, plan
 from bluetooth_operator.world import Privacy
 
 from .bond_worlds import ANOTHER, ELSEWHERE, ON_DISK, OTHER_RADIO, THEIRS, TICKET, world_with
@@ -139,3 +139,12 @@ def test_when_the_key_on_disk_is_saved_and_for_whom(build, facts, expected):
     saved = [(it.namespace, it.request, it.pairing) for it in bonds if it.files == ON_DISK]
     assert saved == [expected] * bool(expected)
     assert all(it.adapter == RADIO and it.files in (ON_DISK, ANOTHER) for it in bonds)
+
+
+@pytest.mark.parametrize("facts", [{"is_loading": True}, {"cluster": None}])
+def test_nothing_is_planned_before_the_objects_and_the_bonds_are_there(build, facts):
+    assert plan(replace(world_with(build, **UNPAIRED), **facts)) == Plan()
+
+
+def test_no_file_is_removed_while_bluetoothd_shows_nothing(build):
+    assert plan(world_with(build, **UNPAIRED, available=False)).storage is None

@@ -177,3 +177,10 @@ async def test_bluetoothd_can_withdraw_a_question(bench, member):
         await bench.asked.wait()
         assert [await bench.call(member), await bench.reply()] == [[], CANCELED]
         assert bench.approval.prompt is None
+
+
+async def test_a_call_without_a_device_is_rejected(bench):
+    call = {"path": AGENT_PATH, "interface": "org.bluez.Agent1", "sender": BLUETOOTHD}
+    with bench.approving():
+        assert bench.receive(Message(member="RequestAuthorization", serial=1, **call))
+        assert await bench.reply() == REJECTED

@@ -79,9 +79,8 @@ def _list_shards(*, as_json: bool) -> None:
 
 def _set_up(command: str, options: list[str], stages: list[plan.Stage]) -> Path:
     """Install what the command needs, put it into the PATH, and return the path of nox."""
-    labels = {label for stage in stages for label in stage}
-    obstacle = needs.why_no_mounts()
-    if obstacle and (command == "demo" or "vm" in labels):
+    boots = command == "demo" or any("vm" in stage for stage in stages)
+    if boots and (obstacle := needs.why_no_mounts()):
         fail(
             f"the virtual machine and the images need mounts, and {obstacle}. Use sudo on a machine"
             " or in a privileged container, or run all that works without: ./dev test units"
@@ -90,10 +89,7 @@ def _set_up(command: str, options: list[str], stages: list[plan.Stage]) -> Path:
         fail(
             f"the environments are made in {plan.ROOT}, where you cannot write; use your own clone"
         )
-    words = [*options, *(word for stage in stages for job in stage.values() for word in job)]
-    only_units = command == "test" and labels <= {"checks", "units"}
-    lab = () if obstacle or only_units else needs.LAB
-    apt.install([*needs.PYTHON, *lab, *([] if only_units else plan.extras(words))])
+    apt.install([*needs.PYTHON, *_for_the_lab(command, options, stages)])
     if command != "demo":  # its first run starts sooner without them
         apt.unpack(needs.UNPACKED)
     tools = _install_nox()
@@ -101,6 +97,15 @@ def _set_up(command: str, options: list[str], stages: list[plan.Stage]) -> Path:
     # Without bytecode files each of the many processes would compile a thousand modules again.
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     return tools / "nox"
+
+
+def _for_the_lab(command: str, options: list[str], stages: list[plan.Stage]) -> list[needs.Need]:
+    if command == "test" and options[:1] == ["units"]:
+        return []
+    words = [*options, *(word for stage in stages for job in stage.values() for word in job)]
+    # Without root many sessions still work, and the others say what they lack.
+    is_wanted = command == "setup" or apt.root_prefix() is not None
+    return [*(needs.LAB if is_wanted else ()), *plan.extras(words)]
 
 
 def _install_nox() -> Path:

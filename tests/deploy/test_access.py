@@ -15,7 +15,7 @@ from harness.cluster.client import DRY_RUN, ApiClient, Object
 from harness.cluster.controlplane import ControlPlane
 from tools.manifests import SAMPLES
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 RADIO, PAD = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12"
 BOND = f"bluetooth-bond-{PAD}"

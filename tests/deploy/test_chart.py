@@ -191,6 +191,7 @@ def empty_cluster():
         yield running
 
 
+@pytest.mark.quick
 def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
     kubectl = empty_cluster.kubectl
     where = (f"--kubeconfig={empty_cluster.kubeconfig}", f"--namespace={NAMESPACE}")

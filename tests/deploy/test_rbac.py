@@ -10,7 +10,7 @@ from harness.cluster.client import ApiClient
 from harness.cluster.controlplane import ControlPlane
 from harness.cluster.kubectl import KubectlError
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 OPERATOR = "system:serviceaccount:bluetooth-system:bluetooth-operator"
 RELAY = "system:serviceaccount:bluetooth-system:uinputrelay"

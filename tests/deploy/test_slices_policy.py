@@ -10,7 +10,7 @@ from harness.cluster.client import DRY_RUN, ApiClient, Object, check_error
 
 from .conftest import VERSIONS
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 OTHER_NODE = "the operator on node here can only write the slices of that node"
 OTHER_DRIVER = "the operator can only write the slices of the driver bluetooth.liken.sh"

@@ -121,6 +121,7 @@ ROWS = [
 ]
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(("actions", "method", "path", "body", "error"), ROWS)
 def test_what_the_account_may_do(client, account, actions, method, path, body, error):
     allow(client, account, actions)

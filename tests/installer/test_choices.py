@@ -111,6 +111,7 @@ def test_every_component_can_be_added_and_leaves_nothing_when_it_is_removed(node
     node.kubectl("get", "namespace", "bluetooth-web")
 
 
+@pytest.mark.quick
 def test_the_key_that_decrypts_the_bonds_is_not_taken_away(node):
     node.write(KEYS)
     node.succeed("./install --with encrypted-keys")

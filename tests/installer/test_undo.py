@@ -24,6 +24,7 @@ def allocate(kubectl: Kubectl, name: str, driver: str, pool: str) -> None:
     kubectl("patch", "resourceclaim", name, "--subresource=status", "--type=merge", "-p", patch)
 
 
+@pytest.mark.quick
 def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
     assert "sudo ./install undo" in INSTALL_PAGE.read_text()
     node.succeed("./install")

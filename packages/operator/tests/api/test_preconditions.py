@@ -13,7 +13,7 @@ from ..simulation.network import Connection, Network
 from ..simulation.server import Server
 from .conftest import RADIO, System
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 # What has become of the object, the precondition, and whether the write is accepted.
 WRITES = {

@@ -7,6 +7,10 @@ from bluezclient import Address, Device
 from bluezclient.agent import AGENT_PATH, Agent, Approval, PromptKind
 from dbus_fast import Message, MessageType
 
+from harness.waiting import until
+
+from .conftest import restart
+
 BLUETOOTHD = ":1.7"
 PAD, STRANGER = Address("A0:AB:51:33:B7:12"), Address("A0:AB:51:33:B7:13")
 REJECTED, CANCELED = "org.bluez.Error.Rejected", "org.bluez.Error.Canceled"
@@ -184,3 +188,20 @@ async def test_a_call_without_a_device_is_rejected(bench):
     with bench.approving():
         assert bench.receive(Message(member="RequestAuthorization", serial=1, **call))
         assert await bench.reply() == REJECTED
+
+
+@pytest.mark.looptime
+async def test_the_agent_is_registered_again_after_the_bus_has_restarted(
+    client, fake_bluez, broker
+):
+    """Without an agent, the kernel accepts any device that pairs with Just Works."""
+
+    def registrations():
+        return sum(call.member == "RequestDefaultAgent" for call in fake_bluez.calls)
+
+    async with client.pairing_agent() as registration:
+        await registration.until_ready(1)
+        broker.stop()
+        broker.start()
+        await restart(fake_bluez, broker)
+        await until(registrations, "a second registration", accept=lambda count: count == 2)

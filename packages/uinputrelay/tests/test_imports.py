@@ -36,7 +36,7 @@ def test_the_parent_process_loads_only_the_handover() -> None:
     own = {name.removeprefix("uinputrelay.") for name in modules if name.startswith("uinputrelay.")}
     handover = {
         "handover",
-        *(f"handover.{name}" for name in ("_privileges", "_store", "_supervisor")),
+        *(f"handover.{name}" for name in ("_memory_file", "_privileges", "_store", "_supervisor")),
     }
     assert own == {"__main__", "_aliases", "_deprecated", *handover}
     assert not (modules - loaded("import sys")) & {

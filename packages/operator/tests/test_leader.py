@@ -74,3 +74,7 @@ def test_unpairing_ends_the_open_request_of_a_gone_node(build, deleting, phase):
     request = APPROVED | {"device": OTHER_RADIO.colons, "peripheral": PAD.dashes}
     planned = (it.action for it in actions(build, deleting=deleting, request=request))
     assert [it.status.phase for it in planned if it.resource.kind == "PairingRequest"] == [phase]
+
+
+def test_only_the_leader_refuses_a_request_for_an_unknown_radio(build):
+    assert actions(build, request={"adapter": OTHER_RADIO.dashes}, operators=None) == []

@@ -148,3 +148,8 @@ def test_nothing_is_planned_before_the_objects_and_the_bonds_are_there(build, fa
 
 def test_no_file_is_removed_while_bluetoothd_shows_nothing(build):
     assert plan(world_with(build, **UNPAIRED, available=False)).storage is None
+
+
+def test_the_secret_of_another_radio_stays_until_the_new_key_is_complete(build):
+    world = world_with(build, secret=ELSEWHERE, ticket={})
+    assert list(secrets(replace(world, bond_files={}, changing_files=world.bond_files))) == []

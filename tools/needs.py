@@ -52,6 +52,8 @@ LAB = (
     Need("mount"),
     _BUS,
     Need("dbus-send", ("dbus-bin", "dbus")),
+    # Its package creates the user messagebus, as whom the bus of the image runs.
+    Need("/usr/share/dbus-1/system.conf", ("dbus-system-bus-common", "dbus")),
     Need("xdg-dbus-proxy"),
 )
 # To run programs for a Raspberry Pi on a PC.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -12,7 +13,7 @@ from uinputrelay.health import Health
 from tools.manifests import DEPLOY
 
 HEALTHY = DEPLOY / "images" / "healthy"
-SHELLS = {"dash": ("dash",), "busybox": ("busybox", "sh")}
+SHELLS = {"dash": ("dash",), "busybox": (shutil.which("busybox") or "busybox", "sh")}
 
 Probe = Callable[..., tuple[int, str]]
 

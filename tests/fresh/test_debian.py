@@ -33,7 +33,7 @@ def test_root_sets_up_debian_13_and_the_unit_tests_pass():
 def test_a_user_of_debian_testing_follows_the_messages_and_the_unit_tests_pass():
     with fresh.system("testing", owner=fresh.USER) as system:
         command = run(system, "./dev test", fresh.USER, status=1).rpartition(": ")[2]
-        remedy = run(system, command, fresh.USER, status=1).rpartition("run: sudo ")[2]
-        run(system, f"apt-get update; {remedy} --yes --no-install-recommends")
+        remedy = run(system, command, fresh.USER, status=1).rpartition("run: ")[2]
+        run(system, f"{remedy.replace('sudo ', '')} --yes")
         run(system, command, fresh.USER)
         assert run(system, "./dev setup") == "dev: all tools are installed"

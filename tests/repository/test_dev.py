@@ -112,7 +112,7 @@ def test_a_program_is_unpacked_from_the_package_that_has_it_on_this_system(
 @pytest.mark.parametrize(
     ("packages", "sentence"),
     [
-        ({"some-server": []}, "some-server no longer has some-tool; .*apt-file search some-tool"),
+        ({"some-server": []}, "some-server does not have some-tool; .*apt-file search some-tool"),
         ({"other": []}, "apt has no package some-tool or some-server; "),
     ],
 )
@@ -133,7 +133,9 @@ def test_a_program_in_the_path_counts_wherever_it_is_from(tmp_path, monkeypatch)
 
 def test_a_user_without_root_gets_the_command_that_installs_what_is_missing(monkeypatch):
     monkeypatch.setattr(apt, "root_prefix", lambda: None)
-    with pytest.raises(SystemExit, match=r"run: sudo apt-get install some-tool$"):
+    with pytest.raises(
+        SystemExit, match=r"run: sudo apt-get update && sudo apt-get install some-tool$"
+    ):
         apt.install([Need("sh"), TOOL])
 
 

@@ -35,7 +35,7 @@ def install(wanted: Iterable[Need]) -> None:
     prefix = root_prefix()
     if prefix is None:
         names = " ".join(_known(need) or need.candidates[0] for need in missing)
-        fail(f"packages are missing; run: sudo apt-get install {names}")
+        fail(f"packages are missing; run: sudo apt-get update && sudo apt-get install {names}")
     run("updating the package lists", [*prefix, "apt-get", "update"])
     packages = [_package(need) for need in missing]
     log(f"these Debian packages are missing and will be installed: {' '.join(packages)}")
@@ -116,6 +116,6 @@ def _package(need: Need, options: Sequence[str] = ()) -> str:
 
 def _has_moved(need: Need, package: str) -> str:
     return (
-        f"the package {package} no longer has {need.name};"
+        f"the package {package} does not have {need.name};"
         f" install the one that `apt-file search {need.name}` names"
     )

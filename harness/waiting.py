@@ -18,7 +18,7 @@ from harness.vm import IN_GUEST
 Value = TypeVar("Value")
 
 # It only ends tests that hang. On the host that is before pytest does so, which knows no state.
-_SECONDS = 120.0 if IN_GUEST else 45.0
+_SECONDS = 60.0 if IN_GUEST else 30.0
 
 
 class StateTimeoutError(AssertionError):

@@ -15,8 +15,8 @@ from pathlib import Path
 
 from harness.waiting import until
 
-# The import of bumble took over a minute on a busy emulated machine.
 _Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+# The import of bumble took over a minute on a busy emulated machine.
 _SECONDS = 300.0
 
 _process: subprocess.Popen[bytes] | None = None

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 from typing import Any
 
 import pytest
 from evdev import AbsInfo, UInput, ecodes
 
+from harness import waiting
 from harness.cluster import images
 from harness.cluster.api import Api
 from harness.cluster.kubectl import Kubectl
 from harness.cluster.node import Node
-from harness.waiting import wait_until
 
+wait_until = partial(waiting.wait_until, seconds=120)
 pytestmark = pytest.mark.cluster
 
 

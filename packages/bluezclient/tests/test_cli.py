@@ -10,6 +10,7 @@ import pty
 import sys
 from asyncio.subprocess import PIPE
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -20,10 +21,12 @@ from bluezclient.cli.output import Output, plain
 from bluezclient.testing import FakeBluez, Peer
 from rich.console import Console
 
-from harness.waiting import until
+from harness import waiting
 
 from .conftest import ADAPTER, PAD
 from .test_storage import KEY, PAD_CACHE, PAD_INFO, bond, place
+
+until = partial(waiting.until, seconds=45)
 
 
 async def run(*arguments: str, json: bool = False) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 import pytest
 from draplugin import Allocation, Claim, Device, Prepared, SlicePublisher
@@ -10,10 +11,11 @@ from draplugin.driver.status import StatusWriter
 from draplugin.kube import NODES, RESOURCECLAIMS, RESOURCESLICES, Api
 from draplugin.kube.resources import uid_of
 
-from harness.waiting import until
+from harness import waiting
 
 from .slices import slices_of
 
+until = partial(waiting.until, seconds=45)
 pytestmark = pytest.mark.api
 
 

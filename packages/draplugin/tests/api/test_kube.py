@@ -109,7 +109,7 @@ async def resource(request: pytest.FixtureRequest, client: Api) -> AsyncIterator
     spec = {"group": WIDGETS.group, "scope": "Namespaced", "names": names, "versions": [version]}
     name = f"{WIDGETS.plural}.{WIDGETS.group}"
     await client.create(CRDS, {"metadata": {"name": name}, "spec": spec})
-    await until(lambda: _is_served(client), "the resource is served")
+    await until(lambda: _is_served(client), "the resource is served", seconds=60)
     yield WIDGETS
     await client.delete(CRDS, name)
 

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 import pytest
 from draplugin import Device, Semver, SlicePublisher, Taint
 from draplugin.kube import RESOURCESLICES, Api, NotFound
 
-from harness.waiting import until
+from harness import waiting
 
 from .slices import slices_of
 
+until = partial(waiting.until, seconds=45)
 pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 

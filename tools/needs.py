@@ -43,7 +43,8 @@ PYTHON = (
 MMDEBSTRAP = Need("mmdebstrap")
 QEMU = Need("qemu-system-x86_64", ("qemu-system-x86",))
 MACHINE = (QEMU, MMDEBSTRAP, Need("mke2fs", ("e2fsprogs",)))
-IMAGES = (Need("buildah"), MMDEBSTRAP)
+# The buildah of Debian 13 makes no container without netavark, which its package only recommends.
+IMAGES = (Need("buildah"), Need("/usr/lib*/podman/netavark", ("netavark",)), MMDEBSTRAP)
 _BUS = Need("dbus-daemon", ("dbus-daemon", "dbus"))
 LAB = (
     *MACHINE,

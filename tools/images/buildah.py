@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import os
 import platform
+import resource
 import subprocess
 import sys
+from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
@@ -30,7 +32,9 @@ def run(*arguments: str | Path, architecture: str = NATIVE, silent: bool = False
     The isolation `chroot` needs no container runtime. Raises BuildError.
     """
     environment = {**os.environ, "BUILDAH_ISOLATION": "chroot"}
-    command = [*_command(architecture, _driver()), *map(str, arguments)]
+    verb, *rest = map(str, arguments)
+    limits = _limits() if verb in ("build", "from") else ()
+    command = [*_command(architecture, _driver()), verb, *limits, *rest]
     result = subprocess.run(
         command,
         env=environment,
@@ -44,6 +48,17 @@ def run(*arguments: str | Path, architecture: str = NATIVE, silent: bool = False
             print(result.stdout, file=sys.stderr)
         raise BuildError(f"buildah {arguments[0]} failed; see its messages above")
     return result.stdout.strip()
+
+
+def _limits() -> Iterator[str]:
+    """Yield the options with limits that a process without CAP_SYS_RESOURCE can set.
+
+    buildah 1.39 raises them for each step, which fails in many containers. 1.28 first lowers its own
+    number of processes to the kernel's pid_max, which is 32768 by default.
+    """
+    for name, kind in (("nofile", resource.RLIMIT_NOFILE), ("nproc", resource.RLIMIT_NPROC)):
+        limit = min(most for most in (resource.getrlimit(kind)[1], 32768) if most >= 0)
+        yield f"--ulimit={name}={limit}:{limit}"
 
 
 def _command(architecture: str, driver: str) -> list[str]:

@@ -75,7 +75,7 @@ def on_nodes(
             folder = logs / node.name
             folder.mkdir(exist_ok=True)
             stack.enter_context(Bus(folder, node))
-            config = (IMAGE / "etc/bluetooth/defaults/main.conf").read_text() if as_in_pod else None
+            config = "[Policy]\nAutoEnable=false\n" if as_in_pod else None
             daemon = Bluetoothd(folder, config, adapters=count, node=node)
             if as_in_pod:
                 daemon.daemon.argv[:0] = [str(IMAGE / "bin/restartable"), str(daemon.bonds)]

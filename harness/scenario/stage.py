@@ -63,11 +63,7 @@ class Stage:
         return scenario
 
     async def connected(self, scenario: Scenario, pair: Pair = pair_with_a_request) -> Scenario:
-        """Pair and connect the controller, while the others sleep.
-
-        btvirt can connect only one controller at a time: it numbers the connections of each side from
-        1 and forwards data with the number of the sender (bluez 5.87, emulator/btdev.c, conn_new).
-        """
+        """Pair and connect the controller, while the others sleep."""
         await self.paired(scenario, pair)
         if not scenario.controller.usable:
             await self._switch_off_all_but(scenario)

@@ -17,7 +17,7 @@ from draplugin.kube import DEVICECLASSES, PODS, RESOURCECLAIMS, RESOURCESLICES, 
 from evdev import ecodes
 
 from harness.bluetooth.controllers import Remote
-from harness.bluetooth.radio import Dongle
+from harness.bluetooth.dongle import Dongle
 from harness.cluster.node import Node
 from harness.scenario.scenario import DOMAIN, Scenario, condition
 from harness.scenario.waiting import until

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from harness.bluetooth.controllers.client import ControllerError, DualSense, Keyboard
-from harness.bluetooth.radio import PEER_SOCKET
+from harness.bluetooth.dongle import PEER_SOCKET
 from harness.stock import native, radio
 from harness.vm import preload
 from harness.vm.daemon import Daemon

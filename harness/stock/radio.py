@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import re
 
-from harness.bluetooth.radio import PEER_SOCKET, first_packet
+from harness.bluetooth.dongle import PEER_SOCKET, first_packet
 
 # The reply to Read Local Supported Commands up to octet 20, and the bit of Read Encryption Key Size in
 # that octet (Core, Vol 4 Part E 6.27).

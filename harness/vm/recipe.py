@@ -20,7 +20,7 @@ class Recipe:
     suite: name of the Debian release.
     packages: Debian packages, installed without recommended packages.
     requirements: requirements file in this folder with the PyPI packages for /opt/venv, or "".
-    steps: shell commands that run in the root after the installation, in order.
+    steps: shell commands that run in the root after the installation, in order. They can use apt.
     initramfs: kernel modules that the guest needs to mount its root; dependencies are added.
     modules: kernel modules to load at each boot, in this order.
     kernel_of: name of the recipe whose kernel boots this root, or "" for its own kernel.
@@ -80,6 +80,23 @@ _DEVICES = ("uinput", "uhid", "evdev", "hci_vhci", "hidp", "hid_playstation", "r
 _SHARES = ("virtio_console", "virtio_net", "virtio_rng", "9pnet_virtio", "9p")
 _PODS = ("overlay", "bridge", "veth")
 
+# btvirt numbers the links of each radio from 1, and passes packets on with the sender's number, so a
+# radio can have only one link (BlueZ emulator/btdev.c: conn_new, send_acl). In this build the number
+# follows from the indexes of both radios, which are the third bytes of their addresses.
+_BTVIRT = """
+mkdir /tmp/bluez && cd /tmp/bluez
+sed 's/^deb /deb-src /' /etc/apt/sources.list >/etc/apt/sources.list.d/source.list
+apt-get update && apt-get source --download-only --tar-only bluez
+tar --extract --strip-components=1 --file bluez_*.orig.tar.*
+sed -i 's/conn_link(dev, remote, handle,/conn_link(dev, remote, 1 + (dev->bdaddr[2] ^ remote->bdaddr[2]),/' \
+    emulator/btdev.c
+grep -q 'bdaddr.2. ^' emulator/btdev.c
+bash -c 'gcc -O1 -w -I. -Ilib -D_GNU_SOURCE -DVERSION=\\"$(btvirt --version)\\" -o /usr/bin/btvirt \
+    emulator/{main,serial,server,vhci,btdev,bthost,smp,phy,le}.c lib/bluetooth/{bluetooth,hci,uuid,sdp}.c \
+    src/shared/{ad,util,queue,crypto,ecc,mainloop,mainloop-notify,io-mainloop,timeout-mainloop}.c'
+rm -r /tmp/bluez /etc/apt/sources.list.d/source.list /var/lib/apt/lists/*
+"""
+
 _FORKY = Recipe(
     suite="forky",
     packages=(
@@ -93,6 +110,7 @@ _FORKY = Recipe(
         "libudev1",
     ),
     requirements="guest-requirements.txt",
+    steps=(_BTVIRT,),
     modules=(*_SHARES, *_DEVICES, *_PODS),
 )
 

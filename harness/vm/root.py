@@ -180,8 +180,6 @@ def _debian(work: Root, log: IO[str]) -> None:
         environment={"INITRD": "No"},
         watch=re.compile(r"^I: (running|downloading|extracting|installing|cleaning).*"),
     )
-    # mmdebstrap leaves the host's apt settings in the tree, where they do not belong.
-    (work.tree / "etc/apt/apt.conf.d/99mmdebstrap").unlink(missing_ok=True)
 
 
 # Without documentation and translations, unpacking takes a third less time.
@@ -214,7 +212,7 @@ def _python(work: Root, log: IO[str]) -> None:
 
 @contextmanager
 def _host_network_settings(tree: Path) -> Iterator[dict[str, str]]:
-    """Copy the host's resolver and certificates into the tree while pip runs.
+    """Copy the host's resolver and certificates into the tree while pip or apt runs.
 
     Yields the environment variables that name the certificates.
     """
@@ -236,8 +234,11 @@ def _host_network_settings(tree: Path) -> Iterator[dict[str, str]]:
 
 
 def _steps(work: Root, log: IO[str]) -> None:
-    for step in work.recipe.steps:
-        _chroot(work, log, step)
+    with _host_network_settings(work.tree):
+        for step in work.recipe.steps:
+            _chroot(work, log, step, mirrors.pip_environment())  # it has the proxies
+    # mmdebstrap leaves the host's apt settings in the tree, where they do not belong.
+    (work.tree / "etc/apt/apt.conf.d/99mmdebstrap").unlink(missing_ok=True)
 
 
 def _kernel(work: Root, log: IO[str]) -> None:

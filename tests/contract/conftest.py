@@ -16,7 +16,8 @@ from bluetooth_operator.kinds.resources import ADAPTERS
 from draplugin.kube import Api
 
 from harness.bluetooth.controllers import DualSense, Remote, forkserver
-from harness.bluetooth.radio import Dongle, VirtualRadios
+from harness.bluetooth.dongle import Dongle
+from harness.bluetooth.radio import VirtualRadios
 from harness.cluster.node import Node
 from harness.cluster.plugin import new_namespace
 from harness.scenario.installation import Installation, install, uninstall

@@ -34,7 +34,7 @@ from draplugin.kube import (
 from uinputrelay import Snapshot
 
 from harness.bluetooth.controllers import DualSense, Headphones
-from harness.bluetooth.radio import Dongle
+from harness.bluetooth.dongle import Dongle
 from harness.cluster.node import Node
 from harness.scenario import load
 from harness.scenario.installation import OPERATOR, PRODUCT, RELAY, Installation, container_statuses

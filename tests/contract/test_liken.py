@@ -9,7 +9,7 @@ import pytest
 import pytest_asyncio
 from draplugin.kube import Api
 
-from harness.bluetooth.radio import Dongle
+from harness.bluetooth.dongle import Dongle
 from harness.cluster.node import Node
 from harness.scenario.installation import PRODUCT_FOR_LIKEN, install, uninstall
 from harness.scenario.liken import radio_driver

@@ -9,7 +9,7 @@ from harness.bluetooth import inputs
 from harness.scenario.installation import OPERATOR
 from harness.scenario.models import modelled, on_stage
 from harness.scenario.scenario import condition
-from harness.scenario.steps import same_descriptors, start_reader
+from harness.scenario.steps import same_descriptors, start_reader, turn_on
 
 pytestmark = [
     pytest.mark.cluster,
@@ -41,7 +41,7 @@ async def test_a_pod_keeps_a_device_whose_whole_name_bluetoothd_uses_only_after_
             assert [node.name for node in inputs.of(pad.address)] == ["StadiaABCD-1234"]
 
 
-async def test_a_gamepad_whose_driver_has_failed_is_reported_and_connected_again(
+async def test_a_gamepad_whose_driver_has_failed_is_reported_and_disconnected_and_works_at_the_next_press(
     stage, node_in_guest
 ):
     async with on_stage(stage, "switch-pro") as pad:
@@ -51,17 +51,13 @@ async def test_a_gamepad_whose_driver_has_failed_is_reported_and_connected_again
             await pad.sleep()
             await modelled(pad).ignore_driver()
             await pad.controller.wake()
-            for reason in ("InputNodeMissing", "Ready"):
-                peripheral = await pad.wait_for(
-                    f"the reason {reason}",
-                    PERIPHERALS,
-                    pad.name,
-                    lambda found, reason=reason: (
-                        condition(found, "Ready")["reason"] == reason
-                        and found["status"]["connected"]
-                    ),
-                )
-            await pad.controller.wait_usable()
+            peripheral = await pad.wait_for(
+                "the reason InputNodeMissing",
+                PERIPHERALS,
+                pad.name,
+                lambda found: condition(found, "Ready")["reason"] == "InputNodeMissing",
+            )
+            await turn_on(pad)
         selector = f"--field-selector=involvedObject.uid={peripheral['metadata']['uid']}"
         events = await asyncio.to_thread(node_in_guest.kubectl, "get", "events", "-A", selector)
         assert "InputNodeMissing" in events

@@ -19,7 +19,7 @@ from bluetooth_operator.names import FORMAT_ANNOTATION, KEY_LABEL
 from draplugin.kube import PODS, SECRETS, Object
 
 from harness.bluetooth import inputs
-from harness.bluetooth.radio import Dongle
+from harness.bluetooth.dongle import Dongle
 from harness.cluster.node import Node
 from harness.scenario.installation import (
     CRDS,

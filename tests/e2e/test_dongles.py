@@ -11,8 +11,9 @@ from bluetooth_operator.kinds.resources import ADAPTERS
 from draplugin.kube import Api, Object
 
 from harness.bluetooth.controllers import DualSense, forkserver
+from harness.bluetooth.dongle import Dongle
 from harness.bluetooth.fixtures import on_nodes
-from harness.bluetooth.radio import Bluetoothd, Dongle, VirtualRadios
+from harness.bluetooth.radio import Bluetoothd, VirtualRadios
 from harness.bluetooth.virtualnode import BONDS
 from harness.scenario.scenario import DUALSENSE, Scenario, condition
 from harness.scenario.system import SystemUnderTest

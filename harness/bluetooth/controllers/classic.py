@@ -94,11 +94,13 @@ class ClassicHidPeer(Peer):
         self.tasks: set[asyncio.Task[None]] = set()
         self.awake = True
         self.reconnects = 0
-        self.authenticated = False
+        self.authenticated = self.in_use = False
         device.sdp_service_records = self._records()
         self.hid = Hid(device, self._opened)
         # The first byte is the header of HIDP.
         self.hid.on("interrupt_data", lambda data: self.emit(event="output", report=data[1:].hex()))
+        # HID profile 1.1.1, 4.5.2: both sides then delete the keys of the other.
+        self.hid.on("virtual_cable_unplug", lambda: self._spawn(device.keystore.delete_all()))
         self.hid.register_get_report_cb(self._get_report)
         self.hid.register_set_report_cb(self._set_report)
         return device
@@ -132,6 +134,7 @@ class ClassicHidPeer(Peer):
     async def close_hid(self) -> None:
         if self.hid.l2cap_intr_channel is None:
             raise RefusedError("the host has not opened HID")
+        self.in_use = False
         await self.hid.disconnect_interrupt_channel()
         await self.hid.disconnect_control_channel()
         self.emit(event="usable", usable=False)
@@ -150,13 +153,17 @@ class ClassicHidPeer(Peer):
     # -- the connection
 
     def _opened(self) -> None:
-        self.reconnects = 0
+        self.reconnects, self.in_use = 0, True
         self.emit(event="usable", usable=True)
 
     def on_connected(self) -> None:
         self.host = self.link.peer_address
 
-    def on_disconnected(self) -> None:
+    def on_disconnected(self, by_host: bool) -> None:
+        # Sony's gamepads switch off, so that the host cannot call them back.
+        if by_host and self.in_use and self.settings.get("waits") != "always":
+            self._spawn(self.hide())
+        self.in_use = False
         paired_only = self.hid.l2cap_intr_channel is None
         self.hid.l2cap_intr_channel = self.hid.l2cap_ctrl_channel = None
         if paired_only and self.awake and self.reconnects:

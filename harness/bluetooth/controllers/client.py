@@ -114,6 +114,14 @@ class Controller:
         """Disappear without disconnecting: the host's radio reports a link timeout (0x08)."""
         await self._call("vanish")
 
+    async def ask_for_interval(
+        self, shortest: float, longest: float, *, link_layer: bool = False
+    ) -> None:
+        """Ask for another interval of an LE connection, in milliseconds, by default over L2CAP."""
+        await self._call(
+            "ask_for_interval", shortest=shortest, longest=longest, link_layer=link_layer
+        )
+
     # -- state of the connection
 
     async def wait_connected(self, connected: bool = True, seconds: float = 120.0) -> None:
@@ -336,10 +344,6 @@ class Remote(Controller):
         attempt if it does not advertise then (bluez, emulator/btdev.c, cmd_ext_create_conn_complete).
         """
         await self._call("wait_advertisement")
-
-    async def ask_for_interval(self, shortest: float, longest: float) -> None:
-        """Ask the host for another connection interval, in milliseconds."""
-        await self._call("ask_for_interval", shortest=shortest, longest=longest)
 
     async def move(self, x: int, y: int) -> None:
         """Move the cursor by this distance, from -127 to 127 on each axis."""

@@ -138,11 +138,13 @@ class LeHidPeer(Peer):
         self.bonded, self.lost_keys = False, True
         await self.advertise()
 
-    async def ask_for_interval(self, shortest: float, longest: float) -> None:
+    async def ask_for_interval(self, shortest: float, longest: float, link_layer: bool) -> None:
         units = (int(shortest / 1.25), int(longest / 1.25))
-        await self.device.l2cap_channel_manager.update_connection_parameters(
-            self.link, *units, 0, 400
-        )
+        if link_layer:
+            await self.link.update_parameters(shortest, longest, 0, 4000)
+        else:
+            manager = self.device.l2cap_channel_manager
+            await manager.update_connection_parameters(self.link, *units, 0, 400)
 
     # -- the connection
 
@@ -193,6 +195,8 @@ class LeHidPeer(Peer):
         # not write them again.
         if self.bonded:
             self.emit(event="usable", usable=True)
+            if self.advertising:  # after this connection it needs another press
+                self.advertising.cancel()
 
     async def notify(self, report: bytes) -> None:
         """Send an input report, which begins with its number."""

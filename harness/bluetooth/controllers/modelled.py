@@ -62,8 +62,8 @@ class ClassicModelPeer(ClassicHidPeer):
     async def ignore_driver(self) -> None:
         self.is_deaf = True
 
-    def on_disconnected(self) -> None:
-        super().on_disconnected()
+    def on_disconnected(self, by_host: bool) -> None:
+        super().on_disconnected(by_host)
         self.is_deaf = False
 
     async def _reset(self) -> None:

@@ -14,6 +14,7 @@ TRANSPORT = "unix:/tmp/bt-server-bredrle"
 # HCI error codes that the host's radio reports (Core Specification Vol 1 Part F).
 POWER_OFF = 0x15
 LINK_TIMEOUT = 0x08
+USER_ENDED = 0x13
 
 
 class RefusedError(Exception):
@@ -87,12 +88,12 @@ class Peer:
         self.link = None
         self.emit(event="usable", usable=False)
         self.emit(event="link", connected=False, reason=int(reason))
-        self.on_disconnected()
+        self.on_disconnected(reason in (USER_ENDED, POWER_OFF))
 
     def on_connected(self) -> None:
         """Called after the connection is established."""
 
-    def on_disconnected(self) -> None:
+    def on_disconnected(self, by_host: bool) -> None:
         """Called after the connection has ended."""
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from harness.bluetooth.radio import Dongle
+from harness.bluetooth.dongle import Dongle
 
 RESET = bytes.fromhex("01030c00")
 

@@ -1,10 +1,10 @@
-"""`harness.bluetooth.radio` splits a stream into HCI packets, and changes features and address of a radio."""
+"""`harness.bluetooth.dongle` splits a stream into HCI packets, and changes the address of a radio."""
 
 from __future__ import annotations
 
 import pytest
 
-from harness.bluetooth.radio import first_packet, with_address, without_privacy
+from harness.bluetooth.dongle import first_packet, with_address
 
 PACKETS = {
     "a command": "01 030c 00",
@@ -23,13 +23,6 @@ def test_first_packet_returns_only_complete_packets(text: str) -> None:
         assert first_packet(packet + following) == packet
     for end in range(len(packet)):
         assert first_packet(packet[:end]) == b""
-
-
-def test_only_ll_privacy_is_removed_from_the_features() -> None:
-    features = bytes.fromhex("040e0c01 0320 00 fd59010000000000")
-    assert without_privacy(features) == bytes.fromhex("040e0c01 0320 00 bd59010000000000")
-    for other in ("040e0c01 0320 01 fd59010000000000", "040e0c01 0310 00 fd59010000000000"):
-        assert without_privacy(bytes.fromhex(other)) == bytes.fromhex(other)
 
 
 def test_the_address_is_replaced_only_in_the_reply_that_has_it() -> None:

@@ -15,7 +15,8 @@ from dbus_fast.unpack import unpack_variants
 
 if TYPE_CHECKING:
     from harness.bluetooth.controllers import Keyboard
-    from harness.bluetooth.radio import Dongle, VirtualRadios
+    from harness.bluetooth.dongle import Dongle
+    from harness.bluetooth.radio import VirtualRadios
 
 SYSTEM_BUS = "unix:path=/run/dbus/system_bus_socket"
 STORAGE = Path("/var/lib/bluetooth")
@@ -56,7 +57,8 @@ def reported_reason(old_emulator: bool) -> Callable[[Reason], Reason]:
 def radios(logs: Path, on_dongle: bool) -> Iterator[tuple[VirtualRadios, Dongle | None]]:
     """The virtual radios of one test, and the adapter if that is a `Dongle`."""
     from harness.bluetooth.controllers import forkserver
-    from harness.bluetooth.radio import Dongle, VirtualRadios
+    from harness.bluetooth.dongle import Dongle
+    from harness.bluetooth.radio import VirtualRadios
 
     forkserver.start()  # loads while the daemons start
     with VirtualRadios(logs, count=0 if on_dongle else 1) as virtual_radios:

@@ -19,7 +19,8 @@ from .test_peers import sleep_and_reconnect, unpair
 
 if TYPE_CHECKING:
     from harness.bluetooth.controllers import DualSense, Keyboard
-    from harness.bluetooth.radio import Bluetoothd, Dongle
+    from harness.bluetooth.dongle import Dongle
+from harness.bluetooth.radio import Bluetoothd
 
 pytestmark = pytest.mark.lab
 
@@ -34,7 +35,7 @@ async def test_an_adapter_with_another_index_keeps_its_bonds(
     client: Client, adapter: Adapter, dualsense: DualSense, dongle: Dongle
 ) -> None:
     """home-assistant/core #151283: meanwhile, another adapter has taken the old index."""
-    from harness.bluetooth.radio import Dongle
+    from harness.bluetooth.dongle import Dongle
 
     pad = await pair(client, adapter, dualsense)
     await until_reason(client, adapter, pad, Reason.CONNECTED)

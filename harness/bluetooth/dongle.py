@@ -1,0 +1,158 @@
+"""The lab's radio: the kernel reaches it through /dev/vhci, and it reaches devices through btvirt."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import select
+import socket
+import threading
+import time
+from pathlib import Path
+from typing import Self
+
+from harness.bluetooth import mgmt
+from harness.bluetooth.link_layer import LinkLayer
+from harness.vm.daemon import POLL_SECONDS, DaemonError
+from harness.waiting import StateTimeoutError, wait_until
+
+PEER_SOCKET = Path("/tmp/bt-server-bredrle")
+# The kernel waits two seconds for the first answer of a new radio (HCI_CMD_TIMEOUT) and then never
+# tries again. An emulated machine on a busy host may need longer.
+_SETUP_ATTEMPTS = 6
+
+
+# Packet type -> size of the header, position and width of the length field in it (Core, Vol 4
+# Part A 2: command, ACL data, synchronous data, event, isochronous data).
+_HEADERS = {1: (3, 2, 1), 2: (4, 2, 2), 3: (3, 2, 1), 4: (2, 1, 1), 5: (4, 2, 2)}
+_VENDOR, _CREATE_PRIMARY = 0xFF, 0x00
+_PLUG_SECONDS = 15
+
+
+class Dongle:
+    """A virtual radio that can be unplugged and plugged in again, like a USB dongle.
+
+    The kernel may give it another index each time, but its address stays the same. Its packets
+    pass through `link_layer` to one of btvirt's sockets, which stays connected while the radio is
+    unplugged.
+
+    Use it as a context manager. The radio is plugged in at the start. address: the address that the
+    kernel reads, instead of that of btvirt; such a radio cannot connect to a controller. index: see
+    `plug`.
+    """
+
+    def __init__(self, address: str = "", index: int | None = None) -> None:
+        self._index = index
+        self._address = bytes.fromhex(address.replace(":", ""))[::-1]
+        self._btvirt = socket.socket(socket.AF_UNIX)
+        self._vhci: int | None = None
+        self._lock = threading.Lock()
+        self._ended = False
+        self._pending = b""
+        self.link_layer = LinkLayer(self._to_radio, self._to_host)
+        self._forwarder = threading.Thread(target=self._run, daemon=True)
+
+    def __enter__(self) -> Self:
+        self._btvirt.connect(str(PEER_SOCKET))
+        self._forwarder.start()
+        self.plug(self._index)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.unplug()
+        self._ended = True
+        self._forwarder.join()
+        self._btvirt.close()
+
+    def plug(self, wanted: int | None = None) -> int:
+        """Plug the radio in, wait until the kernel has initialised it, and return its index.
+
+        wanted: 0 for hci0; the kernel frees the index of an unplugged radio some time later.
+        """
+        end = time.monotonic() + _SETUP_ATTEMPTS * _PLUG_SECONDS
+        while time.monotonic() < end:
+            index = self._create()
+            if wanted in (None, index) and self._is_initialised(index):
+                return index
+            self.unplug()
+            time.sleep(POLL_SECONDS)
+        raise DaemonError("the kernel does not initialise the dongle")
+
+    def _is_initialised(self, index: int) -> bool:
+        """Wait until the kernel has initialised the radio; return whether it has."""
+        try:
+            return wait_until(
+                lambda: index in mgmt.radios(), seconds=_PLUG_SECONDS, interval=POLL_SECONDS
+            )
+        except StateTimeoutError:
+            return False
+
+    def unplug(self) -> None:
+        """Unplug the radio, which ends its connections."""
+        with self._lock:
+            if self._vhci is not None:
+                os.close(self._vhci)
+                self._vhci = None
+
+    def _create(self) -> int:
+        vhci = os.open("/dev/vhci", os.O_RDWR | os.O_NONBLOCK)
+        os.write(vhci, bytes([_VENDOR, _CREATE_PRIMARY]))
+        select.select([vhci], [], [], _PLUG_SECONDS)
+        response = os.read(vhci, 260)
+        assert response[0] == _VENDOR, response
+        with self._lock:
+            self._vhci = vhci
+        return int.from_bytes(response[2:4], "little")
+
+    def _run(self) -> None:
+        """Thread: forward packets in both directions; drop those for an unplugged radio."""
+        while not self._ended:
+            with self._lock:
+                vhci = self._vhci
+            watched = [self._btvirt.fileno(), *([] if vhci is None else [vhci])]
+            try:
+                ready, _, _ = select.select(watched, [], [], 0.1)
+            except OSError:  # EBADF: `unplug` has just closed the descriptor
+                continue
+            with self._lock, contextlib.suppress(OSError):
+                if self._btvirt.fileno() in ready:
+                    self._receive(self._btvirt.recv(65536))
+                if vhci is not None and vhci == self._vhci and vhci in ready:
+                    self.link_layer.from_host(os.read(vhci, 65536))
+                self.link_layer.tick()
+
+    def _receive(self, data: bytes) -> None:
+        self._pending += data
+        while packet := first_packet(self._pending):
+            self._pending = self._pending[len(packet) :]
+            self.link_layer.from_radio(packet)
+
+    def _to_radio(self, packet: bytes) -> None:
+        self._btvirt.sendall(packet)
+
+    def _to_host(self, packet: bytes) -> None:
+        if self._vhci is not None:
+            os.write(self._vhci, with_address(packet, self._address))
+
+
+def first_packet(stream: bytes) -> bytes:
+    """Return the first complete HCI packet of a stream (H4), or b"" if it is incomplete."""
+    if not stream:
+        return b""
+    header, position, width = _HEADERS[stream[0]]
+    if len(stream) < 1 + header:
+        return b""
+    length = int.from_bytes(stream[1 + position : 1 + position + width], "little")
+    size = 1 + header + (length & 0x3FFF if stream[0] == 5 else length)
+    return stream[:size] if len(stream) >= size else b""
+
+
+# The start of the reply to Read BD_ADDR (Core, Vol 4 Part E 7.4.6). The address follows.
+_ADDRESS = re.compile(rb"\x04\x0e\x0a.\x09\x10\x00", re.DOTALL)
+
+
+def with_address(packet: bytes, address: bytes) -> bytes:
+    """Replace the address in a reply with the radio's address; keep other packets."""
+    header = _ADDRESS.match(packet)
+    return packet[: header.end()] + address if header and address else packet

@@ -1,0 +1,174 @@
+"""What a real radio does on LE and btvirt leaves out: filters, private addresses, and failures.
+
+The sections are those of the Core specification 5.4. A peer is 7 bytes, as in HCI: the type of its
+address, and the address with its last byte first.
+"""
+
+from __future__ import annotations
+
+import struct
+import time
+from collections.abc import Callable
+from typing import Literal
+
+from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
+
+# error: the connection completes with 0x3e, Connection Failed to be Established.
+# quiet: it completes, the device says nothing more, and a disconnection takes longer than the 2 s
+# that the kernel waits for it. liken's Go operator has traced both on real radios.
+Fault = Literal["error", "quiet"]
+
+_COMMAND, _DATA, _EVENT = 1, 2, 4
+_DISCONNECT, _CREATE_CONNECTION = 0x0406, 0x2043
+_DISCONNECTED, _COMMAND_COMPLETE, _COMMAND_STATUS, _LE_EVENT = 0x05, 0x0E, 0x0F, 0x3E
+_CONNECTED, _ADVERTISEMENT = 0x0A, 0x0D
+_NOT_ESTABLISHED, _NO_RESPONSE = 0x3E, 0x22
+_QUIET_HANDLE = struct.pack("<H", 0x0E00)  # btvirt has no such handle
+_ATTEMPT_SECONDS, _DISCONNECTION_SECONDS = 0.1, 3.0
+
+
+class LinkLayer:
+    """Passes the packets between the kernel and one radio of btvirt.
+
+    fault: how the next LE connection fails; None again when it has. scanning: whether the radio
+    listens for advertisements. keys: the resolving list.
+    """
+
+    def __init__(self, to_radio: Callable[[bytes], None], to_host: Callable[[bytes], None]) -> None:
+        self._to_radio, self._to_host = to_radio, to_host
+        self.fault: Fault | None = None
+        self._command = b""
+        self._reset()
+
+    def _reset(self) -> None:
+        self.scanning = self._filters = self._resolves = False
+        self.keys: dict[bytes, bytes] = {}
+        self._accepted: set[bytes] = set()
+        self._device_privacy: set[bytes] = set()
+        self._on_air: dict[bytes, bytes] = {}
+        self._later: list[tuple[float, bytes]] = []
+
+    def from_host(self, packet: bytes) -> None:
+        """Handle a packet of the kernel."""
+        opcode, data = int.from_bytes(packet[1:3], "little"), packet[4:]
+        if packet[0] != _COMMAND:
+            if packet[0] != _DATA or (opcode & 0xFFF).to_bytes(2, "little") != _QUIET_HANDLE:
+                self._to_radio(packet)
+        elif opcode == _CREATE_CONNECTION and self.fault:
+            self._fail(packet)
+        elif opcode == _CREATE_CONNECTION and self._resolves and data[2:9] in self.keys:
+            self._to_radio(packet[:6] + self._on_air.get(data[2:9], data[2:9]) + packet[13:])
+        elif opcode in _FOR_A_LINK and data[:2] == _QUIET_HANDLE:
+            self._accept(packet)
+            if opcode == _DISCONNECT:
+                ended = _event(_DISCONNECTED, b"\0" + _QUIET_HANDLE + bytes([_NO_RESPONSE]))
+                self._later.append((time.monotonic() + _DISCONNECTION_SECONDS, ended))
+        else:
+            self._command = packet
+            self._to_radio(packet)
+
+    def from_radio(self, packet: bytes) -> None:
+        """Handle a packet of btvirt."""
+        code = packet[1] if packet[0] == _EVENT else 0
+        if code == _COMMAND_COMPLETE and packet[4:7] == self._command[1:3] + b"\0":
+            self._follow(int.from_bytes(packet[4:6], "little"), self._command[4:])
+        elif code == _LE_EVENT and packet[3] == _ADVERTISEMENT:
+            packet = self._advertisement(packet)
+        elif code == _LE_EVENT and packet[3] == _CONNECTED:
+            packet = self._connection(packet)
+        if packet:
+            self._to_host(packet)
+
+    def tick(self) -> None:
+        """Send the events whose time has come."""
+        for due in [due for due in self._later if due[0] <= time.monotonic()]:
+            self._later.remove(due)
+            self._to_host(due[1])
+
+    def _follow(self, opcode: int, data: bytes) -> None:
+        """Keep the state that a successful command has set (Vol 4 Part E 7.8)."""
+        match opcode:
+            case 0x0C03:
+                self._reset()
+            case 0x202D:
+                self._resolves = bool(data[0])
+            case 0x2041:
+                self._filters = bool(data[1] & 1)
+            case 0x2042:
+                self.scanning = bool(data[0])
+            case _:
+                self._change_lists(opcode, data)
+
+    def _change_lists(self, opcode: int, data: bytes) -> None:
+        peer = data[:7]
+        match opcode:
+            case 0x2010:
+                self._accepted.clear()
+            case 0x2011:
+                self._accepted.add(peer)
+            case 0x2012:
+                self._accepted.discard(peer)
+            case 0x2027:
+                self.keys[peer] = data[7:23][::-1]
+                self._device_privacy.discard(peer)
+            case 0x2028:
+                self.keys.pop(peer, None)
+            case 0x2029:
+                self.keys.clear()
+            case 0x204E:
+                (self._device_privacy.add if data[7] else self._device_privacy.discard)(peer)
+
+    def _identity(self, peer: bytes) -> bytes | None:
+        """The entry of the resolving list that has made this private address (Vol 6 Part B 6.3)."""
+        keys = self.keys.items() if self._resolves and peer[0] == 1 else ()
+        return next((known for known, key in keys if _has_made(key, peer[:0:-1])), None)
+
+    def _advertisement(self, packet: bytes) -> bytes:
+        """The report that the host gets, or nothing (Vol 6 Part B 4.3.3 and 4.7)."""
+        peer = packet[7:14]
+        identity = self._identity(peer)
+        has_to_be_private = any(self.keys.get(peer, b"")) and peer not in self._device_privacy
+        if self._resolves and has_to_be_private:
+            return b""
+        if self._filters and (identity or peer) not in self._accepted:
+            return b""
+        if identity is None:
+            return packet
+        self._on_air[identity] = peer
+        return packet[:7] + _resolved(identity) + packet[14:]
+
+    def _connection(self, packet: bytes) -> bytes:
+        """Name the peer by its identity, beside its private address (Vol 4 Part E 7.7.65.10)."""
+        if identity := self._identity(packet[8:15]):
+            return packet[:8] + _resolved(identity) + packet[15:21] + packet[9:15] + packet[27:]
+        return packet
+
+    def _fail(self, command: bytes) -> None:
+        status = _NOT_ESTABLISHED if self.fault == "error" else 0
+        peer, timing = command[6:13], struct.pack("<HHHB", 40, 0, 42, 0)
+        body = bytes([_CONNECTED, status]) + _QUIET_HANDLE + b"\0" + peer + bytes(12) + timing
+        self._accept(command)
+        self._later.append((time.monotonic() + _ATTEMPT_SECONDS, _event(_LE_EVENT, body)))
+        self.fault = None
+
+    def _accept(self, command: bytes) -> None:
+        self._to_host(_event(_COMMAND_STATUS, b"\0\1" + command[1:3]))
+
+
+# Disconnect, Read Remote Version, and for LE: Connection Update, Read Remote Features, Enable
+# Encryption, Read All Remote Features.
+_FOR_A_LINK = (_DISCONNECT, 0x041D, 0x2013, 0x2016, 0x2019, 0x2088)
+
+
+def _has_made(key: bytes, address: bytes) -> bool:
+    """The function ah of Vol 3 Part H 2.2.2. Both values have their highest byte first."""
+    cipher = Cipher(algorithms.AES(key), modes.ECB()).encryptor()
+    return address[0] >> 6 == 1 and cipher.update(bytes(13) + address[:3])[13:] == address[3:]
+
+
+def _resolved(identity: bytes) -> bytes:
+    return bytes([identity[0] | 2]) + identity[1:]
+
+
+def _event(code: int, body: bytes) -> bytes:
+    return bytes([_EVENT, code, len(body)]) + body

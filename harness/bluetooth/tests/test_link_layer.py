@@ -1,0 +1,37 @@
+"""Which advertisements the lab's radio reports."""
+
+import pytest
+
+from harness.bluetooth.link_layer import LinkLayer
+
+IDENTITY, STRANGER = bytes.fromhex("01 f5f4f3f2f1f0"), bytes.fromhex("00 010203040506")
+# The sample of Core, Vol 3 Part H D.7.
+KEY, PRIVATE = (
+    bytes.fromhex("ec0234a357c8ad05341010a60a397d9b")[::-1],
+    b"\1\xaa\xfb\x0d\x94\x81\x70",
+)
+RESOLVED = b"\3" + IDENTITY[1:]
+FILTER, ACCEPT = (0x2041, b"\0\1"), (0x2011, IDENTITY)
+RESOLVE = [(0x2027, IDENTITY + KEY + bytes(16)), (0x202D, b"\1")]
+# The commands, who advertises -> whom the host hears.
+CASES = {
+    "no filter": ([], STRANGER, STRANGER),
+    "not accepted": ([FILTER, ACCEPT], STRANGER, None),
+    "accepted": ([FILTER, ACCEPT], IDENTITY, IDENTITY),
+    "removed": ([FILTER, ACCEPT, (0x2012, IDENTITY)], IDENTITY, None),
+    "private, without its key": ([FILTER, ACCEPT], PRIVATE, None),
+    "private, with its key": ([FILTER, ACCEPT, *RESOLVE], PRIVATE, RESOLVED),
+    "after a reset": ([*RESOLVE, (0x0C03, b""), FILTER, ACCEPT], PRIVATE, None),
+    "network privacy": (RESOLVE, IDENTITY, None),
+    "device privacy": ([*RESOLVE, (0x204E, IDENTITY + b"\1")], IDENTITY, IDENTITY),
+}
+
+
+@pytest.mark.parametrize(("commands", "peer", "heard"), CASES.values(), ids=CASES)
+def test_the_radio_obeys_its_lists(commands, peer, heard):
+    events = []
+    radio = LinkLayer(lambda c: radio.from_radio(b"\4\x0e\4\1" + c[1:3] + b"\0"), events.append)
+    for opcode, data in commands:
+        radio.from_host(b"\1" + opcode.to_bytes(2, "little") + bytes([len(data)]) + data)
+    radio.from_radio(b"\4\x3e\x1a\x0d\1\x13\0" + peer + bytes(15))
+    assert [event[7:14] for event in events[len(commands) :]] == [heard] * bool(heard)

@@ -303,3 +303,23 @@ def test_a_runtime_that_may_ignore_cdi_is_detected(runtime: str, problem: str) -
     found = cdi.runtime_problem(runtime)
     assert problem in found
     assert bool(found) is bool(problem)
+
+
+FOREIGN = {
+    '{"devices": [{"name": "u-1-pad-1"}, {"name": "u-1-u-1-media"}]}': {"pad-1", "u-1-media"},
+    '{"devices": [{"name": "u-1-pad-1"}, {"name": "pad-2"}]}': set(),
+    '{"devices": [{"name": "pad-u-1-2"}]}': set(),
+    '{"devices": [{"name": "u-1-pad-1"}], "annotations": {}}': set(),
+    '{"devices": [{"name": 1}]}': set(),
+    "[]": set(),
+    "{": set(),
+}
+
+
+@pytest.mark.parametrize(("text", "devices"), FOREIGN.items())
+def test_the_devices_of_another_driver_are_known_if_each_entry_names_one(store, text, devices):
+    store.directory.mkdir()
+    store.path("u-1").write_text(text)
+    assert store.foreign_devices("u-1") == devices
+    store.begin_unprepare("u-1")
+    assert (store.foreign_devices("u-1"), list(store.corrupt_files())) == (devices, ["u-1"])

@@ -405,6 +405,18 @@ async def test_damaged_cdi_file_prevents_prepare_but_not_unprepare(
     await kubelet.prepare(DRIVER, ref(2))
 
 
+async def test_a_file_of_the_driver_in_go_keeps_only_its_own_device(plugin, kubelet, server, store):
+    for claim in (ref(1), ref(2)):
+        server.set_object(claim_path(claim), claim_object(claim, f"cookie-{claim.name[-1]}"))
+    store.directory.mkdir(exist_ok=True)
+    store.path(ref(3).uid).write_text(json.dumps({"devices": [{"name": f"{ref(3).uid}-cookie-1"}]}))
+    await kubelet.prepare(DRIVER, ref(2))
+    with pytest.raises(PrepareFailed, match="another driver has prepared device cookie-1"):
+        await kubelet.prepare(DRIVER, ref(1))
+    await kubelet.unprepare(DRIVER, ref(3))
+    await kubelet.prepare(DRIVER, ref(1))
+
+
 async def test_damaged_cdi_file_is_kept_until_its_claim_is_unprepared(
     plugin: Plugin, kubelet: FakeKubelet, server: ScriptedServer, store: cdi.Store
 ) -> None:

@@ -166,6 +166,22 @@ class Store:
             path.name[prefix:].partition(".json")[0]: path for path, claim in files if claim is None
         }
 
+    def foreign_devices(self, uid: str) -> frozenset[str]:
+        """Return the devices in a claim's file that another driver of this name has written.
+
+        Such a file is among `corrupt_files()`. Drivers in Go name each entry `<uid>-<device>`, as
+        dra-example-driver does. The result is empty for any other file.
+        """
+        path = self.path(uid)
+        try:
+            body = json.loads((path if path.exists() else _unpreparing(path)).read_bytes())
+            entries = [entry["name"].partition(f"{uid}-") for entry in body["devices"]]
+        except (OSError, ValueError, KeyError, TypeError, AttributeError, RecursionError):
+            return frozenset()
+        if "annotations" in body or any(before or not name for before, _, name in entries):
+            return frozenset()
+        return frozenset(name for _, _, name in entries)
+
     def rewrite(self, uid: str, change: Callable[[Prepared], Prepared]) -> bool:
         """Replace each device of the claim with `change(device)`; return whether any has changed.
 

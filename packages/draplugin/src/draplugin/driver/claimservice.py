@@ -187,18 +187,26 @@ class ClaimService:
         # Another claim can be completed while the files are read. It is then missing from both the
         # files read so far and `self._preparing`, but not from this copy.
         preparing = dict(self._preparing)
-        prepared = await _in_thread(self._prepared_devices)
+        prepared = await _in_thread(self._prepared_devices, claim)
         overlap.refuse_overlap(claim, {**prepared, **preparing, **self._preparing})
 
-    def _prepared_devices(self) -> dict[ClaimRef, Sequence[overlap.DeviceUse]]:
+    def _prepared_devices(self, claim: Claim) -> dict[ClaimRef, Sequence[overlap.DeviceUse]]:
         # Also for the claim itself: a running container has the devices that the file had named.
         for uid, path in self._store.corrupt_files().items():
-            raise Refused(
-                f"{path} is corrupt, so the devices of claim {uid} are unknown; "
-                "delete that claim's pod or remove the file",
-                "CorruptFile",
-            )
-        return {claim.ref: claim.devices for claim in self._store.prepared()}
+            devices = self._store.foreign_devices(uid)
+            if not devices:
+                raise Refused(
+                    f"{path} is corrupt, so the devices of claim {uid} are unknown; "
+                    "delete that claim's pod or remove the file",
+                    "CorruptFile",
+                )
+            if used := devices & {allocation.device for allocation in claim.allocations}:
+                raise Refused(
+                    f"another driver has prepared device {min(used)} for claim {uid} in {path}; "
+                    "delete that claim's pod",
+                    "DeviceInUse",
+                )
+        return {other.ref: other.devices for other in self._store.prepared()}
 
 
 async def _read(request: Awaitable[Object], text: str) -> Object | None:

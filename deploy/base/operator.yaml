@@ -51,7 +51,7 @@ spec:
           # Privileged only at the start, because bluetoothd creates input devices with /dev/uhid, which the
           # device cgroup of other containers blocks. It has no token.
           # bluetoothd reads the bonds (the keys of paired devices) when it starts, so it waits until the operator
-          # has written them.
+          # has written them and its settings.
           command: [drop-privileges, wait-for, /var/lib/bluetooth/restored, start-bluetoothd]
           restartPolicy: Always
           securityContext:
@@ -64,9 +64,6 @@ spec:
               mountPath: /var/lib/bluetooth
             - name: bus
               mountPath: /run/dbus
-            - name: settings
-              mountPath: /etc/bluetooth/user
-              readOnly: true
             - name: node-state
               mountPath: /var/lib/bluetooth.liken.sh
               readOnly: true
@@ -103,6 +100,9 @@ spec:
               mountPath: /var/lib/bluetooth
             - name: bus
               mountPath: /run/dbus
+              readOnly: true
+            - name: settings
+              mountPath: /etc/bluetooth/user
               readOnly: true
             - name: relay
               mountPath: /run/bluetooth.liken.sh

@@ -155,6 +155,9 @@ spec:
                     the message lists them and says what to do. AddressInUse appears if a radio of
                     another node has the same address; only one of them is used. PrivacyConflict
                     appears if the radios of a node have different values of spec.privacy.
+                    RestartPending appears while a restart of bluetoothd or of the radio waits for
+                    devices that are in use. SettingsIgnored lists the lines of the ConfigMap
+                    bluetoothd that are left out.
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

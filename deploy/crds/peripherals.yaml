@@ -136,8 +136,8 @@ spec:
                   description: >-
                     Whether the device may connect to the radio. The default is true, so that a
                     gamepad reconnects when a button is pressed. Set it to false to block the device
-                    without unpairing it. Unblocking a Bluetooth LE device
-                    disconnects all devices of its node for some seconds.
+                    without unpairing it. Unblocking a Bluetooth LE device disconnects all devices
+                    of its node, so it waits until no claimed one is connected.
                 sharedWithNode:
                   type: boolean
                   default: false

@@ -39,16 +39,14 @@ class Pod:
 
     bus: volume with the private bus. media: folder of the host that media bus claims mount.
     programs: folder with what the Containerfile makes: the compiled programs, and files in etc.
-    settings: folder with files that replace those in /etc, or None.
     """
 
     bus: Path
     media: Path
     programs: Path
-    settings: Path | None = None
 
     @classmethod
-    def create(cls, folder: Path, settings: Path | None = None) -> Pod:
+    def create(cls, folder: Path) -> Pod:
         """Create the folders in `folder`, with the permissions that the kubelet gives them."""
         bus, media, programs = folder / "bus", folder / "media", folder / "programs"
         bus.mkdir()
@@ -62,12 +60,12 @@ class Pod:
         (programs / "etc/bluetooth").mkdir(parents=True)
         (programs / "etc/bluetooth/image").touch()
         for name in ("main.conf", "input.conf"):
-            (programs / "etc/bluetooth" / name).symlink_to(f"/run/dbus/settings/{name}")
-        return cls(bus, media, programs, settings)
+            (programs / "etc/bluetooth" / name).symlink_to(f"/var/lib/bluetooth/settings/{name}")
+        return cls(bus, media, programs)
 
     def command(self, *argv: str, capabilities: tuple[str, ...] = ()) -> list[str]:
         """Return the command that runs `argv` as process 1 of a container with these capabilities."""
-        layers = filter(None, (self.settings, IMAGE / "etc", self.programs / "etc"))
+        layers = (IMAGE / "etc", self.programs / "etc")
         variables = {
             "ETC": ":".join(map(str, layers)),
             "BUS": self.bus,

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from bluetooth_operator.settings import files as settings
+
 from harness.bluetooth.radio import Bluetoothd, listens
 from harness.bluetooth.virtualnode import VirtualNode
 from harness.containers.sandbox import BLUETOOTHD_CAPABILITIES, BUS_SOCKET, Pod
@@ -29,12 +31,15 @@ class PodNode(VirtualNode):
 
 
 @contextmanager
-def bluetoothd(pod: Pod, logs: Path) -> Iterator[Bluetoothd]:
+def bluetoothd(
+    pod: Pod, logs: Path, config_map: Path = Path("/nonexistent")
+) -> Iterator[Bluetoothd]:
     """Run the container bluetoothd, without bonds."""
     daemon = Bluetoothd(logs, node=PodNode(socket=pod.bus / BUS_SOCKET))
     command = pod.command("start-bluetoothd", "--debug", capabilities=BLUETOOTHD_CAPABILITIES)
     daemon.daemon = Daemon("bluetoothd", command, logs)
     daemon.forget()
+    settings.begin(daemon.bonds, config_map)
     try:
         daemon.start()
         yield daemon

@@ -71,21 +71,28 @@ async def test_a_new_operator_pod_restores_the_bonds_and_the_player_plays_on(
         await turn_on(player)
 
 
-async def test_a_restored_bond_is_loaded_without_a_restart_of_any_container(
+async def test_a_restored_bond_waits_for_the_player_and_needs_no_restart_of_any_container(
     player: Scenario, product: Installation
 ) -> None:
     names = ("bluetoothd", "media-bus", "operator")
     before = [(await product.container(OPERATOR, name))["containerID"] for name in names]
     restored = load.controller(0).dashes
+
+    async def wait_for_bond(reason: str) -> None:
+        await player.wait_for(
+            f"the restored bond has the reason {reason}",
+            PERIPHERALS,
+            restored,
+            lambda peripheral: condition(peripheral, "Bonded").get("reason") == reason,
+        )
+
     async with same_descriptors(player):
-        async with button_down(player, disconnects=True):
+        async with button_down(player):
             await load.store_controllers(player.api, Address(player.adapter), 1)
-            await player.wait_for(
-                "bluetoothd has the restored bond",
-                PERIPHERALS,
-                restored,
-                lambda peripheral: condition(peripheral, "Bonded").get("status") == "True",
-            )
+            await wait_for_bond("DevicesInUse")
+        await player.sleep()
+        await wait_for_bond("Bonded")
+        await player.wait_for_adapter()
         await turn_on(player)
     assert [(await product.container(OPERATOR, name))["containerID"] for name in names] == before
     await player.api.delete(PERIPHERALS, restored)

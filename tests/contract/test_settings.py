@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS
-from draplugin.kube import PODS, SECRETS
+from draplugin.kube import SECRETS
 
 from harness.scenario.installation import OPERATOR
 from harness.scenario.models import on_stage
@@ -43,24 +43,22 @@ def configure(node_in_guest):
     delete()
 
 
-async def test_a_harmful_setting_is_refused_with_the_reason_and_another_one_is_added_to_the_defaults(
-    the_remote, product, client, configure
+async def test_a_harmful_line_is_left_out_and_shown_and_the_other_one_reaches_the_kernel(
+    the_remote, product, configure
 ):
-    await configure("[Policy]\nAutoEnable=true")
-    (pod,) = await product.pods(OPERATOR)
-    await client.delete(PODS, pod["metadata"]["name"], NAMESPACE)
+    await configure(
+        '\ufeff[le]\r\nMaxConnectionInterval = "12" # 15 ms\r\njustworksrepairing=always'
+    )
+    await product.replace_pod(OPERATOR)
+    fault = 'Line 3 of main.conf, "justworksrepairing=always", is left out.'
     await the_remote.wait_for(
-        "the reason in the Adapter",
+        "the line in the Adapter",
         ADAPTERS,
         the_remote.adapter,
-        lambda adapter: "Set AutoEnable to false" in condition(adapter, "Ready")["message"],
-        seconds=300,
+        lambda adapter: fault in condition(adapter, "SettingsIgnored").get("message", ""),
     )
-
-    await configure("\ufeff[LE]\r\nMaxConnectionInterval = 24 \r\n")
-    await product.replace_pod(OPERATOR)
     await the_remote.wait_for_adapter()
-    assert in_kernel("conn_min_interval") + in_kernel("conn_max_interval") == ["7", "24"]
+    assert in_kernel("conn_min_interval") + in_kernel("conn_max_interval") == ["12", "12"]
 
 
 async def test_a_private_radio_keeps_its_identity_and_its_devices_in_a_new_pod(

@@ -14,11 +14,9 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(600), pytest.mark.usefixtures
 
 @pytest.mark.parametrize("mode", ["dual", "le"])
 def test_it_does_not_start_beside_another_bluetoothd(mode, tmp_path, logs):
-    settings = tmp_path / "etc/bluetooth/user/main.conf"
-    settings.parent.mkdir(parents=True)
-    settings.write_text(f"[General]\nControllerMode={mode}\n")
-    pod = Pod.create(tmp_path, tmp_path / "etc")
-    with media_bus.bluetoothd(pod, logs):
+    (tmp_path / "main.conf").write_text(f"[General]\nControllerMode={mode}\n")
+    pod = Pod.create(tmp_path)
+    with media_bus.bluetoothd(pod, logs, config_map=tmp_path):
         command = pod.command("start-bluetoothd", capabilities=BLUETOOTHD_CAPABILITIES)
         second = Daemon("second", command, logs)
         second.launch()

@@ -13,6 +13,7 @@ import pytest
 from bluetooth_operator.bonds import bluetoothd
 
 from harness.containers.sandbox import IMAGE
+from harness.waiting import until
 
 # Like bluetoothd it needs a moment to end.
 DAEMON = "trap 'kill $!; sleep 0.2; echo ended; exit' TERM; sleep 600 >/dev/null & echo $$; wait"
@@ -47,6 +48,20 @@ async def test_the_daemon_has_ended_when_stop_returns_and_starts_after_the_relea
         assert await script.stdout.readline() == b"ended\n"
         bluetoothd.release(tmp_path)
     assert script.returncode is None
+
+
+async def test_a_daemon_that_ends_by_itself_before_a_stop_leaves_nothing_that_takes_the_next(
+    script, tmp_path
+):
+    pid = int(await script.stdout.readline())
+    (tmp_path / bluetoothd.HOLD).touch()
+    os.kill(pid, signal.SIGTERM)
+    assert await script.stdout.readline() == b"ended\n"
+    await until(lambda: not bluetoothd._send(tmp_path / bluetoothd.PIPE, b""), "no reader")
+    bluetoothd.release(tmp_path)
+    await script.stdout.readline()
+    assert await bluetoothd.stop(tmp_path)
+    assert await script.stdout.readline() == b"ended\n"
 
 
 async def test_the_container_ends_with_a_daemon_that_crashes(script) -> None:

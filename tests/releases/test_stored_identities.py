@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import subprocess
 from dataclasses import replace
 from unittest import mock
 
 import pytest
+from bluetooth_operator.act.storage import BondStorage
 from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
 from bluetooth_operator.bonds.identity import read_privacy, stored_identity
 from bluetooth_operator.plan.actions import SetPowered, SetPrivacy
@@ -15,7 +15,6 @@ from bluetooth_operator.plan.whole import plan
 from bluetooth_operator.world import Privacy
 from draplugin.kube import SECRETS
 
-from harness.containers.sandbox import IMAGE
 from tools.compatibility import samples
 from tools.compatibility.values import IDENTITY_FILE, NAMESPACE, RADIO, SECOND_RADIO
 
@@ -45,11 +44,9 @@ def test_the_file_privacy_has_its_mode_and_its_radios(stored) -> None:
 
 
 def test_bluetoothd_is_started_with_the_mode_of_the_file_privacy(stored) -> None:
-    script = (IMAGE / "bin/with-settings").read_text().replace("/etc/", f"{IMAGE}/etc/")
-    for folder in ("/run/dbus/settings", "/var/lib/bluetooth"):
-        script = script.replace(folder, str(stored.folder))
-    settings = subprocess.check_output(["sh", "-c", script, "sh", "cat", "main.conf"], text=True)
-    assert settings.endswith("[General]\nPrivacy=device\n")
+    (stored.folder / "loading").touch()  # the operator was killed before it wrote main.conf
+    BondStorage(stored.folder, mock.Mock())
+    assert "\nPrivacy=device\n" in (stored.folder / "settings/main.conf").read_text()
 
 
 def test_the_marker_leaves_the_file_privacy_as_a_rollback_needs_it(written_today, unmarked) -> None:

@@ -135,7 +135,9 @@ spec:
                   the message lists them and says what to do. AddressInUse appears
                   if a radio of another node has the same address; only one of them
                   is used. PrivacyConflict appears if the radios of a node have different
-                  values of spec.privacy.
+                  values of spec.privacy. RestartPending appears while a restart of
+                  bluetoothd or of the radio waits for devices that are in use. SettingsIgnored
+                  lists the lines of the ConfigMap bluetoothd that are left out.
                 items:
                   description: One aspect of the state of the object.
                   properties:
@@ -665,8 +667,8 @@ spec:
                 description: Whether the device may connect to the radio. The default
                   is true, so that a gamepad reconnects when a button is pressed.
                   Set it to false to block the device without unpairing it. Unblocking
-                  a Bluetooth LE device disconnects all devices of its node for some
-                  seconds.
+                  a Bluetooth LE device disconnects all devices of its node, so it
+                  waits until no claimed one is connected.
                 type: boolean
             type: object
           status:

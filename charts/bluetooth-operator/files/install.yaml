@@ -550,6 +550,9 @@ spec:
         - mountPath: /run/dbus
           name: bus
           readOnly: true
+        - mountPath: /etc/bluetooth/user
+          name: settings
+          readOnly: true
         - mountPath: /run/bluetooth.liken.sh
           name: relay
           readOnly: true
@@ -654,9 +657,6 @@ spec:
           name: bonds
         - mountPath: /run/dbus
           name: bus
-        - mountPath: /etc/bluetooth/user
-          name: settings
-          readOnly: true
         - mountPath: /var/lib/bluetooth.liken.sh
           name: node-state
           readOnly: true

@@ -118,6 +118,7 @@ class Parts:
             slices=self._part("set_devices", "devices"),
             storage=self._part("apply", "storage"),
             events=self._part("set_problem", "problem"),
+            le_commands=self._part("set_desired", "LE devices"),
         )
 
     def _part(self, method: str, name: str) -> Any:
@@ -132,6 +133,7 @@ async def test_each_part_of_a_plan_is_passed_to_the_component_that_applies_it(bu
     assert parts.reconciler.apply(decided) is None
     once = [
         ("windows", decided.windows),
+        ("LE devices", decided.le_devices),
         ("actions", decided.actions),
         ("problem", None),
         ("relay", decided.relay),
@@ -143,6 +145,11 @@ async def test_each_part_of_a_plan_is_passed_to_the_component_that_applies_it(bu
 async def test_before_all_objects_are_listed_relay_and_slice_do_not_change() -> None:
     parts = Parts()
     assert parts.reconciler.apply(Plan()) is None
-    assert parts.received == [("windows", ()), ("actions", ()), ("problem", None)]
+    assert parts.received == [
+        ("windows", ()),
+        ("LE devices", frozenset()),
+        ("actions", ()),
+        ("problem", None),
+    ]
     parts.reconciler.apply(Plan(relay=DesiredState()))
     assert parts.received[-1] == ("relay", DesiredState())

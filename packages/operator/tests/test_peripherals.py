@@ -23,6 +23,7 @@ from bluetooth_operator.plan.actions import (
     Witness,
     WriteStatus,
 )
+from bluetooth_operator.plan.devices import devices
 from bluetooth_operator.plan.links import connected_condition
 from bluetooth_operator.plan.peripherals import peripherals
 from bluezclient import Address, Battery, Reason
@@ -396,3 +397,26 @@ def test_a_peripheral_gets_the_annotations_against_pruning_unless_a_user_has_set
     cluster = build.cluster(peripherals=[raw], bonds=[build.stored()])
     actions = peripherals(build.world(device=build.pad(), cluster=cluster))
     assert any(isinstance(action, Adopt) for action in actions) is not is_adopted
+
+
+# The device, the World -> the taints, and what Ready says.
+CLAIMABLE = {
+    "connected": ({}, {}, set(), "True A pod can claim the device."),
+    "asleep": ({"connected": False}, {}, {"disconnected"}, "True A pod can claim the device when"),
+    "a damaged file": ({}, {"corrupt_files": ("a.json",)}, {"node-moved"}, "False a.json on node"),
+    "the Go operator's claim": (
+        {}, {"foreign_files": {PAD.dashes: "a.json"}}, {"node-moved"}, "False The Go operator has"
+    ),
+    "the Go operator's sound server": (
+        {}, {"foreign_files": {f"{RADIO.dashes}-media": "a"}}, set(), "True A pod can claim the device."
+    ),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("device", "changes", "taints", "text"), CLAIMABLE.values(), ids=CLAIMABLE)
+def test_ready_promises_no_claim_that_a_taint_prevents(build, device, changes, taints, text):
+    cluster = build.cluster(bonds=[build.stored()])
+    world = build.world(device=build.pad(**device), cluster=cluster, **changes)
+    ready = status_of(world).conditions[0]
+    assert {taint.key.partition("/")[2] for taint in devices(world)[0].taints} == taints
+    assert f"{ready.status} {ready.message}".startswith(text)

@@ -114,6 +114,8 @@ def test_every_state_in_which_something_does_not_work_is_a_problem(kind: str) ->
             "ForeignBonds",
             "AddressInUse",
             "PrivacyConflict",
+            "RestartPending",
+            "SettingsIgnored",
             "TraceUnavailable",
         }
         works = conditions["Ready"]["status"] == "True" and not special

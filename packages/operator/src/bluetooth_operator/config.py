@@ -16,6 +16,7 @@ class Config:
     """Names and paths. The kubelet's directories have the same path inside and outside the pod.
 
     The container of bluetoothd writes to the file `refused` why it does not start bluetoothd.
+    `settings` has the entries of the ConfigMap bluetoothd.
     `plugins` and `registry` replace two directories in `kubelet`; their flags are deprecated.
     `restore`: write the bonds to disk first, see `bonds.restore`.
     `metrics_address` is the host and port at which metrics are served, None if they are off.
@@ -27,6 +28,7 @@ class Config:
     bluetooth: Path = Path("/var/lib/bluetooth")
     bus: str | None = None
     refused: Path = Path("/run/dbus/refused")
+    settings: Path = Path("/etc/bluetooth/user")
     relay: Path = Path("/run/bluetooth.liken.sh/relay.sock")
     cdi: Path = Path("/var/run/cdi")
     kubelet: Path = Path("/var/lib/kubelet")

@@ -69,3 +69,6 @@ ALSO_ON_ANNOTATION = f"{GROUP}/also-on"
 # The directory with the socket of the container media-bus. A claim mounts it at the same path.
 BUS_DIRECTORY = "/var/run/bluetooth.liken.sh/dbus"
 BUS_SOCKET = f"{BUS_DIRECTORY}/system_bus_socket"
+
+# The service of LE input devices (HID over GATT).
+HID_OVER_GATT = "00001812-0000-1000-8000-00805f9b34fb"

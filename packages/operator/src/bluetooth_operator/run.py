@@ -28,6 +28,7 @@ from .act.actor import Actor
 from .act.event_recorder import EventRecorder
 from .act.executor import Executor
 from .act.kubelet import ControllerHandler
+from .act.le_commands import LeCommands
 from .act.node_events import NodeEvents
 from .act.presence import Presence
 from .act.reconciler import Reconciler
@@ -43,6 +44,8 @@ from .liken_status import shaped_plan
 from .loop import Loop
 from .metrics import Measurements
 from .observe.batteries import Batteries
+from .observe.kernel_links import KernelLinks
+from .observe.le_faults import LeFaultWatch
 from .observe.objects import Objects
 from .observe.rfkill import with_blocks
 from .observe.sources import Sources
@@ -143,6 +146,7 @@ async def run(config: Config) -> None:
             slices=slices,
             storage=storage,
             events=NodeEvents(api, config.node),
+            le_commands=LeCommands(config.bluetooth),
         )
         batteries = Batteries(lambda: bluez.state, wakeup)
         sources = Sources(
@@ -167,6 +171,8 @@ async def run(config: Config) -> None:
             claims=store,
             bond_key=keyring.current,
             privacy=lambda: storage.privacy,
+            settings=storage.settings,
+            le_faults=LeFaultWatch(KernelLinks(wakeup).read),
         )
         stack.push_async_callback(sources.stop)
         stack.push_async_callback(reconciler.stop)

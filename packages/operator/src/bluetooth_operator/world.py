@@ -21,6 +21,7 @@ from .kinds.ledger import BondKey, Ledger
 from .kinds.pairing_request import PairingRequest
 from .kinds.peripheral import Peripheral
 from .kinds.reasons import Reason
+from .settings.lines import Settings
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,6 +107,23 @@ class Privacy:
     problem: str = ""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LeFaults:
+    """What failed LE connections have left behind: see `observe.le_faults`.
+
+    `dead`: devices that are connected only for bluetoothd. `stuck`: devices that the kernel has
+    been connecting for too long. `deaf`: the radios on which that does not end.
+    `failures`: for each radio a number that rises when the kernel may have stopped scanning.
+    `look_at`: when any of this may change without an event.
+    """
+
+    dead: frozenset[BondKey] = frozenset()
+    stuck: frozenset[BondKey] = frozenset()
+    deaf: frozenset[Address] = frozenset()
+    failures: Mapping[Address, int] = field(default_factory=dict)
+    look_at: float | None = None
+
+
 _Function = TypeVar("_Function", bound=Callable[..., object])
 
 
@@ -131,6 +149,7 @@ class World:
     prepared claim, and `awaited` the names of the devices that the kubelet has asked for in vain.
     `awaiting_rumble` are the controllers of claims with rumble that are being prepared.
     `corrupt_files` are the CDI files that cannot be parsed, so that their devices are unknown.
+    `foreign_files` are those of liken's Go operator, by the names of their devices.
     `operators` are the nodes with a running operator, and the radios of each; None unless this
     operator is the leader. `taints_kept`: the API server keeps device taints.
     `is_connected`: the last renewal of the Lease has reached the API server.
@@ -140,7 +159,7 @@ class World:
     `missing_nodes`: the connected input devices that have no input node.
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
-    `privacy`: what bluetoothd was started with.
+    `privacy`, `settings`: what bluetoothd was started with.
     """
 
     now: float
@@ -161,6 +180,7 @@ class World:
     prepared: tuple[PreparedController, ...] = ()
     claimed_buses: frozenset[Address] = frozenset()
     corrupt_files: tuple[str, ...] = ()
+    foreign_files: Mapping[str, str] = field(default_factory=dict)
     windows: Mapping[str, WindowState] = field(default_factory=dict)
     operators: Mapping[str, frozenset[Address]] | None = None
     taints_kept: bool = True
@@ -170,6 +190,8 @@ class World:
     refusal: str = ""
     bond_key: str = ""
     privacy: Privacy = Privacy()
+    settings: Settings = field(default_factory=Settings)
+    le_faults: LeFaults = field(default_factory=LeFaults)
     _derived: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @property

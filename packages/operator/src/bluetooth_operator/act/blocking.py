@@ -7,10 +7,9 @@ from functools import partial
 
 from bluezclient import BluezError, Client
 
+from ..names import HID_OVER_GATT
 from ..plan.actions import SetBlocked
 from .storage import BondStorage
-
-HID_OVER_GATT = "00001812-0000-1000-8000-00805f9b34fb"
 
 
 async def set_blocked(bluez: Client, storage: BondStorage, action: SetBlocked) -> None:
@@ -21,8 +20,8 @@ async def set_blocked(bluez: Client, storage: BondStorage, action: SetBlocked) -
         await change()
     elif action.blocked:
         # bluetoothd can crash if it is blocked while it is connected. Disconnect also keeps the
-        # kernel from calling an untrusted device (BlueZ src/device.c, dev_disconnect), unless its
-        # bond was loaded while the radio was off. Such a link carries nothing.
+        # kernel from calling an untrusted device (BlueZ src/device.c, dev_disconnect).
+        # `plan.le_devices` does that for a bond that was loaded while the radio was off.
         with suppress(BluezError):  # a failure must not keep a stranger from being blocked
             await bluez.set_trusted(address, False, adapter=adapter)
             await bluez.disconnect(address, adapter=adapter)

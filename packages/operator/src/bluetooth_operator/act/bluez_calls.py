@@ -13,6 +13,7 @@ from ..plan.actions import (
     Disconnect,
     NoAnswer,
     Reconnect,
+    Reset,
     SetAdapterAlias,
     SetBlocked,
     SetDeviceAlias,
@@ -46,8 +47,11 @@ async def call_bluez(bluez: Client, storage: BondStorage, call: BluezCall) -> No
             await _change_link(bluez, call)
 
 
-async def _change_link(bluez: Client, call: Disconnect | Call | Reconnect) -> None:
+async def _change_link(bluez: Client, call: Reset | Disconnect | Call | Reconnect) -> None:
     match call:
+        case Reset(adapter):
+            await bluez.set_powered(adapter, False)
+            await bluez.set_powered(adapter, True)
         case Disconnect(adapter, device):
             await bluez.disconnect(device, adapter=adapter)
         case Call(adapter, device):

@@ -9,6 +9,7 @@ from draplugin import Device, SlicePublisher
 
 from ..plan.whole import Plan
 from .executor import Executor
+from .le_commands import LeCommands
 from .node_events import NodeEvents
 from .publication import Publication
 from .relay import RelayConnection
@@ -26,11 +27,13 @@ class Reconciler:
     slices: SlicePublisher
     storage: BondStorage
     events: NodeEvents
+    le_commands: LeCommands
     _publication: Publication = field(default_factory=Publication)
 
     def apply(self, plan: Plan) -> float | None:
         """Apply a plan; returns the seconds after which a delayed publication is due, if any."""
         self.windows.set_desired(plan.windows)
+        self.le_commands.set_desired(plan.le_devices)
         self.executor.submit(plan.actions)
         self.events.set_problem(plan.problem)
         if plan.relay is not None:
@@ -51,4 +54,5 @@ class Reconciler:
         """End the calls that are running, and close the pairing windows."""
         self.events.stop()
         await self.executor.stop()
+        await self.le_commands.stop()
         await self.windows.stop()

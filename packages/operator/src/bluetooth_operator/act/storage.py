@@ -18,6 +18,7 @@ from ..bonds.ledger_file import LedgerFile
 from ..bonds.restore import write_bonds
 from ..kinds.bond_secret import StoredBond
 from ..plan.local_bonds import Storage
+from ..settings import files as settings
 from ..world import Privacy
 
 _log = logging.getLogger(__name__)
@@ -37,7 +38,11 @@ class BondStorage:
         self.privacy = read_privacy(root)
         self.is_loading = False
         self._loading = asyncio.Lock()
-        bluetoothd.release(root)  # the last process may have been killed during `load`
+        self.settings = settings.read(root)
+        if (root / bluetoothd.HOLD).exists() and not self.privacy.problem:
+            with suppress(OSError):  # the last process was killed, perhaps during `set_privacy`
+                settings.write(root, self.privacy.mode)
+        bluetoothd.release(root)
 
     def apply(self, storage: Storage) -> None:
         """A failure is logged once. The next plan has the same."""
@@ -69,6 +74,7 @@ class BondStorage:
 
         def write() -> None:
             write_privacy(self._root, privacy, identities)
+            settings.write(self._root, privacy.mode)
             self.privacy = privacy
 
         async with self._loading:

@@ -23,8 +23,6 @@ from ..world import Privacy
 from .encryption import Keyring
 
 FILE = "identity"
-# The script with-settings in the image of bluetoothd reads the first word and no marker, so that
-# word has to be the mode in every format.
 PRIVACY = "privacy"
 # A file of its own, because 0.2.0 takes each further word of PRIVACY for an address.
 _MARKER = "privacy.format"

@@ -23,6 +23,7 @@ from ..kinds.adapter import Adapter, unmigrated_message
 from ..kinds.bond_secret import StoredBond
 from ..kinds.form import MalformedObject, RawObject
 from ..kinds.resources import ADAPTERS
+from ..settings import files as settings
 from .encryption import Keyring
 from .ledger_file import LedgerFile
 
@@ -39,7 +40,7 @@ class UnmigratedError(Exception):
 
 
 async def restore_in_pod(config: Config) -> None:
-    """Restore the bonds of this node's radios if the pod is new, and then let bluetoothd start.
+    """Write this node's bonds and settings if the pod is new, and then let bluetoothd start.
 
     The storage directory is as old as the pod. If only the operator's container starts again,
     bluetoothd is running and would not read new files.
@@ -48,6 +49,7 @@ async def restore_in_pod(config: Config) -> None:
     if not restored.exists():
         bonds = await _read(config, _secrets_of_node, Health(config.health).report)
         write_bonds(config.bluetooth, bonds, LedgerFile(config.bluetooth))
+        settings.begin(config.bluetooth, config.settings)
         restored.touch()
 
 

@@ -195,7 +195,18 @@ def bluetoothd(facts: Facts) -> Iterator[Finding]:
             yield _ok(f"{name} runs.")
     if not versions:
         yield _ok("bluetoothd runs.")
-    yield _hidden("The settings of bluetoothd. Its container checks them before it starts.")
+
+
+def settings(facts: Facts) -> Iterator[Finding]:
+    """The lines of the ConfigMap bluetoothd that are left out."""
+    if facts.files.settings is None:
+        yield _hidden("The settings of bluetoothd.", FROM_OUTSIDE)
+    elif not facts.files.settings:
+        yield _ok("bluetoothd has all its settings.")
+    for fault in facts.files.settings or ():
+        text = f"{fault} Correct the ConfigMap bluetoothd, and then restart the operator:"
+        restart = "kubectl rollout restart daemonset/bluetooth-operator"
+        yield _problem(text, f"{restart} --namespace={facts.namespace}")
 
 
 def image(facts: Facts) -> Iterator[Finding]:
@@ -363,6 +374,7 @@ CHECKS = (
         autosuspend,
         rfkill,
         bluetoothd,
+        settings,
         image,
         switch_controllers,
         other_daemons,

@@ -20,6 +20,7 @@ from uinputrelay import Observed
 
 from ..config import Config
 from ..observe.rfkill import Block, blocks
+from ..settings import files as settings
 from .containerd import CdiOption, read_cdi
 
 DEADLINE = 5.0  # s, for the relay and for each call to bluetoothd
@@ -39,6 +40,7 @@ class NodeFiles:
     `cdi`: the option enable_cdi of containerd, which can be absent. `containerd`: its service.
     `bluez_package`, `packages_date`: the BlueZ in the image, and when its packages were current.
     `udev_rule`: whether the rule of the relay exists.
+    `settings`: the faults of the ConfigMap bluetoothd, as the pod has got it.
     `readiness`: why the operator is not ready, empty if it is.
     `read_only`: folders that the operator cannot write.
     """
@@ -57,6 +59,7 @@ class NodeFiles:
     packages_date: date | None = None
     udev_rule: bool | None = None
     refusal: str = ""
+    settings: tuple[str, ...] | None = None
     readiness: str | None = None
     read_only: tuple[str, ...] = ()
 
@@ -161,6 +164,7 @@ def read_files(config: Config, root: Path) -> NodeFiles:
         packages_date=day,
         udev_rule=(root / UDEV_RULE).exists() if has_udev else None,
         refusal=_text(_below(root, config.refused)) or "",
+        settings=_settings(_below(root, config.bluetooth)),
         readiness=_readiness(_below(root, config.health)),
         read_only=() if on_node else tuple(_read_only(config, root)),
     )
@@ -224,6 +228,13 @@ def _image(text: str) -> tuple[str, date | None]:
         return version, date.fromisoformat(day)
     except ValueError:
         return version, None
+
+
+def _settings(storage: Path) -> tuple[str, ...] | None:
+    with suppress(OSError):
+        if (storage / settings.FOLDER).exists():
+            return settings.read(storage).problems
+    return None
 
 
 def _readiness(health: Path) -> str | None:

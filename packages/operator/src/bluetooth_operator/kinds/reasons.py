@@ -23,6 +23,8 @@ class Reason(StrEnum):
     ADDRESS_IN_USE = "AddressInUse"
     PRIVACY_CONFLICT = "PrivacyConflict"
     BONDS_NOT_LOADED = "BondsNotLoaded"
+    DEVICES_IN_USE = "DevicesInUse"
+    LINES_LEFT_OUT = "LinesLeftOut"
     OPERATOR_GONE = "OperatorGone"
     NOT_MIGRATED = "NotMigrated"
     BTMON_IGNORED = "BtmonIgnored"
@@ -49,6 +51,8 @@ class Reason(StrEnum):
     RELAY_UNAVAILABLE = "RelayUnavailable"
     RELAY_ERROR = "RelayError"
     TOO_MANY_DEVICES = "TooManyDevices"
+    NODE_MOVED = "NodeMoved"
+    CONNECTION_FAILED = "ConnectionFailed"
     NOT_TRUSTED = "NotTrusted"
     UNPAIRING = "Unpairing"
 

@@ -12,8 +12,10 @@ from uinputrelay import Observed
 from ..bonds.disk import BondFiles
 from ..claims.prepared import prepared_buses, prepared_controllers
 from ..kinds.ledger import Ledger
+from ..settings.lines import Settings
 from ..world import Privacy, Uninstall, WindowState, World
 from .clock import Clock
+from .le_faults import LeFaultWatch
 from .missing_nodes import MissingNodes
 from .objects import Objects
 
@@ -43,11 +45,14 @@ class Sources:
     bond_key: str = ""
     awaiting_rumble: Callable[[], frozenset[Address]] = frozenset
     privacy: Callable[[], Privacy] = Privacy
+    settings: Settings = field(default_factory=Settings)
+    le_faults: LeFaultWatch = field(default_factory=lambda: LeFaultWatch(lambda _: {}))
     clock: Clock = field(default_factory=Clock)
     missing_nodes: MissingNodes = field(default_factory=MissingNodes)
 
     async def stop(self) -> None:
         """End the watches that `observe` has started."""
+        self.le_faults.stop()
         await self.bonds.stop()
         await self.objects.stop()
 
@@ -62,6 +67,8 @@ class Sources:
         paired |= {device for w in windows.values() for device in (w.bonding, w.paired) if device}
         complete, changing = self.bonds.read(recheck=bool(ledger.tickets))
         now, relay = self.clock.now(ignore_steps=bool(windows)), self.relay()
+        files = self.claims.corrupt_files()
+        unread = {path: self.claims.foreign_devices(uid) for uid, path in files.items()}
         return World(
             now=now,
             node=self.node,
@@ -81,7 +88,8 @@ class Sources:
             awaiting_rumble=self.awaiting_rumble(),
             prepared=tuple(prepared_controllers(claims)),
             claimed_buses=frozenset(prepared_buses(claims)),
-            corrupt_files=tuple(map(str, self.claims.corrupt_files().values())),
+            corrupt_files=tuple(str(path) for path, devices in unread.items() if not devices),
+            foreign_files={name: str(path) for path, devices in unread.items() for name in devices},
             windows=windows,
             operators=operators,
             batteries=self.batteries(),
@@ -91,4 +99,6 @@ class Sources:
             refusal=self.refusal(),
             bond_key=self.bond_key,
             privacy=self.privacy(),
+            settings=self.settings,
+            le_faults=self.le_faults.observe(bluez, now),
         )

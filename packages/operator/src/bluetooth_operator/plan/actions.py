@@ -270,6 +270,16 @@ class SetPowered(_RadioCall):
 
 
 @dataclass(frozen=True, slots=True)
+class Reset(_RadioCall):
+    """Switch the radio off and on."""
+
+    @property
+    def target(self) -> str:
+        """That of `SetPowered`, which must not run meanwhile."""
+        return SetPowered(self.adapter, True).target
+
+
+@dataclass(frozen=True, slots=True)
 class SetPairable(_RadioCall):
     """Let the radio accept new bonds or not."""
 
@@ -343,6 +353,7 @@ class Unpair(_DeviceCall):
 
 BluezCall = (
     SetPowered
+    | Reset
     | SetPairable
     | SetAdapterAlias
     | SetTrusted

@@ -16,7 +16,7 @@ from ..kinds.conditions import Condition, condition, settle
 from ..kinds.reasons import Reason
 from ..kinds.resources import ADAPTERS
 from ..world import World
-from . import privacy
+from . import privacy, restarts
 from .actions import (
     Action,
     Adopt,
@@ -32,6 +32,7 @@ from .events import adapter_events
 from .local_bonds import awaits_bonds, is_starting, loading_problem
 
 MAX_LISTED = 8  # devices in one message
+MAX_FAULTS = 4  # of the ConfigMap, in one message
 READ_BLOCKS_EVERY = 5.0  # seconds; bluetoothd sends no signal when rfkill no longer blocks a radio
 _TRACE = condition(
     "TraceUnavailable",
@@ -131,6 +132,9 @@ def _conditions(
         yield _address_in_use(world, others)
     if radio is not None:
         yield from privacy.conflict(world)
+        yield from restarts.pending(world, adapter.address)
+    if world.settings.problems:
+        yield _ignored(world.settings.problems)
     if adapter.spec.btmon:
         yield _TRACE
     # Outdated bonds are about to be removed.
@@ -138,6 +142,14 @@ def _conditions(
     devices = [d for d in foreign if standings(world).get(d.key) is not Standing.OUTDATED]
     if devices:
         yield _foreign(devices)
+
+
+def _ignored(problems: Sequence[str]) -> Condition:
+    message = (
+        "Correct the ConfigMap bluetoothd, and restart the operator. bluetooth-operator doctor"
+        f" lists all its faults. {' '.join(problems[:MAX_FAULTS])}"
+    )
+    return condition("SettingsIgnored", True, Reason.LINES_LEFT_OUT, message)
 
 
 def _address_in_use(world: World, nodes: Sequence[str]) -> Condition:
@@ -191,6 +203,9 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
     if awaits_bonds(world, address) and (problem := loading_problem(world)):
         message = f"The bonds of the radio cannot be loaded on node {world.node}: {problem}."
         return Reason.BONDS_NOT_LOADED, f"{message} If this lasts, restart the operator's pod."
+    is_waiting = awaits_bonds(world, address) and not radio.powered
+    if is_waiting and (waiting := restarts.waiting_restart(world)):
+        return Reason.DEVICES_IN_USE, waiting
     if not radio.powered:
         return Reason.ADAPTER_POWERED_OFF, "The radio is off. The operator is switching it on."
     return None

@@ -14,6 +14,8 @@ from ..kinds.pairing_request import PairingRequest
 from ..kinds.reasons import Reason
 from ..world import World
 from .local_bonds import awaits_bonds
+from .players import players
+from .privacy import awaits_privacy
 
 
 def approved_device(world: World, request: PairingRequest) -> Address | None:
@@ -24,7 +26,9 @@ def approved_device(world: World, request: PairingRequest) -> Address | None:
     device, adapter = request.device, request.adapter
     if device is None or adapter is None or not is_first_to_approve(world, request):
         return None
-    if world.is_stale or device in world.objects.unread or awaits_bonds(world, adapter):
+    # Bonds that wait for the end of a game keep no other device from being paired.
+    is_restarted = awaits_privacy(world) or (awaits_bonds(world, adapter) and not players(world))
+    if world.is_stale or device in world.objects.unread or is_restarted:
         return None
     peripheral = world.objects.peripherals.get(device)
     if peripheral is not None and peripheral.metadata.deleting:

@@ -10,7 +10,8 @@ from collections.abc import Iterator
 
 from bluezclient import Address, Device
 
-from ..bonds.ownership import controllers, foreign_bonds
+from ..bonds.ownership import Controller, controllers, foreign_bonds
+from ..names import HID_OVER_GATT
 from ..world import World
 
 
@@ -18,6 +19,13 @@ def is_untrusted(world: World, address: Address) -> bool:
     """Whether a user has set `spec.trusted` of a device to false."""
     peripheral = world.objects.peripherals.get(address)
     return peripheral is not None and not peripheral.spec.trusted
+
+
+def awaits_restart(world: World, controller: Controller) -> bool:
+    """Whether a device is trusted again, and of the kind that only a restart unblocks."""
+    device = controller.device
+    is_blocked = device is not None and device.blocked and HID_OVER_GATT in device.uuids
+    return is_blocked and not is_untrusted(world, controller.address)
 
 
 def unwanted(world: World, adapter: Address) -> Iterator[Device]:

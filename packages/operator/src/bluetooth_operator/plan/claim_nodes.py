@@ -30,8 +30,10 @@ def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
 def reason_to_evict(world: World, address: Address) -> str:
     """Why pods with a claim on a controller have the taint node-moved; empty if none has it."""
     mirrors, on_it = world.mirrors(address), world.claims_on(address)
+    end = "the pod is evicted" if world.taints_kept else "delete its pod"
+    if file := world.foreign_files.get(address.dashes):
+        return f"The Go operator has given the device to a claim in {file}, so {end}."
     if world.corrupt_files and not on_it:
-        end = "the pod is evicted" if world.taints_kept else "delete its pod"
         # That claim can have any controller that no other has. None is prepared meanwhile.
         return (
             f"{world.corrupt_files[0]} on node {world.node} cannot be read. If its claim has this"

@@ -32,6 +32,13 @@ PROGRESS = (
     Reason.CONFIRMATION_REQUIRED,
     Reason.SAVING_BOND,
 )
+# The other reasons of Ready are those of the other conditions.
+_ONLY_IN_READY = (
+    Reason.UNPAIRING,
+    Reason.INVALID_SPEC,
+    Reason.NOT_TRUSTED,
+    Reason.CONNECTION_FAILED,
+)
 # Conditions of a Peripheral that are False for a while in normal use.
 _EXPECTED = (
     Reason.SAVING_BOND,
@@ -95,8 +102,7 @@ def _changes(
 
 def _is_notable(old: Condition | None, new: Condition) -> bool:
     if new.type == "Ready":
-        # Its other reasons are those of the other conditions.
-        return new.reason in (Reason.UNPAIRING, Reason.INVALID_SPEC, Reason.NOT_TRUSTED)
+        return new.reason in _ONLY_IN_READY
     if new.type != "Connected":
         return True
     if new.holds:

@@ -36,8 +36,9 @@ def input_ready(world: World, controller: Controller) -> Condition:
         return condition("InputReady", False, Reason.RELAY_UNAVAILABLE, message)
     if lacks_input_node(world, controller.address):
         message = (
-            "The device is connected, but has no input node. The operator connects it again. If"
-            f' this lasts, run "dmesg" on node {world.node} to see why its driver has failed.'
+            "The device is connected, but has no input node. The operator connects it again; if"
+            ' it switches off then, press a button. If this lasts, run "dmesg" on node'
+            f" {world.node} to see why its driver has failed."
         )
         return condition("InputReady", False, Reason.INPUT_NODE_MISSING, message)
     if sends_nothing(world.mirrors(controller.address)):

@@ -14,6 +14,7 @@ from ..kinds.bond_secret import StoredBond
 from ..kinds.ledger import BondKey, Ledger, Pairing, digests
 from ..world import World, derived
 from .actions import LoadBonds, SetPowered, SetPrivacy, Unpair
+from .players import players
 from .privacy import awaits_privacy, desired, privacy_problem
 
 
@@ -29,9 +30,9 @@ def local_bonds(world: World) -> Iterator[LoadBonds | SetPrivacy | Unpair]:
     """Give bluetoothd the bonds that it lacks, and take the outdated ones from it."""
     if is_pairing(world):
         return  # a restart would end it, and its bond is not yet what it will be
-    if to_load(world) and not world.storage_problem:
+    if to_load(world) and not (world.storage_problem or players(world)):
         yield LoadBonds(to_load(world))
-    if awaits_privacy(world) and not world.privacy.problem:
+    if awaits_privacy(world) and not (world.privacy.problem or players(world)):
         yield SetPrivacy(desired(world))
     for (adapter, device), standing in standings(world).items():
         # bluetoothd refuses that while the radio is off. Until then the device is blocked.
@@ -84,7 +85,7 @@ def is_starting(world: World, adapter: Address) -> bool:
     if radio is None or radio.blocked or is_pairing(world):
         return False
     if awaits_bonds(world, adapter):
-        return not loading_problem(world)
+        return not (loading_problem(world) or players(world))
     return not radio.powered and SetPowered(adapter, True).target not in world.failures
 
 

@@ -32,6 +32,8 @@ from .events import PROGRESS, request_events
 from .local_bonds import is_starting
 from .pairing_window import MAX_OPEN, expires_at, has_expired, has_to_wait
 from .passkeys import passkey, required_step
+from .privacy import awaits_privacy
+from .restarts import waiting_restart
 from .secrets import saving_problem
 from .unpairing import is_being_unpaired
 
@@ -177,6 +179,8 @@ def _obstacle(world: World, request: PairingRequest) -> tuple[Reason, str] | Non
     if request.adapter is None or not _is_served(world, request):
         return Reason.ADAPTER_UNKNOWN, _unknown(world, request)
     problem = radio_problem(world, request.adapter)
+    if problem is None and awaits_privacy(world) and (waiting := waiting_restart(world)):
+        return Reason.DEVICES_IN_USE, waiting  # the change would make a new LE bond useless
     if problem is None and request.status.closes_at is None and has_to_wait(world, request):
         message = (
             f"Namespace {request.metadata.namespace} has {MAX_OPEN} open PairingRequests on node"

@@ -31,11 +31,16 @@ from .actions import (
     WriteStatus,
 )
 from .adapters import radio_problem
+from .blocking import awaits_restart
+from .claim_nodes import reason_to_evict
 from .devices import classes_of, is_connected
 from .events import peripheral_events
 from .input_ready import input_ready
+from .le_repairs import has_failed
 from .links import connected_condition
-from .local_bonds import is_pairing, is_starting
+from .local_bonds import is_pairing, is_starting, to_load
+from .players import players
+from .restarts import waiting_reset, waiting_restart
 from .secrets import saving_problem
 from .unpairing import is_being_unpaired, unpair
 
@@ -112,7 +117,8 @@ def _spec(world: World, peripheral: Peripheral, controller: Controller) -> Itera
     device, spec = controller.device, peripheral.spec
     if device is None or not device.bonded:
         return
-    if device.blocked and spec.trusted and not is_pairing(world):  # it may restart bluetoothd
+    has_to_wait = is_pairing(world) or (awaits_restart(world, controller) and players(world))
+    if device.blocked and spec.trusted and not has_to_wait:
         yield SetBlocked(controller.adapter, controller.address, False)
     if device.trusted != spec.trusted:
         yield SetTrusted(controller.adapter, controller.address, spec.trusted)
@@ -191,16 +197,18 @@ def _conditions(
         input_ready(world, controller),
     )
     connected = connected_condition(world, controller)
-    return (_ready(peripheral, controller, needed), *needed, connected)
+    return (_ready(world, peripheral, controller, needed), *needed, connected)
 
 
 def _ready(
-    peripheral: Peripheral, controller: Controller, needed: Sequence[Condition]
+    world: World, peripheral: Peripheral, controller: Controller, needed: Sequence[Condition]
 ) -> Condition:
     """Whether a pod can claim the device, asleep or awake: the first condition it lacks, if any."""
     if not peripheral.spec.trusted:
         message = "The device is blocked, because spec.trusted is false. Set it to true to use it."
         return condition("Ready", False, Reason.NOT_TRUSTED, message)
+    if awaits_restart(world, controller) and (waiting := waiting_restart(world)):
+        return condition("Ready", False, Reason.DEVICES_IN_USE, waiting)
     if controller.device is not None and controller.device.blocked:
         return condition("Ready", False, Reason.NOT_TRUSTED, "The device is being unblocked.")
     missing = next((needs for needs in needed if not needs.holds), None)
@@ -210,6 +218,18 @@ def _ready(
         return condition(
             "Ready", False, Reason.INVALID_SPEC, f"{peripheral.problem}. Correct this field."
         )
+    if why := reason_to_evict(world, controller.address):
+        return condition("Ready", False, Reason.NODE_MOVED, why)
+    if has_failed(world, controller):
+        repairing = "A connection has failed. The operator is repairing that; then press a button."
+        message = waiting_reset(world, controller.adapter) or repairing
+        return condition("Ready", False, Reason.CONNECTION_FAILED, message)
+    if not is_connected(world, controller) and world.taints_kept:
+        message = (
+            "A pod can claim the device when it is connected, or with a claim that tolerates"
+            f" {names.TAINT_DISCONNECTED}."
+        )
+        return condition("Ready", True, Reason.READY, message)
     return condition("Ready", True, Reason.READY, "A pod can claim the device.")
 
 
@@ -230,6 +250,8 @@ def _bonded(world: World, controller: Controller, link: Link | None) -> Conditio
     if controller.stored is not None and controller.stored.refusal:
         message = f"bluetoothd cannot load the stored bond: {controller.stored.refusal}."
         return condition("Bonded", False, Reason.BOND_INVALID, message)
+    if controller.stored in to_load(world) and (waiting := waiting_restart(world)):
+        return condition("Bonded", False, Reason.DEVICES_IN_USE, waiting)
     message = (
         "bluetoothd has no keys for the device, although its bond is stored. Restart the operator's"
         " pod to restore the bond, or pair the device again."

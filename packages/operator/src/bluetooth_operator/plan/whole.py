@@ -14,6 +14,8 @@ from . import (
     claim_nodes,
     connections,
     devices,
+    le_devices,
+    le_repairs,
     leader,
     local_bonds,
     node_problem,
@@ -27,6 +29,7 @@ from . import (
     wake_press,
 )
 from .actions import Action, BluezCall, Unpair, UpdateClaimNodes
+from .le_devices import LeDevice
 from .local_bonds import Storage
 from .pairing_window import DesiredWindow
 
@@ -48,6 +51,7 @@ class Plan:
     storage: Storage | None = None
     next_instant: float | None = None
     problem: tuple[Reason, str] | None = None
+    le_devices: frozenset[LeDevice] = frozenset()
 
 
 def plan(world: World) -> Plan:
@@ -75,6 +79,7 @@ def _plan(world: World) -> Plan:
     instants = (
         *adapters.instants(world),
         *connections.instants(world),
+        *le_repairs.instants(world),
         *pairing_requests.instants(world),
         *wake_press.instants(world),
     )
@@ -87,6 +92,7 @@ def _plan(world: World) -> Plan:
             *secrets.secrets(world),
             *peripherals.peripherals(world),
             *connections.connections(world),
+            *le_repairs.le_repairs(world),
             *pairing_requests.pairing_requests(world),
             *claim_nodes.claim_nodes(world),
             *leader.leader(world),
@@ -97,4 +103,5 @@ def _plan(world: World) -> Plan:
         storage=local_bonds.storage(world) if world.bluez.available else None,
         next_instant=min((at for at in instants if at > world.now), default=None),
         problem=node_problem.node_problem(world),
+        le_devices=frozenset(le_devices.le_devices(world)),
     )

@@ -1,0 +1,99 @@
+"""Tells the kernel about LE devices, through the program le-commands in bluetoothd's container.
+
+The commands are those of BlueZ's doc/mgmt-protocol.rst.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import socket
+import struct
+from pathlib import Path
+
+from ..plan.le_devices import LeDevice
+
+_log = logging.getLogger(__name__)
+
+SOCKET = "le-commands"
+RETRY_AFTER = 5.0  # seconds
+_DISCONNECT, _ADD_DEVICE, _REMOVE_DEVICE, _LOAD_PARAMETERS = 0x14, 0x33, 0x34, 0x35
+_GET_FLAGS, _SET_FLAGS = 0x4F, 0x50
+_DEVICE_PRIVACY, _ADDRESS_RESOLUTION = 1 << 1, 1 << 2
+_IF_DIRECTED, _ALWAYS = b"\1", b"\2"  # when the kernel connects a device that advertises
+_STATUS = 8  # its place in a reply
+
+
+class LeCommands:
+    """`root` is bluetoothd's storage directory. That of a host has no socket, and needs none."""
+
+    def __init__(self, root: Path) -> None:
+        self._path = root / SOCKET
+        self._desired: frozenset[LeDevice] = frozenset()
+        self._told: frozenset[LeDevice] = frozenset()
+        self._task: asyncio.Task[None] | None = None
+
+    def set_desired(self, devices: frozenset[LeDevice]) -> None:
+        """Tell the kernel about each device that was not in the last call."""
+        self._desired = devices if devices and self._path.exists() else frozenset()
+        self._told &= self._desired
+        if self._desired - self._told and (self._task is None or self._task.done()):
+            self._task = asyncio.create_task(self._run(), name="the LE devices")
+
+    async def stop(self) -> None:
+        """End the commands that are running."""
+        if self._task is not None:
+            self._task.cancel()
+            await asyncio.gather(self._task, return_exceptions=True)
+
+    async def _run(self) -> None:
+        """One device after the other, and none by half."""
+        while due := self._desired - self._told:
+            device = min(due, key=lambda device: (not device.is_stuck, device.address))
+            self._told |= {device}
+            try:
+                await self._tell(device)
+            except OSError as error:
+                self._told -= {device}
+                message = "the kernel cannot be told about %s; retrying in %.0f s: %s"
+                keys = {"peripheral": str(device.address)}
+                _log.warning(message, device.address, RETRY_AFTER, error, extra=keys)
+                await asyncio.sleep(RETRY_AFTER)
+
+    async def _tell(self, device: LeDevice) -> None:
+        if device.is_stuck:
+            await self._command(device, _DISCONNECT)
+        if device.is_blocked:
+            await self._command(device, _REMOVE_DEVICE)
+            return
+        # Without a reply bluetoothd does not want the device connected.
+        if reply := await self._command(device, _GET_FLAGS):
+            supported, present = struct.unpack_from("<7xII", reply)
+            wanted = _ADDRESS_RESOLUTION * device.resolved | _DEVICE_PRIVACY * device.device_privacy
+            if (flags := present | wanted & supported) != present:
+                await self._command(device, _SET_FLAGS, struct.pack("<I", flags))
+            # Only a change puts it back on the kernel's list (mgmt.c, hci_conn_params_set). Each of
+            # these commands also renews the lists of the radio, and its scan.
+            for action in (_IF_DIRECTED, _ALWAYS) if device.is_le_only else ():
+                await self._command(device, _ADD_DEVICE, action)
+        if device.timing is not None:
+            # Since Linux 6.11 this also changes a connection that exists.
+            values = struct.pack("<4H", *device.timing)
+            await self._command(device, _LOAD_PARAMETERS, values, count=b"\1\0")
+
+    async def _command(
+        self, device: LeDevice, code: int, values: bytes = b"", count: bytes = b""
+    ) -> bytes:
+        """Returns the values of the reply, or nothing if the kernel refuses. Raises OSError."""
+        address = bytes.fromhex(device.address.colons.replace(":", ""))[::-1]
+        body = count + address + bytes([2 if device.is_random else 1]) + values
+        header = struct.pack("<3H", code, int(device.radio.removeprefix("hci")), len(body))
+        loop = asyncio.get_running_loop()
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as connection:
+            connection.setblocking(False)
+            await loop.sock_connect(connection, str(self._path))
+            await loop.sock_sendall(connection, header + body)
+            reply = await loop.sock_recv(connection, 64)
+        if len(reply) <= _STATUS:
+            raise OSError(f"no reply to the command {code:#x}")
+        return b"" if reply[_STATUS] else reply[_STATUS + 1 :]

@@ -1,0 +1,80 @@
+"""Notes the evidence of failed LE connections. A device that only sleeps leaves none.
+
+After such a failure Linux 7.2 is in one of three states, and leaves none of them by itself:
+
+* It has given the attempt up, and does not scan again (hci_conn.c, hci_connect_le_scan_cleanup).
+* It keeps an attempt that the radio has ended, and so scans for no device (hci_event.c,
+  le_conn_complete_evt).
+* It has forgotten a link whose disconnection took too long, without telling bluetoothd, and does
+  not wait for that device any more (hci_sync.c, hci_abort_conn_sync).
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Set
+
+from bluezclient import Address, Device, State
+
+from ..kinds.ledger import BondKey
+from ..names import HID_OVER_GATT
+from ..world import LeFaults
+from .kernel_links import Links
+
+DEAD_AFTER = 1.0  # seconds; bluetoothd learns of each disconnection a moment after the kernel
+STUCK_AFTER = 5.0  # a device that has just advertised answers sooner
+# Longer than any attempt that works: the kernel's take up to 20 s, and bluetoothd's 40 s.
+DEAF_AFTER = 45.0
+MOST_DOUBLINGS = 6
+LOOK_EVERY = 1.0
+
+
+class LeFaultWatch:
+    """`read` returns the kernel's links of some radios."""
+
+    def __init__(self, read: Callable[[Set[Address]], Mapping[Address, Links]]) -> None:
+        self._read = read
+        self._lost: Mapping[BondKey, float] = {}
+        self._connecting: Mapping[BondKey, float] = {}
+        self._last = LeFaults()
+        self._ended: Counter[Address] = Counter()  # dead links
+        self._cured: Counter[Address] = Counter()  # times that a radio was deaf
+
+    def stop(self) -> None:
+        """Follow no radio any more."""
+        self._read(frozenset())
+
+    def observe(self, bluez: State, now: float) -> LeFaults:
+        """`now` is in seconds since the epoch."""
+        powered = {radio.address for radio in bluez.adapters.values() if radio.powered}
+        devices = [d for d in bluez.devices.values() if d.bonded and HID_OVER_GATT in d.uuids]
+        links = self._read(powered & {device.adapter_address for device in devices})
+        shown = [(d, links[d.adapter_address]) for d in devices if d.adapter_address in links]
+        lost = (d for d, of in shown if d.connected and d.address not in of.established)
+        connecting = (d for d, of in shown if d.address in of.connecting)
+        self._lost = _since(lost, self._lost, now)
+        self._connecting = _since(connecting, self._connecting, now)
+        dead = frozenset(key for key, since in self._lost.items() if since + DEAD_AFTER <= now)
+        waits = {key: now - since for key, since in self._connecting.items()}
+        deaf = frozenset(key[0] for key, wait in waits.items() if wait >= self._patience(key[0]))
+        self._ended.update(radio for radio, _ in self._last.dead - dead)
+        self._cured.update(self._last.deaf - deaf)
+        # The kernel reports nothing when it forgets a link, and does that only to a silent device.
+        is_open = any(device.connected and not device.services_resolved for device, _ in shown)
+        self._last = LeFaults(
+            dead=dead,
+            stuck=frozenset(key for key, wait in waits.items() if wait >= STUCK_AFTER),
+            deaf=deaf,
+            failures={radio: of.cancelled + self._ended[radio] for radio, of in links.items()},
+            look_at=now + LOOK_EVERY if is_open or self._lost or waits else None,
+        )
+        return self._last
+
+    def _patience(self, radio: Address) -> float:
+        return DEAF_AFTER * (1 << min(self._cured[radio], MOST_DOUBLINGS))
+
+
+def _since(
+    devices: Iterable[Device], known: Mapping[BondKey, float], now: float
+) -> Mapping[BondKey, float]:
+    return {device.key: min(known.get(device.key, now), now) for device in devices}

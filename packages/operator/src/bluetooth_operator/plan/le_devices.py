@@ -1,0 +1,81 @@
+"""What the kernel has to know about each LE input device, and does not learn from bluetoothd.
+
+bluetoothd adds its devices while the radio is off. The kernel keeps them but reports a failure, so
+bluetoothd neither sets their flags nor removes them when they are blocked (BlueZ 5.87,
+src/adapter.c, add_device_complete). And it has one connection interval for all devices.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from bluezclient import Address, Device, classify
+
+from ..bonds.ownership import controllers
+from ..claims.classes import GAMEPADS
+from ..names import HID_OVER_GATT
+from ..settings.values import GAMEPAD, Timing, resolves_addresses, timing
+from ..world import World
+from .devices import classes_of
+from .unpairing import is_being_unpaired
+
+
+@dataclass(frozen=True, slots=True)
+class LeDevice:
+    """One device on the radio `radio`, such as hci0. The kernel is told again after each change.
+
+    `resolved`: the radio gets its identity key, without which it drops its private addresses.
+    `device_privacy`: it may use its identity address although it has such a key.
+    `is_stuck`: the kernel has to end its attempt to connect the device.
+    `is_le_only`: otherwise bluetoothd may prefer BR/EDR, and not want LE connections.
+    `timing`: None leaves that of its connections as it is.
+    """
+
+    radio: str
+    address: Address
+    is_random: bool
+    is_blocked: bool = False
+    resolved: bool = True
+    device_privacy: bool = True
+    timing: Timing | None = None
+    is_stuck: bool = False
+    is_le_only: bool = True
+    # These two only make the kernel be told again. Only a radio that is on shows that bluetoothd
+    # has sent all its own commands for the device.
+    is_powered: bool = True
+    failures: int = 0
+
+
+def le_devices(world: World) -> Iterator[LeDevice]:
+    """Those of the radios that this operator serves."""
+    for device in world.bluez.devices.values():
+        radio = world.radios().get(device.adapter_address)
+        if radio is not None and device.bonded and HID_OVER_GATT in device.uuids:
+            yield LeDevice(
+                radio.path.rpartition("/")[2],
+                device.address,
+                is_random=device.address_type == "random",
+                is_blocked=device.blocked or is_being_unpaired(world, device.address),
+                resolved=resolves_addresses(world.settings),
+                device_privacy=not world.privacy.mode.endswith("network"),
+                timing=_timing(world, device),
+                is_stuck=device.key in world.le_faults.stuck,
+                is_le_only=device.class_of_device is None,
+                is_powered=radio.powered,
+                failures=world.le_faults.failures.get(radio.address, 0),
+            )
+
+
+def _timing(world: World, device: Device) -> Timing | None:
+    """Only gamepads get a short interval: the kernel lets no device ask for a longer one in the
+    link layer (net/bluetooth/hci_event.c, hci_le_remote_conn_param_req_evt).
+    """
+    files = world.bond_files.get(device.key) or world.changing_files.get(device.key, {})
+    if b"[ConnectionParameters]" in files.get("info", b""):
+        return None  # the device has chosen
+    own = (each for each in controllers(world) if each.address == device.address)
+    is_gamepad = classify.kind(device.class_of_device, device.appearance) in GAMEPADS or any(
+        "joystick" in classes_of(world, controller) for controller in own
+    )
+    return timing(world.settings, GAMEPAD) if is_gamepad else None

@@ -1,0 +1,101 @@
+"""Decides what becomes of each line of the ConfigMap: a setting, or a sentence about its fault.
+
+No line keeps bluetoothd from starting, because that would take all controllers of a node away.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+from bluezclient import readable
+from bluezclient.storage.keyfile import parse
+
+from .keys import INPUT, KEYS, MAIN, Key
+
+SHORTEST, LONGEST = (Key(MAIN, "LE", f"{end}ConnectionInterval") for end in ("Min", "Max"))
+_MAX_QUOTED = 80  # characters of a line
+# The name of a key -> a pattern for the allowed values, and what the user is told about others.
+_RESTRICTED = {
+    "ClassicBondedOnly": ("true", "Other devices in range could send input without being paired."),
+    "LEAutoSecurity": ("true", "LE devices could send input without encryption."),
+    "UserspaceHID": ("persist|true", "The operator would not find the input devices."),
+    "AlwaysPairable": ("false", "Only a PairingRequest may let a device pair."),
+    "JustWorksRepairing": ("never", "Any device in range could replace a key."),
+    "Client": ("true", "bluetoothd reads the input of LE devices as a client."),
+    "TemporaryTimeout": ("[1-9].*", "No new device could be found."),
+    "AutoEnable": (None, "The operator switches each radio on when its keys are loaded."),
+    "Privacy": (None, "Set spec.privacy of the Adapter, so that the identity key is stored."),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Settings:
+    """The user's values as bluetoothd wants them, and why each other line is left out."""
+
+    values: Mapping[Key, str] = field(default_factory=dict)
+    problems: tuple[str, ...] = ()
+
+
+def check(entries: Mapping[str, bytes]) -> Settings:
+    """The settings in the entries of the ConfigMap. Of two lines for one key the last counts."""
+    values: dict[Key, str] = {}
+    places: dict[Key, str] = {}
+    problems = [
+        f'The entry "{readable(name)}" is left out. Name it {MAIN} or {INPUT}.'
+        for name in sorted(entries.keys() - {MAIN, INPUT})
+    ]
+    for file in (MAIN, INPUT):
+        for number, group, line in _lines(entries.get(file, b"")):
+            place = f'Line {number} of {file}, "{readable(line)[:_MAX_QUOTED]}", is left out.'
+            try:
+                key, value = _setting(file, group, line)
+                values[key], places[key] = value, place
+            except ValueError as error:
+                problems.append(f"{place} {error}")
+    if int(values.get(SHORTEST, 0)) > int(values.get(LONGEST, 1 << 16)):
+        for key in (SHORTEST, LONGEST):
+            del values[key]
+            problems.append(f"{places[key]} The minimum is above the maximum.")
+    return Settings(values, tuple(problems))
+
+
+def _lines(content: bytes) -> Iterator[tuple[int, str, str]]:
+    """Each line that is neither a comment nor the name of a group, with its number and group."""
+    is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))  # as Windows PowerShell writes it
+    text, group = content.decode("utf-16" if is_wide else "utf-8-sig", "replace"), ""
+    for number, line in enumerate(map(str.strip, re.split("\r\n?|\n", text)), 1):
+        if header := re.fullmatch(r"\[\s*(\w+)\s*\]\s*([#;].*)?", line):
+            group = header[1]
+        elif line and not line.startswith(("#", ";")):
+            yield number, group, line
+
+
+def _setting(file: str, group: str, line: str) -> tuple[Key, str]:
+    """Raises ValueError with a sentence for the user."""
+    try:
+        ((name, written),) = parse(b"[_]\n" + line.encode())["_"].items()
+    except ValueError:
+        raise ValueError("Write KEY=VALUE or [GROUP].") from None
+    key = _key(file, group, name)
+    try:
+        value = KEYS[key](written)
+    except ValueError as accepted:
+        raise ValueError(f"{key.name} is {accepted}.") from None
+    allowed, why = _RESTRICTED.get(key.name, (".*", ""))
+    if allowed is None or not re.fullmatch(allowed, value):
+        raise ValueError(why)
+    return key, value
+
+
+def _key(file: str, group: str, name: str) -> Key:
+    """The place of a line matters only if bluetoothd has its key in several places."""
+    named = [key for key in KEYS if key.name.lower() == name.lower()]
+    here = [key for key in named if (key.file, key.group.lower()) == (file, group.lower())]
+    if not named:
+        raise ValueError("bluetoothd has no such key.")
+    if len(named) > 1 and not here:
+        places = " or ".join(f"[{key.group}] of {key.file}" for key in named)
+        raise ValueError(f"Put it into {places}.")
+    return (here or named)[0]

@@ -1,0 +1,186 @@
+"""What the kernel is told about LE devices, and the repair of their failed connections."""
+
+import asyncio
+import socket
+import struct
+from contextlib import asynccontextmanager
+from dataclasses import replace
+
+import pytest
+from bluetooth_operator.act.le_commands import LeCommands
+from bluetooth_operator.names import HID_OVER_GATT
+from bluetooth_operator.observe.kernel_links import Links
+from bluetooth_operator.observe.le_faults import LeFaultWatch
+from bluetooth_operator.plan.actions import Disconnect, Reset
+from bluetooth_operator.plan.le_devices import LeDevice, le_devices
+from bluetooth_operator.plan.le_repairs import le_repairs
+from bluetooth_operator.plan.players import players
+from bluetooth_operator.plan.restarts import pending
+from bluetooth_operator.settings.lines import check
+from bluetooth_operator.settings.values import Timing
+from bluetooth_operator.world import LeFaults, Privacy
+
+from .conftest import PAD, RADIO, REMOTE_NODE
+from .test_peripherals import conditions
+
+KEY = RADIO, PAD
+LE = {"uuids": frozenset({HID_OVER_GATT}), "class_of_device": None, "address_type": "random"}
+GAMEPAD, REMOTE, CHOSEN = 0x03C4, 0x0180, {KEY: {"info": b"[ConnectionParameters]\n"}}
+PLAIN = LeDevice("hci0", PAD, is_random=True)
+# The device, the World -> how it differs from PLAIN.
+DEVICES = {
+    "a remote": ({}, {}, {}),
+    "a gamepad": ({"appearance": GAMEPAD}, {}, {"timing": Timing(7, 9)}),
+    "a gamepad that has chosen": ({"appearance": GAMEPAD}, {"bond_files": CHOSEN}, {}),
+    "the user has chosen": (
+        {"appearance": GAMEPAD},
+        {"settings": check({"main.conf": b"MaxConnectionInterval=12\nConnectionLatency=1"})},
+        {"timing": Timing(7, 12, 1)},
+    ),
+    "blocked": ({"blocked": True}, {}, {"is_blocked": True}),
+    "also BR/EDR": ({"class_of_device": 0x0540}, {}, {"is_le_only": False}),
+    "network privacy": ({}, {"privacy": Privacy("limited-network")}, {"device_privacy": False}),
+    "device privacy": ({}, {"privacy": Privacy("device")}, {}),
+    "no resolution": (
+        {}, {"settings": check({"main.conf": b"CentralAddressResolution=0"})}, {"resolved": False}
+    ),
+    "stuck": ({}, {"le_faults": LeFaults(stuck=frozenset({KEY}))}, {"is_stuck": True}),
+    "after a failure": ({}, {"le_faults": LeFaults(failures={RADIO: 2})}, {"failures": 2}),
+}  # fmt: skip
+
+
+def world_of(build, device=(), **changes):
+    pad = build.pad(**{**LE, "appearance": REMOTE, **dict(device)})
+    relay, cluster = (
+        build.observed(build.mirror(REMOTE_NODE)),
+        build.cluster(bonds=[build.stored()]),
+    )
+    world = build.world(device=pad, relay=relay, cluster=cluster)
+    return replace(world, **{"bond_files": {}, **changes})
+
+
+@pytest.mark.parametrize(("device", "world", "expected"), DEVICES.values(), ids=DEVICES)
+def test_what_the_kernel_has_to_know(build, device, world, expected):
+    assert list(le_devices(world_of(build, device, **world))) == [replace(PLAIN, **expected)]
+
+
+def test_a_gamepad_is_also_known_by_its_input_nodes(build):
+    (device,) = le_devices(world_of(build, relay=build.observed(build.mirror())))
+    assert device.timing == Timing(7, 9)
+
+
+def test_a_device_that_is_being_unpaired_is_not_connected_again(build):
+    cluster = build.cluster(peripherals=[build.peripheral_object(deleting=True)])
+    (device,) = le_devices(world_of(build, cluster=cluster))
+    assert device.is_blocked
+
+
+@asynccontextmanager
+async def kernel(folder, flags):
+    """Yield the received commands. `flags` are the supported and the present ones, or None."""
+    received, loop = [], asyncio.get_running_loop()
+
+    async def serve():
+        while True:
+            with (await loop.sock_accept(server))[0] as client:
+                packet = await loop.sock_recv(client, 64)
+                before, _, values = packet.partition(bytes.fromhex("12b73351aba002"))
+                received.append(f"{before[0]:x} {values.hex()}".strip())
+                is_refused = before[0] == 0x4F and flags is None
+                reply = bytes([*bytes(8), is_refused, *bytes(7)])
+                client.send(reply + struct.pack("<II", *(flags or (0, 0))))
+
+    with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET | socket.SOCK_NONBLOCK) as server:
+        server.bind(str(folder / "le-commands"))
+        server.listen()
+        serving = asyncio.create_task(serve())
+        yield received
+        serving.cancel()
+        await asyncio.wait([serving])
+
+
+WAIT = ["33 01", "33 02"]
+COMMANDS = {
+    "loaded while the radio was off": ({}, (15, 1), ["4f", "50 07000000", *WAIT]),
+    "bluetoothd has set the flags": ({}, (15, 7), ["4f", *WAIT]),
+    "an older kernel": ({}, (1, 1), ["4f", *WAIT]),
+    "network privacy": ({"device_privacy": False}, (15, 0), ["4f", "50 04000000", *WAIT]),
+    "bluetoothd has removed it": ({}, None, ["4f"]),
+    "also BR/EDR": ({"is_le_only": False}, (15, 7), ["4f"]),
+    "blocked": ({"is_blocked": True}, (15, 7), ["34"]),
+    "stuck": ({"is_stuck": True}, (15, 7), ["14", "4f", *WAIT]),
+    "a gamepad": ({"timing": Timing(7, 9)}, (15, 7), ["4f", *WAIT, "35 0700090000002a00"]),
+}
+
+
+@pytest.mark.parametrize(("device", "flags", "expected"), COMMANDS.values(), ids=COMMANDS)
+async def test_the_commands_are_sent_once_for_each_change(
+    tmp_path_factory, device, flags, expected
+):
+    folder, device = tmp_path_factory.mktemp("b"), replace(PLAIN, **device)
+    async with kernel(folder, flags) as received:
+        commands = LeCommands(folder)
+        for desired in ({device}, {device}, set(), {device}):
+            commands.set_desired(frozenset(desired))
+            await commands._task
+    assert received == expected * 2
+
+
+OFF, SILENT = {"connected": False}, {"services_resolved": False}
+LINK, ATTEMPT = Links(established=frozenset({PAD})), Links(connecting=frozenset({PAD}))
+# The device, the kernel's links, for how many seconds -> the reason of Ready, and the repair.
+FAULTS = {
+    "a sleeper": (OFF, Links(), 86_400, "Ready", []),
+    "a link": (SILENT, LINK, 86_400, "Ready", []),
+    "a link that is just ending": (SILENT, Links(), 0.9, "Ready", []),
+    "a forgotten link": (SILENT, Links(), 1, "ConnectionFailed", [Disconnect(*KEY)]),
+    "an attempt": (OFF, ATTEMPT, 4.9, "Ready", []),
+    "a stuck attempt": (OFF, ATTEMPT, 5, "ConnectionFailed", []),
+    "the gentle step has not helped": (OFF, ATTEMPT, 45, "ConnectionFailed", [Reset(RADIO)]),
+    "the kernel does not show the radio": (SILENT, None, 60, "Ready", []),
+}
+
+
+@pytest.mark.parametrize(
+    ("device", "links", "seconds", "reason", "repair"), FAULTS.values(), ids=FAULTS
+)
+def test_only_evidence_leads_to_a_repair(build, device, links, seconds, reason, repair):
+    world = world_of(build, device, prepared=(build.claim(nodes=[build.mirror(REMOTE_NODE)]),))
+    watch = LeFaultWatch(lambda _: {RADIO: links} if links else {})
+    watch.observe(world.bluez, build.now - seconds)
+    world = replace(world, le_faults=watch.observe(world.bluez, build.now))
+    assert (conditions(world)["Ready"][1], list(le_repairs(world))) == (reason, repair)
+    assert not any(world.le_faults.failures.values())
+    assert not (repair and players(world)), "a dead link keeps nothing waiting"
+
+
+def test_the_kernel_is_told_again_after_a_cancelled_attempt_and_after_a_dead_link(build):
+    on, off = world_of(build, SILENT).bluez, world_of(build, OFF).bluez
+    steps = [(off, 0), (off, 1), (on, 1), (on, 1), (off, 1), (off, 1)]
+    links = iter(Links(cancelled=cancelled) for _, cancelled in steps)
+    watch = LeFaultWatch(lambda _: {RADIO: next(links)})
+    seen = [watch.observe(bluez, now) for now, (bluez, _) in enumerate(steps)]
+    assert [faults.failures[RADIO] for faults in seen] == [0, 1, 1, 1, 2, 2]
+    assert [faults.look_at for faults in seen] == [None, None, 3, 4, None, None]
+
+
+def test_a_radio_is_reset_less_and_less_often(build):
+    bluez, links, waits = world_of(build, OFF).bluez, {}, []
+    watch = LeFaultWatch(lambda _: links)
+    for _ in range(3):
+        links[RADIO] = ATTEMPT
+        waits.append(next(now for now in range(999) if watch.observe(bluez, now).deaf))
+        links[RADIO] = Links()
+        watch.observe(bluez, 0)
+    assert waits == [45, 90, 180]
+
+
+def test_a_reset_waits_for_a_player_and_says_so(build):
+    faults = LeFaults(deaf=frozenset({RADIO}))
+    world = build.world(device=build.pad(), prepared=(build.claim(),), le_faults=faults)
+    (condition,) = pending(world, RADIO)
+    assert list(le_repairs(world)) == []
+    assert (
+        f"off and on. That waits until these devices are off or no longer claimed: {PAD.dashes}."
+        in condition.message
+    )

@@ -160,6 +160,7 @@ async def test_an_unbonded_gamepad_connects_only_without_classic_bonded_only(
     """CVE-2023-45866, on a desktop whose agent accepts every device."""
     from harness.bluetooth import inputs
     from harness.bluetooth.bluez import Bluetoothctl
+    from harness.waiting import until
 
     address = Address(intruder.address)
     async with Bluetoothctl() as desktop:
@@ -171,9 +172,7 @@ async def test_an_unbonded_gamepad_connects_only_without_classic_bonded_only(
             await asyncio.to_thread(inputs.wait_for, address.colons, 3)
             assert REJECTED not in bluetoothd.daemon.output()
         else:
-            await asyncio.to_thread(
-                inputs.wait, lambda: REJECTED in bluetoothd.daemon.output(), REJECTED
-            )
+            await until(lambda: REJECTED in bluetoothd.daemon.output(), REJECTED)
             assert inputs.of(address.colons) == []
         device = client.state.device(address)
         assert device is None or not device.bonded

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
-from bluetooth_operator.settings.keys import KEYS, MAIN
+from bluetooth_operator.settings.keys import KEYS, MAIN, Key
 from bluetooth_operator.settings.lines import Settings, check
 from bluetooth_operator.settings.values import content
 
@@ -41,6 +41,7 @@ def accepted(spell, end):
 def test_bluetoothd_knows_each_key_and_accepts_its_value(logs, system_bus, virtual_radios, end):
     values = {key: accepted(spell, end) for key, spell in KEYS.items() if key.name != "Privacy"}
     values |= {key: "false" for key in values if key.name in ("AutoEnable", "KernelExperimental")}
+    values[Key(MAIN, "General", "Testing")] = "true"  # or it does not read Security
     with Bluetoothd(logs, content(MAIN, Settings(values))) as daemon:
         log = daemon.daemon.output()
     complaints = (

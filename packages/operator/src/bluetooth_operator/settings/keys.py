@@ -127,7 +127,8 @@ _GROUPS: Mapping[tuple[str, str], Mapping[str, Spelling]] = {
     (MAIN, "GATT"): {
         "Cache": _words("always", "yes", "no", false="no"),
         "KeySize": _number(7, 16),
-        "ExchangeMTU": _number(23, 517),
+        # bluetoothd accepts 23, but the kernel then refuses its socket, and no radio appears.
+        "ExchangeMTU": _number(48, 517),
         "Channels": _number(1, 6),
         "Client": _BOOLEAN,
         "ExportClaimedServices": _words("off", "read-only", "read-write", no="off", false="off"),

@@ -20,8 +20,9 @@ Fault = Literal["error", "quiet"]
 
 _COMMAND, _DATA, _EVENT = 1, 2, 4
 _DISCONNECT, _CREATE_CONNECTION = 0x0406, 0x2043
+_UPDATE, _ACCEPT, _REFUSE = 0x2013, 0x2020, 0x2021
 _DISCONNECTED, _COMMAND_COMPLETE, _COMMAND_STATUS, _LE_EVENT = 0x05, 0x0E, 0x0F, 0x3E
-_CONNECTED, _ADVERTISEMENT = 0x0A, 0x0D
+_UPDATED, _REQUEST, _CONNECTED, _ADVERTISEMENT = 0x03, 0x06, 0x0A, 0x0D
 _NOT_ESTABLISHED, _NO_RESPONSE = 0x3E, 0x22
 _QUIET_HANDLE = struct.pack("<H", 0x0E00)  # btvirt has no such handle
 _ATTEMPT_SECONDS, _DISCONNECTION_SECONDS = 0.1, 3.0
@@ -46,6 +47,7 @@ class LinkLayer:
         self._accepted: set[bytes] = set()
         self._device_privacy: set[bytes] = set()
         self._on_air: dict[bytes, bytes] = {}
+        self._requests: dict[bytes, bytes] = {}
         self._later: list[tuple[float, bytes]] = []
 
     def from_host(self, packet: bytes) -> None:
@@ -63,7 +65,14 @@ class LinkLayer:
             if opcode == _DISCONNECT:
                 ended = _event(_DISCONNECTED, b"\0" + _QUIET_HANDLE + bytes([_NO_RESPONSE]))
                 self._later.append((time.monotonic() + _DISCONNECTION_SECONDS, ended))
+        elif opcode in (_ACCEPT, _REFUSE) and data[:2] in self._requests:
+            updated = self._requests.pop(data[:2])
+            self._to_host(_event(_COMMAND_COMPLETE, b"\1" + packet[1:3] + b"\0" + data[:2]))
+            if opcode == _ACCEPT:
+                self._to_host(updated)
         else:
+            if opcode == _UPDATE:
+                self._requests[data[:2]] = b""
             self._command = packet
             self._to_radio(packet)
 
@@ -76,6 +85,8 @@ class LinkLayer:
             packet = self._advertisement(packet)
         elif code == _LE_EVENT and packet[3] == _CONNECTED:
             packet = self._connection(packet)
+        elif code == _LE_EVENT and packet[3] == _UPDATED:
+            packet = self._update(packet)
         if packet:
             self._to_host(packet)
 
@@ -143,6 +154,17 @@ class LinkLayer:
             return packet[:8] + _resolved(identity) + packet[15:21] + packet[9:15] + packet[27:]
         return packet
 
+    def _update(self, packet: bytes) -> bytes:
+        """Ask the host about an update that the device has begun (Vol 4 Part E 7.7.65.6).
+
+        btvirt just grants it, and has told the device so. Only the host's answer shows a refusal.
+        """
+        handle, interval = packet[5:7], packet[7:9]
+        if self._requests.pop(handle, None) == b"":  # the host's own
+            return packet
+        self._requests[handle] = packet
+        return _event(_LE_EVENT, bytes([_REQUEST]) + handle + interval + packet[7:13])
+
     def _fail(self, command: bytes) -> None:
         status = _NOT_ESTABLISHED if self.fault == "error" else 0
         peer, timing = command[6:13], struct.pack("<HHHB", 40, 0, 42, 0)
@@ -157,7 +179,7 @@ class LinkLayer:
 
 # Disconnect, Read Remote Version, and for LE: Connection Update, Read Remote Features, Enable
 # Encryption, Read All Remote Features.
-_FOR_A_LINK = (_DISCONNECT, 0x041D, 0x2013, 0x2016, 0x2019, 0x2088)
+_FOR_A_LINK = (_DISCONNECT, 0x041D, _UPDATE, 0x2016, 0x2019, 0x2088)
 
 
 def _has_made(key: bytes, address: bytes) -> bool:

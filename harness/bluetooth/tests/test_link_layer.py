@@ -35,3 +35,24 @@ def test_the_radio_obeys_its_lists(commands, peer, heard):
         radio.from_host(b"\1" + opcode.to_bytes(2, "little") + bytes([len(data)]) + data)
     radio.from_radio(b"\4\x3e\x1a\x0d\1\x13\0" + peer + bytes(15))
     assert [event[7:14] for event in events[len(commands) :]] == [heard] * bool(heard)
+
+
+UPDATED = bytes.fromhex("043e0a 03 00 0300 0c00 0000 9001")
+
+
+@pytest.mark.parametrize(("answer", "is_updated"), [("0120200e", True), ("01212003", False)])
+def test_the_host_is_asked_about_the_interval_that_a_device_wants(answer, is_updated):
+    events = []
+    radio = LinkLayer(lambda _: None, events.append)
+    radio.from_radio(UPDATED)
+    assert events == [bytes.fromhex("043e0b 06 0300 0c00 0c00 0000 9001")]
+    radio.from_host(bytes.fromhex(f"{answer} 0300"))
+    assert (UPDATED in events) is is_updated
+
+
+def test_the_host_is_not_asked_about_its_own_update():
+    events = []
+    radio = LinkLayer(lambda _: None, events.append)
+    radio.from_host(bytes.fromhex("0113200e 0300"))
+    radio.from_radio(UPDATED)
+    assert events == [UPDATED]

@@ -48,8 +48,9 @@ async def restore_in_pod(config: Config) -> None:
     restored = config.bluetooth / RESTORED
     if not restored.exists():
         bonds = await _read(config, _secrets_of_node, Health(config.health).report)
-        write_bonds(config.bluetooth, bonds, LedgerFile(config.bluetooth))
+        # First, because the bonds can fill the volume, and bluetoothd does not start without these.
         settings.begin(config.bluetooth, config.settings)
+        write_bonds(config.bluetooth, bonds, LedgerFile(config.bluetooth))
         restored.touch()
 
 

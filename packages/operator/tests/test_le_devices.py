@@ -184,3 +184,16 @@ def test_a_reset_waits_for_a_player_and_says_so(build):
         f"off and on. That waits until these devices are off or no longer claimed: {PAD.dashes}."
         in condition.message
     )
+
+
+def test_a_reset_waits_for_a_pairing(build):
+    world = build.world(le_faults=LeFaults(deaf=frozenset({RADIO})))
+    assert list(le_repairs(world)) == [Reset(RADIO)]
+    assert list(le_repairs(replace(world, windows=build.window(approved=PAD)))) == []
+
+
+@pytest.mark.parametrize("is_claimed", [True, False])
+def test_a_speaker_is_waited_for_while_its_media_bus_is_claimed(build, is_claimed):
+    speaker = build.pad(uuids=frozenset({"0000110b-0000-1000-8000-00805f9b34fb"}))
+    world = build.world(device=speaker, claimed_buses=frozenset([RADIO] * is_claimed))
+    assert bool(players(world)) is is_claimed

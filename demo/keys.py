@@ -74,7 +74,6 @@ class Controls:
 
     async def _select(self, name: str) -> str:
         if name != self._name:
-            # The emulated radio can connect only one controller at a time.
             await self._controllers[self._name].sleep()
             if name not in self._controllers:
                 self._controllers[name] = await self._start(name)

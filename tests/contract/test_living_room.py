@@ -213,6 +213,19 @@ async def test_a_player_loses_no_event_whatever_is_done_with_other_devices(
     await each_returns(devices)
 
 
+async def test_a_blocked_le_device_gets_no_link_after_a_new_pod(home, product):
+    remote = home.remote
+    await remote.api.patch(PERIPHERALS, remote.name, {"spec": {"trusted": False}})
+    await wait_for_reason(remote, "NotTrusted")
+    await product.replace_pod(OPERATOR)
+    await remote.wait_for_adapter()
+    with Trace(product.logs, "blocked") as trace:
+        await remote.controller.wake()
+        await each_returns({"keyboard": home.keyboard, "xbox": home.xbox})
+        await waiting.until(lambda: SHORT in intervals(trace, CREATE), "the gamepad in the trace")
+    assert intervals(trace, CREATE) == [KERNELS, SHORT]
+
+
 async def pair_again_in_vain(stage):
     """A keyboard is reset and paired again, and the user types another passkey."""
     new = partial(Keyboard, passkey=True, identity="F0:F1:F2:F3:F4:02")

@@ -29,6 +29,7 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1800),
 ]
+SOUND_CLAIM = "33333333-3333-4333-8333-333333333333"
 
 
 @pytest.fixture
@@ -52,6 +53,19 @@ def with_liken_status(node, tmp_path):
     return tmp_path / "liken.yaml"
 
 
+@pytest.fixture
+def sound_server():
+    """The file of a claim whose pod outlives the migration."""
+    file = CDI / f"bluetooth.liken.sh-{SOUND_CLAIM}.json"
+    yield file
+    file.unlink(missing_ok=True)
+
+
+def write_as_go(file, name, edits):
+    spec = {"cdiVersion": "0.6.0", "kind": "bluetooth.liken.sh/controller"}
+    file.write_text(json.dumps(spec | {"devices": [{"name": name, "containerEdits": edits}]}))
+
+
 async def go_files(controller):
     secret = await controller.api.get(SECRETS, f"bluetooth-bond-{controller.name}", NAMESPACE)
     files = {name: base64.b64decode(value) for name, value in secret["data"].items()}
@@ -60,7 +74,15 @@ async def go_files(controller):
 
 
 async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
-    stage, the_gamepad, the_remote, node, plugin, go_reader, with_liken_status, tmp_path
+    stage,
+    the_gamepad,
+    the_remote,
+    node,
+    plugin,
+    go_reader,
+    with_liken_status,
+    sound_server,
+    tmp_path,
 ):
     pad, remote = the_gamepad, the_remote
     await stage.connected(remote)
@@ -76,13 +98,8 @@ async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
         go.secret(f"bluetooth-bond-{name}", content, go.peripheral(name, f"My {name}"))
     (file,) = CDI.glob("bluetooth.liken.sh-*.json")
     (device,) = json.loads(file.read_text())["devices"]
-    edits = {"deviceNodes": [{"path": "/dev/input/event31"}]}
-    devices = [{"name": device["name"], "containerEdits": edits}]
-    file.write_text(
-        json.dumps(
-            {"cdiVersion": "0.6.0", "kind": "bluetooth.liken.sh/controller", "devices": devices}
-        )
-    )
+    write_as_go(file, device["name"], {"deviceNodes": [{"path": "/dev/input/event31"}]})
+    write_as_go(sound_server, f"{SOUND_CLAIM}-{pad.adapter}-media", {"env": ["BUS=media"]})
 
     with plugin.start("migrate", f"--backup={tmp_path}") as terminal:
         await expect(terminal, r"Migrate\? ")
@@ -117,4 +134,5 @@ async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
 
     await pad.wake()
     await pad.wait_for_device("it can rumble", lambda it: "rumble" in it.get("attributes", {}))
+    assert sound_server.exists()
     await asyncio.to_thread(go.uninstall)

@@ -80,6 +80,18 @@ async def test_the_kernel_creates_three_nodes_for_a_paired_dualsense(
     assert properties["Connected"]
 
 
+async def test_a_gamepad_that_is_removed_while_it_is_connected_deletes_its_key(
+    bluetoothctl: Bluetoothctl, logs: Path, tmp_path: Path
+) -> None:
+    keys = tmp_path / "keys.json"
+    async with DualSense(logs, keys) as pad:
+        await pair(bluetoothctl, pad)
+        assert "link_key" in keys.read_text()
+        await bluetoothctl.call(bluetoothctl.adapter, REMOVE, "o", bluetoothctl.path(pad.address))
+        await pad.wait_connected(False)
+        assert "link_key" not in keys.read_text()
+
+
 async def test_a_gamepad_can_be_paired_again_if_it_confirms_after_the_host(
     bluetoothctl: Bluetoothctl, logs: Path
 ) -> None:

@@ -12,6 +12,8 @@ from .values import content
 
 FOLDER = "settings"
 _COPIES = "user"
+# With the manifests of 0.2.0 the ConfigMap is in bluetoothd's container, where `wait-for` copies it.
+_OF_SIDECAR = "sidecar"
 
 
 def begin(root: Path, config_map: Path) -> None:
@@ -19,7 +21,7 @@ def begin(root: Path, config_map: Path) -> None:
     copies = root / FOLDER / _COPIES
     shutil.rmtree(copies, ignore_errors=True)
     copies.mkdir(parents=True)
-    for name, entry in _entries(config_map).items():
+    for name, entry in (_entries(config_map) or _entries(root / FOLDER / _OF_SIDECAR)).items():
         (copies / name).write_bytes(entry)
     write(root, NO_PRIVACY)
 

@@ -19,6 +19,7 @@ from tools import cache
 CHANNEL = "conda-forge"
 PROGRAMS = {
     "helm": "kubernetes-helm 4.*",
+    "helm 3": "kubernetes-helm 3.*",
     "actionlint": "actionlint 1.*",
     # An exact version, because a new release of a linter may fail on unchanged code.
     "shellcheck": "shellcheck ==0.11.0",
@@ -50,7 +51,7 @@ def program(name: str) -> Path:
     """Return one of PROGRAMS, or a Python such as `python3.15`; download it unless it is cached."""
     if name.startswith("python"):
         return _python(name.removeprefix("python"))
-    spec = PROGRAMS[name]
+    spec, name = PROGRAMS[name], name.partition(" ")[0]
 
     def download(folder: Path) -> None:
         # These programs need no other file of their packages.

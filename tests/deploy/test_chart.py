@@ -10,6 +10,7 @@ import pytest
 import yaml
 
 from harness.cluster import controlplane
+from harness.pages import block
 from tools import conda, manifests
 from tools.images import build
 from tools.manifests import CRDS, DEPLOY, INSTALL, SAMPLES
@@ -23,8 +24,8 @@ NAMESPACE = "bluetooth-system"
 PAGE = (DEPLOY.parent / "docs/helm.md").read_text()
 
 
-def helm(*arguments, values=None, check=True):
-    command = [conda.program("helm"), *arguments, *(["--values=-"] if values is not None else [])]
+def helm(*arguments, values=None, check=True, program="helm"):
+    command = [conda.program(program), *arguments, *(["--values=-"] if values is not None else [])]
     done = subprocess.run(command, input=json.dumps(values), capture_output=True, text=True)
     assert not (check and done.returncode), done.stderr
     return done
@@ -232,3 +233,41 @@ def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
         assert succeeds or "less than or equal to memory limit" in done.stderr
         assert kept() == before, arguments
     assert kubectl("get", "daemonsets", "-n", NAMESPACE, "-oname") == ""
+
+
+@pytest.mark.parametrize("program", ["helm", "helm 3"])
+def test_an_update_keeps_the_values_the_key_file_and_the_logins(empty_cluster, program):
+    kubectl = empty_cluster.kubectl
+    _, *typed = block("docs/helm.md", "Install with Helm").splitlines()[-1].split()
+    typed = [CHART if word.startswith("charts/") else word for word in typed]
+
+    def upgrade(*options, check=True):
+        place = f"--kubeconfig={empty_cluster.kubeconfig}"
+        return helm(*typed, place, *options, check=check, program=program)
+
+    def has_logins():
+        phase = kubectl("get", "namespace/bluetooth-web", "-ojsonpath={.status.phase}")
+        return phase == "Active" and kubectl("get", "secret/login", "-n", "bluetooth-web")
+
+    kubectl("create", "namespace", NAMESPACE)
+    upgrade("--set=encryptedKeys=true,web.enabled=true")
+    kubectl("create", "secret", "generic", "login", "-n", "bluetooth-web")
+    kubectl("create", "secret", "generic", "bond", "-n", NAMESPACE)
+    kubectl("label", "secret/bond", "-n", NAMESPACE, "bluetooth.liken.sh/key=k")
+    upgrade("--set=images.tag=next")
+    pod = kubectl("get", "daemonset/bluetooth-operator", "-n", NAMESPACE, "-oyaml")
+    assert ("BOND_KEYS" in pod, "bluetooth-operator:next" in pod) == (True, True)
+
+    refusal = upgrade("--set=encryptedKeys=false", check=False).stderr
+    assert "Secret bond is encrypted" in refusal
+    assert "--set encryptedKeys=true" in refusal
+    kubectl("label", "secret/bond", "-n", NAMESPACE, "bluetooth.liken.sh/key-")
+    upgrade("--set=encryptedKeys=false")
+
+    kubectl("annotate", "namespace/bluetooth-web", "helm.sh/resource-policy-")  # as in 0.2.0
+    for is_on in ("false", "false", "true", "false", "true"):
+        upgrade(f"--set=web.enabled={is_on}")
+        assert has_logins()
+        assert bool(kubectl("get", "deployments", "-n", "bluetooth-web", "-oname")) is (
+            is_on == "true"
+        )

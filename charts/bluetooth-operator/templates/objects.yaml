@@ -12,6 +12,7 @@
 {{- $arguments := dict "chart" $ "pod" $object.spec.template.spec -}}
 {{- if eq $object.metadata.name "bluetooth-operator" }}{{ include "bluetooth.operator" $arguments }}{{ end -}}
 {{- include "bluetooth.everyPod" $arguments -}}
+{{- if eq $object.metadata.name "bluetooth-operator" }}{{ include "bluetooth.keepsKeyFile" $arguments }}{{ end -}}
 {{- include "bluetooth.podValues" (dict "template" $object.spec.template "values" $.Values "prefix" "") -}}
 {{- else if eq $object.kind "CustomResourceDefinition" -}}
 {{- $_ := set $object.metadata.annotations "helm.sh/resource-policy" "keep" -}}

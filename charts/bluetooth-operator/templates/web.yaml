@@ -1,5 +1,17 @@
 {{- $web := .Values.web -}}
-{{- if $web.enabled -}}
+{{- /* The namespace has the logins and the key for TLS. */ -}}
+{{- $keep := dict "helm.sh/resource-policy" "keep" -}}
+{{- if not $web.enabled -}}
+{{- /* Helm reads the annotation from the cluster, where a release of 0.2.0 has not set it. */ -}}
+{{- $found := (lookup "v1" "Namespace" "" "bluetooth-web").metadata | default dict -}}
+{{- $marks := $found.annotations | default dict -}}
+{{- $owner := list (get $marks "meta.helm.sh/release-namespace") (get $marks "meta.helm.sh/release-name") -}}
+{{- if and (deepEqual $owner (list .Release.Namespace .Release.Name)) (not $found.deletionTimestamp) (not (hasKey $marks "helm.sh/resource-policy")) -}}
+{{- $object := fromYaml (first (splitList "\n---\n" (.Files.Get "files/web-page.yaml"))) -}}
+{{- $_ := set $object.metadata "annotations" $keep -}}
+{{ toYaml $object }}
+{{- end -}}
+{{- else -}}
 {{- if or (eq $web.household "bluetooth-web") (eq .Release.Namespace "bluetooth-web") -}}
 {{- fail "the namespace bluetooth-web is only for the page and its logins" -}}
 {{- end -}}
@@ -10,7 +22,9 @@
 {{- $data := dict "HOUSEHOLD" $web.household "RADIOS" (join "," $web.radios) "ALLOW" (join "," $web.allow) "URL" $url -}}
 {{- range $document := splitList "\n---\n" (print (.Files.Get "files/web-page.yaml") "---\n" (.Files.Get "files/web-access.yaml")) -}}
 {{- $object := fromYaml (print $document "\n") -}}
-{{- if eq $object.kind "ConfigMap" -}}
+{{- if eq $object.kind "Namespace" -}}
+{{- $_ := set $object.metadata "annotations" $keep -}}
+{{- else if eq $object.kind "ConfigMap" -}}
 {{- $_ := set $object "data" $data -}}
 {{- else if and (eq $object.kind "RoleBinding") (eq $object.metadata.name "bluetooth-web-household") -}}
 {{- $_ := set $object.metadata "namespace" $web.household -}}

@@ -60,6 +60,7 @@ nav:
       - Decide who can use which controller: deploy/samples/rooms/README.md
   - Operate it:
       - Back up and move the pairings: docs/backup.md
+      - Which key wins: docs/keys.md
       - Several nodes, and large clusters: docs/fleets.md
       - Update programs and manifests: docs/upgrading.md
       - Settings of bluetoothd: docs/settings.md

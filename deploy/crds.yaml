@@ -137,7 +137,11 @@ spec:
                   is used. PrivacyConflict appears if the radios of a node have different
                   values of spec.privacy. RestartPending appears while a restart of
                   bluetoothd or of the radio waits for devices that are in use. SettingsIgnored
-                  lists the lines of the ConfigMap bluetoothd that are left out.
+                  lists the lines of the ConfigMap bluetoothd that are left out. HeldKeys
+                  lists the devices whose keys wait for "kubectl bluetooth adopt".
+                  DatastoreRestored appears for a day after the API server has gone
+                  back to an earlier state. Unplugged appears if bluetoothd is unavailable
+                  and the node no longer has the radio.
                 items:
                   description: One aspect of the state of the object.
                   properties:
@@ -512,6 +516,11 @@ spec:
                       - weak
                       - medium
                       - strong
+                      type: string
+                    usedOn:
+                      description: The node on which a pod is using the device with
+                        another radio. A pairing takes the device from that pod.
+                      maxLength: 253
                       type: string
                   required:
                   - address

@@ -157,7 +157,10 @@ spec:
                     appears if the radios of a node have different values of spec.privacy.
                     RestartPending appears while a restart of bluetoothd or of the radio waits for
                     devices that are in use. SettingsIgnored lists the lines of the ConfigMap
-                    bluetoothd that are left out.
+                    bluetoothd that are left out. HeldKeys lists the devices whose keys wait for
+                    "kubectl bluetooth adopt". DatastoreRestored appears for a day after the API
+                    server has gone back to an earlier state. Unplugged appears if bluetoothd is
+                    unavailable and the node no longer has the radio.
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -206,6 +206,12 @@ spec:
                         type: string
                         enum: [weak, medium, strong]
                         description: The strongest signal of the device so far. It is strong near the radio.
+                      usedOn:
+                        type: string
+                        maxLength: 253
+                        description: >-
+                          The node on which a pod is using the device with another radio. A pairing
+                          takes the device from that pod.
                 peripheral:
                   type: string
                   maxLength: 253

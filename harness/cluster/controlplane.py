@@ -108,6 +108,14 @@ class ControlPlane:
         if not self._stopped:
             self._group.check()
 
+    def with_datastore(self, change: Callable[[Path], object]) -> None:
+        """Stop the API server and etcd, call `change` with etcd's folder, and start both again."""
+        for name in ("kube-apiserver", "etcd"):
+            self._group.stop(self.components[name], 1 if name != "etcd" else 20)
+        change(self.path / "etcd")
+        self._folder.change_owner()
+        self._start_api_server()
+
     def node_folder(self, name: str) -> NodeFolder:
         """Write the credentials for a node with this name; see `NodeFolder`."""
         folder = self.path / "nodes" / name
@@ -174,9 +182,7 @@ class ControlPlane:
     def _launch(self) -> None:
         """Start the components in order and wait until each is ready."""
         run, group, options = self.path, self._group, self._options
-        group.spawn("etcd", components.etcd(run), folder=run)
-        group.spawn("kube-apiserver", components.api_server(run, self._ports, options))
-        self._wait_ready(self._ports.api_server, "/readyz")
+        self._start_api_server()
         manager = components.controller_manager(run, self._ports, options)
         group.spawn("kube-controller-manager", manager)
         group.spawn("kube-scheduler", components.scheduler(run, self._ports, options))
@@ -184,6 +190,12 @@ class ControlPlane:
         self._wait_ready(self._ports.scheduler, "/healthz")
         self._wait_ready(self._ports.api_server, _ACCOUNT, _is_account)
         group.on_death(lambda death: self._log(str(death)))
+
+    def _start_api_server(self) -> None:
+        run, group = self.path, self._group
+        group.spawn("etcd", components.etcd(run), folder=run)
+        group.spawn("kube-apiserver", components.api_server(run, self._ports, self._options))
+        self._wait_ready(self._ports.api_server, "/readyz")
 
     def _wait_ready(
         self, port: int, path: str, is_ready: Callable[[str], bool] = "ok".__eq__

@@ -199,7 +199,8 @@ def test_a_ledger_has_its_pairings_and_its_tickets(data) -> None:
     if data.release in ("beb849b", "9ec6a35"):
         assert ledger == Ledger()
     else:
-        assert ledger.stored == {(RADIO, PAD): Pairing(keys)}
+        owner = "" if data.release == "0.2.0" else "games"
+        assert ledger.stored == {(RADIO, PAD): Pairing(keys, 0, owner)}
         assert ledger.tickets == {
             (RADIO, PAD): Ticket("u", "bluetooth-system", 7, True, {PAD: keys})
         }

@@ -32,6 +32,8 @@ from draplugin.kube import Object
 from uinputrelay import AbsInfo, NodeState, Observed, PeripheralState, Snapshot
 
 from .simulation import Node, Server, connect_models
+from .simulation.fleet import Fleet
+from .simulation.story import Story
 
 NOW = 1_800_000_000.0
 RADIO = Address("04:4A:69:66:92:27")
@@ -340,3 +342,18 @@ async def node(models: None, tmp_path: Path) -> AsyncIterator[Node]:
     yield node
     await node.kill()
     await node.stop_bluetoothd()
+
+
+@pytest.fixture
+async def story(models, tmp_path):
+    """Each test calls it, because a fixture runs on the real clock."""
+    stories = []
+
+    async def begin() -> Story:
+        stories.append(Story(await Fleet.start(tmp_path, 3)))
+        await stories[0].fleet.pair(stories[0].radio, stories[0].pad)
+        return stories[0]
+
+    yield begin
+    for made in stories:
+        await made.fleet.stop()

@@ -88,12 +88,12 @@ KNOWN = Metadata("x", uid="u", finalizers=("f", "other"), resource_version="5")
 NEW, OVER = {"resourceVersion": "1"}, {"uid": "u", "resourceVersion": "5"}
 API_CALLS: dict[str, tuple[Action, tuple[str, str, Any]]] = {
     "adopt": (
-        Adopt(PERIPHERALS, PAD.dashes, "f", {"a": "b"}),
+        Adopt(PERIPHERALS, PAD.dashes, "f", {"a": "b"}, KNOWN.version),
         (
             "apply", "Peripheral",
             {
                 "metadata": {
-                    "name": PAD.dashes, "labels": {"a": "b"}, "finalizers": ["f"], **NEW,
+                    "name": PAD.dashes, "labels": {"a": "b"}, "finalizers": ["f"], **OVER,
                     "annotations": {
                         "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
                         "kustomize.toolkit.fluxcd.io/prune": "disabled",

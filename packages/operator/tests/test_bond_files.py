@@ -30,7 +30,7 @@ def test_the_ledger_has_the_pairing_that_is_on_disk(build, tmp_path, options, ke
     write_bonds(tmp_path, [build.stored(files=OLD, pairing=5)], LedgerFile(tmp_path))
     write_bonds(tmp_path, [build.stored(files=NEW, pairing=6)], LedgerFile(tmp_path), **options)
     assert read_bond(tmp_path, *KEY).files == kept
-    assert LedgerFile(tmp_path).value == Ledger({KEY: Pairing(digests(kept), number)})
+    assert LedgerFile(tmp_path).value == Ledger({KEY: Pairing(digests(kept), number, "games")})
     assert b"1" * 32 not in (tmp_path / "ledger.json").read_bytes()
 
 

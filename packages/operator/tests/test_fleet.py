@@ -14,25 +14,10 @@ from draplugin.kube import SECRETS
 
 from .simulation import bluetoothd
 from .simulation.bluetoothd import ADAPTER, DEVICE
-from .simulation.fleet import Fleet, Pad, secret_of, until
+from .simulation.fleet import Pad, secret_of, until
 from .simulation.story import Story
 
 pytestmark = [pytest.mark.looptime(noop_cycles=0), pytest.mark.asyncio]
-
-
-@pytest.fixture
-async def story(models, tmp_path):
-    """Each test calls it, because a fixture runs on the real clock."""
-    stories = []
-
-    async def begin() -> Story:
-        stories.append(Story(await Fleet.start(tmp_path, 3)))
-        await stories[0].fleet.pair(stories[0].radio, stories[0].pad)
-        return stories[0]
-
-    yield begin
-    for made in stories:
-        await made.fleet.stop()
 
 
 @pytest.mark.parametrize("late", ["Secret", "Peripheral", None])

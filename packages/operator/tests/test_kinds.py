@@ -165,7 +165,11 @@ def test_a_bond_is_read_back_from_its_secret(build: Any) -> None:
             "bluetooth.liken.sh/adapter": "04-4a-69-66-92-27",
             "bluetooth.liken.sh/namespace": "games",
         },
-        "annotations": {"bluetooth.liken.sh/format": "2", "bluetooth.liken.sh/request": "uid-pad"},
+        "annotations": {
+            "bluetooth.liken.sh/format": "2",
+            "bluetooth.liken.sh/request": "uid-pad",
+            "bluetooth.liken.sh/blocked": "false",
+        },
     }
     assert manifest["type"] == "bluetooth.liken.sh/bond"
     assert parse_secret(RawObject(manifest)) == bond

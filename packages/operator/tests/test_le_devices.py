@@ -12,9 +12,9 @@ from bluetooth_operator.names import HID_OVER_GATT
 from bluetooth_operator.observe.kernel_links import Links
 from bluetooth_operator.observe.le_faults import LeFaultWatch
 from bluetooth_operator.plan.actions import Disconnect, Reset
+from bluetooth_operator.plan.keys.players import players
 from bluetooth_operator.plan.le_devices import LeDevice, le_devices
 from bluetooth_operator.plan.le_repairs import le_repairs
-from bluetooth_operator.plan.players import players
 from bluetooth_operator.plan.restarts import pending
 from bluetooth_operator.settings.lines import check
 from bluetooth_operator.settings.values import Timing

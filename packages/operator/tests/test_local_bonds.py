@@ -3,10 +3,20 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
-from bluetooth_operator.plan.actions import LoadBonds, SaveBond, SetPrivacy, Unpair
-from bluetooth_operator.plan.local_bonds import awaits_bonds, local_bonds, storage
-from bluetooth_operator.plan.secrets import secrets
+from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests, receipt
+from bluetooth_operator.plan.actions import (
+    Delete,
+    HoldBond,
+    LoadBonds,
+    RemoveFiles,
+    SaveBond,
+    SetPrivacy,
+    Unpair,
+)
+from bluetooth_operator.plan.keys.radios import RadioState, radio_states
+from bluetooth_operator.plan.keys.records import receipts, storage
+from bluetooth_operator.plan.keys.saving import secrets
+from bluetooth_operator.plan.keys.steps import local_bonds
 from bluetooth_operator.plan.whole import Plan, plan
 from bluetooth_operator.world import Privacy
 
@@ -16,12 +26,22 @@ from .conftest import PAD, RADIO, radio
 KEY = (RADIO, PAD)
 UNPAIRED, MISSING = {"shared": (ON_DISK, 4)}, {"secret": {}, "device": None}
 OFF, PAIRING = {"adapter": radio(powered=False)}, {"window": {"approved": OTHER_RADIO}}
+LOST = UNPAIRED | {"receipts": []}
+UNPLUGGED = {"adapter": None, "device": None, "changing_files": {KEY: ON_DISK}}
 ACTIONS = {
     "unpaired meanwhile": (UNPAIRED, Unpair),
     "moved to another radio": (UNPAIRED | {"secret": ELSEWHERE}, Unpair),
     "unpaired, but its objects are not read": (UNPAIRED | {"unread": True}, None),
     "unpaired, but the radio is off": (UNPAIRED | OFF, None),
     "unpaired, but a pairing runs": (UNPAIRED | PAIRING, None),
+    "unpaired while its radio is unplugged": (UNPAIRED | UNPLUGGED, RemoveFiles),
+    "lost with a restore": (LOST, HoldBond),
+    "lost while its radio is unplugged": (LOST | UNPLUGGED, HoldBond),
+    "held": (LOST | {"held": True}, None),
+    "another key is in the Secret: held first": (LOST | {"secret": {}}, HoldBond),
+    "and then replaced": (LOST | {"secret": {}, "held": True}, LoadBonds),
+    "held, and paired again": ({"secret": {"files": ON_DISK, "pairing": 7}, "held": True}, Delete),
+    "held, and the key file has changed": (LOST | {"held": True, "bond_key": "new"}, SaveBond),
     "a foreign bond": ({}, None),
     "paired again here by another node: replaced, not removed": (UNPAIRED | {"secret": {}}, LoadBonds),
     "never loaded": (MISSING, LoadBonds),
@@ -45,8 +65,22 @@ def test_what_is_done_with_the_bond_of_bluetoothd(build, facts, action):
 
 
 def test_only_the_radio_with_a_missing_key_waits_for_it(build):
-    world = world_with(build, **MISSING)
-    assert [awaits_bonds(world, it) for it in (RADIO, OTHER_RADIO)] == [True, False]
+    worlds = (world_with(build, **MISSING | {"secret": secret}) for secret in ({}, ELSEWHERE))
+    assert [radio_states(it)[RADIO] for it in worlds] == [RadioState.LOADING, RadioState.READY]
+
+
+RECEIPTS = {
+    "stored": ({"secret": {"files": ON_DISK}}, [ON_DISK]),
+    "unpaired, and still on the disk": (UNPAIRED, [ON_DISK]),
+    "lost with a restore": (LOST, []),
+    "the Secret is from the snapshot": (LOST | {"secret": {}, "receipts": [ANOTHER]}, [ANOTHER]),
+    "removed": ({"device": None, "receipts": [ON_DISK]}, []),
+}
+
+
+@pytest.mark.parametrize(("facts", "listed"), RECEIPTS.values(), ids=RECEIPTS)
+def test_only_a_secret_gives_a_receipt_and_it_stays_as_long_as_the_key(build, facts, listed):
+    assert receipts(world_with(build, **facts)) == {receipt(KEY, digests(it)) for it in listed}
 
 
 @pytest.mark.parametrize("facts", [UNPAIRED, MISSING, {"peripheral": RADIO}])
@@ -111,7 +145,7 @@ def test_a_restored_key_does_not_count_as_that_of_an_earlier_ticket(build):
     ledger = (
         Ledger().with_ticket(KEY, TICKET).with_restored([build.stored(files=ANOTHER, pairing=5)])
     )
-    assert ledger == Ledger({KEY: Pairing(digests(ANOTHER), 5)})
+    assert ledger == Ledger({KEY: Pairing(digests(ANOTHER), 5, "games")})
 
 
 OWN = {"peripheral": RADIO}
@@ -124,6 +158,7 @@ SAVED = {
     "it moves here": ({"secret": ELSEWHERE, "ticket": {}}, ("games", "uid-pad", 7)),
     "a new key without a request": ({"secret": {}, "shared": (ANOTHER, 5)}, ("games", "", 5)),
     "the Secret is from a backup": ({"secret": {}, "shared": (ON_DISK, 6)}, ("games", "", 6)),
+    "the Secret is from a snapshot": ({"secret": {}, "shared": (ON_DISK, 900), "receipts": [ANOTHER]}, ("games", "", 6)),
     "the Secret was deleted": (OWN | UNPAIRED, ("", "", 4)),
     "the Secret is newer": (OWN | UNPAIRED | {"secret": {}}, None),
     "the Secret cannot be read": ({"secret": {"problem": "format 99"}, "ticket": {}}, None),

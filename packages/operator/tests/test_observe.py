@@ -211,7 +211,7 @@ async def test_the_world_has_every_source(build: Any, tmp_path: Path) -> None:
     )
     followed: list[Any] = []
     files = {(RADIO, PAD): {"info": b"keys"}}
-    bonds = SimpleNamespace(read=lambda recheck: (files, {}), follow=followed.extend, problem=str)
+    bonds = SimpleNamespace(read=lambda *_: (files, {}), follow=followed.extend, problem=str)
     sources = sources_of(expected, tmp_path, bonds=bonds)
     assert sources.observe() == replace(expected, bond_files=files, taints_kept=False)
     assert followed == [RADIO]

@@ -6,13 +6,13 @@ import asyncio
 from typing import Any
 
 import pytest
-from bluetooth_operator.bonds.ownership import foreign_bonds
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import SetBlocked, WriteStatus
 from bluetooth_operator.plan.adapters import adapters
 from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.keys.ownership import foreign_bonds
+from bluetooth_operator.plan.keys.saving import secrets
 from bluetooth_operator.plan.peripherals import peripherals
-from bluetooth_operator.plan.secrets import secrets
 from bluezclient import Address
 
 from .simulation import Node

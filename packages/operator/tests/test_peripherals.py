@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.bonds.ownership import controllers
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.kinds.peripheral import PeripheralStatus
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
@@ -24,6 +23,7 @@ from bluetooth_operator.plan.actions import (
     WriteStatus,
 )
 from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.keys.ownership import controllers
 from bluetooth_operator.plan.links import connected_condition
 from bluetooth_operator.plan.peripherals import peripherals
 from bluezclient import Address, Battery, Reason

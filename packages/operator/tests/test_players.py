@@ -9,12 +9,13 @@ from draplugin.kube import RESOURCECLAIMS
 
 from .simulation.fleet import until
 from .simulation.pods import allocated_claim
-from .test_fleet import pytestmark, story  # noqa: F401
+
+pytestmark = [pytest.mark.looptime(noop_cycles=0), pytest.mark.asyncio]
 
 GAME = ClaimRef("games", "game", "uid-game")
 
 
-async def with_a_player(story):  # noqa: F811
+async def with_a_player(story):
     """Beside the story's pad, which sleeps, a second one is in a game."""
     room = await story()
     room.player = room.fleet.pads[1]
@@ -66,7 +67,7 @@ async def force(room):
 @pytest.mark.parametrize(
     "cause", [unblock_a_remote, pair_again_in_vain, change_the_privacy, plug_in_a_radio_with_a_bond]
 )
-async def test_a_restart_waits_for_the_player_and_says_so(story, cause, end):  # noqa: F811
+async def test_a_restart_waits_for_the_player_and_says_so(story, cause, end):
     room = await with_a_player(story)
 
     def pending():
@@ -85,7 +86,7 @@ async def test_a_restart_waits_for_the_player_and_says_so(story, cause, end):  #
     assert room.fleet.is_usable(room.pad)
 
 
-async def test_devices_are_paired_and_unpaired_while_a_restart_waits(story):  # noqa: F811
+async def test_devices_are_paired_and_unpaired_while_a_restart_waits(story):
     room = await with_a_player(story)
     await pair_again_in_vain(room)
     room.home.bluetoothd.peers[0].outcomes = []
@@ -99,7 +100,7 @@ async def test_devices_are_paired_and_unpaired_while_a_restart_waits(story):  # 
     assert room.fleet.taints(room.home, room.player.address.dashes) == set()
 
 
-async def test_a_pairing_waits_for_a_change_of_the_privacy_and_says_so(story):  # noqa: F811
+async def test_a_pairing_waits_for_a_change_of_the_privacy_and_says_so(story):
     room = await with_a_player(story)
     await change_the_privacy(room)
     request = room.fleet.request(room.radio, room.fleet.pads[2])

@@ -155,6 +155,7 @@ async def test_a_lease_lists_the_radios_of_the_node_and_is_deleted_with_it(start
     assert metadata["annotations"] == {
         "bluetooth.liken.sh/adapters": "04-4a-69-66-92-27",
         "bluetooth.liken.sh/format": "2",
+        "bluetooth.liken.sh/receipts": "",
     }
     assert operator.operators == {"one": frozenset({RADIO})}
     operator.radios.clear()

@@ -12,8 +12,8 @@ from bluetooth_operator.plan import relay
 from bluetooth_operator.plan.actions import UpdateClaimNodes
 from bluetooth_operator.plan.claim_nodes import claim_nodes, reason_to_evict
 from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.keys.saving import secrets
 from bluetooth_operator.plan.relay import desired_state
-from bluetooth_operator.plan.secrets import secrets
 from bluetooth_operator.plan.whole import plan
 from bluezclient import DeviceDescription, Link, Reason
 from draplugin import Taint

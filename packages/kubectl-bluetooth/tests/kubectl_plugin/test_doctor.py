@@ -112,6 +112,8 @@ def test_every_state_in_which_something_does_not_work_is_a_problem(kind: str) ->
         special = conditions.keys() & {
             "DeletionRefused",
             "ForeignBonds",
+            "HeldKeys",
+            "DatastoreRestored",
             "AddressInUse",
             "PrivacyConflict",
             "RestartPending",
@@ -133,7 +135,7 @@ def test_what_the_user_may_not_read_is_not_visible(
     assert doctor.doctor(cluster, terminal, "") == problem.OK
     first, *others = capsys.readouterr().out.splitlines()
     assert first == "ok: Kubernetes v1.37.1"
-    assert len(others) == len(doctor.CHECKS)
+    assert len(others) == len(doctor.CHECKS) + 1  # and the keys in other namespaces
     assert all(line.startswith("not visible here: ") for line in others)
 
 

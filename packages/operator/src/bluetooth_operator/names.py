@@ -40,8 +40,16 @@ ADAPTER_LABEL = f"{GROUP}/adapter"
 # On a bond Secret: the namespace and the UID of the PairingRequest for which the bond was made.
 NAMESPACE_LABEL = f"{GROUP}/namespace"
 REQUEST_ANNOTATION = f"{GROUP}/request"
-# On a bond Secret: the number of the pairing whose keys it has; see bonds/standing.py.
+# On a bond Secret: the number of the pairing whose keys it has; see kinds/ledger.py.
 PAIRING_ANNOTATION = f"{GROUP}/pairing"
+# On a bond Secret: "true" if the device is blocked, so that it is also without its Peripheral.
+BLOCKED_ANNOTATION = f"{GROUP}/blocked"
+# On a Secret with a key in doubt, instead of ADAPTER_LABEL, by which every release loads a bond.
+HELD_LABEL = f"{GROUP}/held"
+# In its name, between the device and its receipt.
+HELD_INFIX = "-held-"
+# At the end of the name of a Secret that has the spec of an object which the operator will create.
+SPEC_SUFFIX = "-spec"
 # On an encrypted bond Secret: the name of the key, so that a selector finds those with an old key.
 KEY_LABEL = f"{GROUP}/key"
 # On a bond Secret and on a Lease: see kinds/formats.py.
@@ -60,6 +68,8 @@ TAINT_NODE_MOVED = f"{DRIVER}/node-moved"
 # On the Lease of each operator: what selects it, and the radios of its node.
 OPERATOR_LABEL = ("app.kubernetes.io/name", "bluetooth-operator")
 ADAPTERS_ANNOTATION = f"{GROUP}/adapters"
+# There too: see `kinds.ledger.receipt`.
+RECEIPTS_ANNOTATION = f"{GROUP}/receipts"
 # Operators of 0.1.0 take the first name among the Leases for the leader's. This one comes before
 # those of nodes, so none of them leads while it is renewed.
 LEADER_LEASE = "0--leader"

@@ -39,14 +39,16 @@ from .act.tickets import Tickets
 from .act.windows import Windows
 from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
+from .bonds.restore import plugged_in
 from .config import Config
-from .liken_status import shaped_plan
+from .liken.status import shaped_plan
 from .loop import Loop
 from .metrics import Measurements
 from .observe.batteries import Batteries
 from .observe.kernel_links import KernelLinks
 from .observe.le_faults import LeFaultWatch
 from .observe.objects import Objects
+from .observe.restores import Restores
 from .observe.rfkill import with_blocks
 from .observe.sources import Sources
 from .plan.whole import Plan
@@ -133,9 +135,8 @@ async def run(config: Config) -> None:
         # The plugin is started last, because its handler reads `sources`, which is created below.
         handler = ControllerHandler(observe, wakeup, config.cdi, EventRecorder(api).warn)
         plugin = _plugin(config, api, store, PluginRecorder(measurements.recorder, wakeup), handler)
-        presence = Presence(
-            api, config.namespace, config.node, lambda: _radios(bluez.state), wakeup, relist
-        )
+        restores, place = Restores(), (api, config.namespace, config.node)
+        presence = Presence(*place, lambda: _radios(bluez.state), wakeup, relist, restores.renewed)
         storage = BondStorage(config.bluetooth, bluez)
         services = (api, bluez, plugin.update_claim, storage, presence.leadership)
         actor = Actor(*services, config.namespace, keyring, config.cdi)
@@ -147,6 +148,7 @@ async def run(config: Config) -> None:
             storage=storage,
             events=NodeEvents(api, config.node),
             le_commands=LeCommands(config.bluetooth),
+            set_receipts=presence.set_receipts,
         )
         batteries = Batteries(lambda: bluez.state, wakeup)
         sources = Sources(
@@ -173,6 +175,9 @@ async def run(config: Config) -> None:
             privacy=lambda: storage.privacy,
             settings=storage.settings,
             le_faults=LeFaultWatch(KernelLinks(wakeup).read),
+            receipts=lambda: presence.receipts,
+            plugged=plugged_in,
+            restores=restores,
         )
         stack.push_async_callback(sources.stop)
         stack.push_async_callback(reconciler.stop)

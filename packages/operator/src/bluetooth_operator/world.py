@@ -63,6 +63,7 @@ class Cluster:
     `unread` device may exist although it is not included yet. `is_whole`: all objects of other
     nodes are included, except their Secrets. `is_stale`: the objects are being listed again.
     `unmigrated` are the radios of the Go operator. Their objects are not included.
+    `held` are the Secrets with keys in doubt.
     """
 
     adapters: Mapping[Address, AdapterObject] = field(default_factory=dict)
@@ -74,6 +75,15 @@ class Cluster:
     is_whole: bool = True
     is_stale: bool = False
     unmigrated: frozenset[Address] = frozenset()
+    held: tuple[StoredBond, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Restore:
+    """When the API server was found at an earlier state, and the bonds that this has let in."""
+
+    at: float
+    revived: frozenset[BondKey] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,6 +170,8 @@ class World:
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
     `privacy`, `settings`: what bluetoothd was started with.
+    `receipts`: those in this node's Lease. `restore`: the last one of the datastore, if recent.
+    `plugged`: the radios that the kernel has; only known while bluetoothd is unavailable.
     """
 
     now: float
@@ -192,6 +204,9 @@ class World:
     privacy: Privacy = Privacy()
     settings: Settings = field(default_factory=Settings)
     le_faults: LeFaults = field(default_factory=LeFaults)
+    receipts: frozenset[str] = frozenset()
+    restore: Restore | None = None
+    plugged: frozenset[Address] | None = None
     _derived: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @property
@@ -286,6 +301,10 @@ class World:
             for radio in radios:
                 nodes.setdefault(radio, []).append(node)
         return nodes
+
+    def files_of(self, key: BondKey) -> Mapping[str, bytes]:
+        """The files of a bond, complete or not."""
+        return self.changing_files.get(key) or self.bond_files.get(key, {})
 
     def window_of(self, request: PairingRequest) -> WindowState:
         """The pairing window of a request as it is; an empty one while it is not open."""

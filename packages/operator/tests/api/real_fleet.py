@@ -19,7 +19,7 @@ class ServerCopy(Server):
 
     def __init__(self, api: Api) -> None:
         super().__init__()
-        self._api, self.writes = api, []
+        self._api, self.writes, self.watches = api, [], []
 
     def record(self, kind: str, change: Change) -> None:
         key = kind, change.object["metadata"]["name"]
@@ -75,6 +75,7 @@ class RealConnection(Transport):
             async for line in lines:
                 while path.rpartition("/")[2] in self._network.held:  # noqa: ASYNC110
                     await asyncio.sleep(0.05)
+                await asyncio.sleep(self._network.lag(dict(options["query"])))
                 self._network.received.append(line.decode())
                 yield line
 

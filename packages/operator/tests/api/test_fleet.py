@@ -54,6 +54,7 @@ async def s(
         for resource in (ADAPTERS, PERIPHERALS, PAIRINGREQUESTS, SECRETS, RESOURCESLICES):
             reflector = Reflector(admin, resource)
             reflector.subscribe(partial(server.record, resource.kind))
+            server.watches.append(reflector)
             await stack.enter_async_context(reflector)
         for name in ("node-1", "node-2", "node-3"):
             await admin.create(NODES, {"metadata": {"name": name}})

@@ -27,7 +27,8 @@ class Bluetoothd(FakeBluez):
     """It reads the bonds of a radio when that appears, and writes each new one.
 
     `keys` are those in its memory, by the path of the device. `paired` is called with the radio,
-    the device and the key of each pairing.
+    the device and the key of each pairing, `removing` with those of each RemoveDevice, and `changed`
+    after each change. While it `is_broken`, its container does not start it.
     """
 
     auto_enable = False
@@ -38,8 +39,10 @@ class Bluetoothd(FakeBluez):
         self.radios: dict[Address, int] = {}
         self.keys: dict[str, int] = {}
         self.paired: Callable[[Address, Address, int], None] = lambda *_: None
+        self.removing: Callable[[Address, int], None] = lambda *_: None
+        self.changed: Callable[[], None] = lambda: None
         self.pairings = self.restarts = 0
-        self.is_disk_full = False
+        self.is_disk_full = self.is_broken = False
         self.is_running = True
         self._keeps_files = False
         broker.own(bus, "org.bluez")
@@ -52,11 +55,13 @@ class Bluetoothd(FakeBluez):
             self.write_bond(path, next(_KEYS))
             self.paired(*self._addresses(path), self.keys[path])
         super().change(path, interface, invalidated, **changed)
+        self.changed()
         if changed.get("Blocked") and self.objects[path][DEVICE]["Connected"]:
             self.disconnect_device(path, "Local")
 
     def remove(self, path: str, interfaces: list[str] | None = None) -> None:
         if "dev_" in path and path in self.objects and not self._keeps_files:
+            self.removing(self._addresses(path)[1], self.keys.get(path, -1))
             self._info(path).unlink(missing_ok=True)
         self.keys.pop(path, None)
         super().remove(path, interfaces)
@@ -108,7 +113,7 @@ class Bluetoothd(FakeBluez):
         if not pipe.exists():
             os.mkfifo(pipe)
         while True:
-            while not (self.root / "restored").exists() or (self.root / "loading").exists():  # noqa: ASYNC110
+            while self._has_to_wait():  # noqa: ASYNC110
                 await asyncio.sleep(0.5)
             fd, asked = os.open(pipe, os.O_RDWR | os.O_NONBLOCK), asyncio.Event()
             loop.add_reader(fd, asked.set)
@@ -120,6 +125,10 @@ class Bluetoothd(FakeBluez):
             finally:
                 loop.remove_reader(fd)
                 os.close(fd)
+
+    def _has_to_wait(self) -> bool:
+        is_held = (self.root / "loading").exists()
+        return self.is_broken or is_held or not (self.root / "restored").exists()
 
     def write_bond(self, path: str, key: int) -> None:
         """Write the files of a bond."""

@@ -5,16 +5,17 @@ from __future__ import annotations
 import asyncio
 import base64
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 from bluetooth_operator import names
-from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
+from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from bluezclient import Address
 from bluezclient.testing import Peer
+from draplugin.kube import SECRETS, AlreadyExists
 
 from harness import waiting
 
@@ -112,8 +113,9 @@ class Fleet:
         if node is None or not node.bluetoothd.is_running:
             return False
         bluetoothd, path = node.bluetoothd, node.bluetoothd.path_of(pad.radio, pad.address)
+        radio = bluetoothd.objects.get(bluetoothd.path_of(pad.radio), {}).get(ADAPTER, {})
         return (
-            bluetoothd.objects[bluetoothd.path_of(pad.radio)][ADAPTER]["Powered"]
+            radio.get("Powered", False)
             and bluetoothd.keys.get(path) == pad.key
             and not bluetoothd.objects[path][DEVICE]["Blocked"]
         )
@@ -129,6 +131,56 @@ class Fleet:
             path = node.bluetoothd.path_of(pad.radio, pad.address)
             if node.bluetoothd.objects.get(path, {}).get(DEVICE, {}).get("Connected"):
                 node.bluetoothd.disconnect_device(path, cause)
+
+    async def restore_datastore(
+        self,
+        snapshot: Any,
+        bump: int = 0,
+        during: Callable[[], AbstractContextManager] = nullcontext,
+    ) -> None:
+        """Stop the API server for 20 s, and start it with an earlier state. The pods run on."""
+        self.server.available = False
+        for node in self.nodes:
+            for watch in node.network.watches:
+                watch.woken.set()
+        await asyncio.sleep(20)
+        with during():
+            self.server.go_back(snapshot, bump)
+        self.server.available = True
+
+    def backup(self) -> list[tuple[Any, Any]]:
+        """The objects as Velero saves them, each with its resource."""
+        kinds = {resource.kind: resource for resource in (SECRETS, ADAPTERS, PERIPHERALS)}
+        return [
+            (kinds[kind], _portable(found))
+            for (kind, _), found in self.server.stored.items()
+            if kind in kinds and "deletionTimestamp" not in found["metadata"]
+        ]
+
+    def create_if_missing(self, resource: Any, body: Any) -> None:
+        with suppress(AlreadyExists):
+            self.server.create(resource, body)
+
+    def held(self) -> dict[str, int]:
+        """The key in each Secret that holds one in doubt."""
+        secrets = (
+            (name, it) for (kind, name), it in self.server.stored.items() if kind == "Secret"
+        )
+        return {name: secret_key(secret) for name, secret in secrets if "-held-" in name}
+
+    def adopt(self, name: str) -> None:
+        """Do what `kubectl bluetooth adopt` does."""
+        bond = _portable(self.server.stored["Secret", name])
+        metadata = bond["metadata"]
+        labels = metadata["labels"] = dict(metadata["labels"])
+        labels[names.ADAPTER_LABEL] = labels.pop(f"{names.GROUP}/held")
+        metadata["name"] = name.partition("-held-")[0]
+        if present := self.server.stored.get(("Secret", metadata["name"])):
+            metadata["annotations"] = {names.PAIRING_ANNOTATION: str(len(self.server.log))}
+            self.server.put("Secret", present["metadata"]["name"], bond)
+        else:
+            self.server.create(SECRETS, bond)
+        self.server.delete(SECRETS, name)
 
     def status(self, kind: str, name: str) -> dict[str, Any]:
         return self.server.stored.get((kind, name), {}).get("status", {})
@@ -150,6 +202,12 @@ class Fleet:
             if listed["name"] == device:
                 return {taint["key"].partition("/")[2] for taint in listed.get("taints", ())}
         return None
+
+
+def _portable(found: Any) -> Any:
+    kept = ("name", "labels", "annotations", "finalizers")
+    metadata = {name: found["metadata"][name] for name in kept if name in found["metadata"]}
+    return {name: part for name, part in found.items() if name != "status"} | {"metadata": metadata}
 
 
 def secret_of(pad: Pad) -> str:

@@ -6,7 +6,7 @@ import asyncio
 import json
 import math
 import re
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from typing import Any
@@ -34,7 +34,10 @@ class Watch:
 
 
 class Network:
-    """The network of one node. `errors` answer its next requests, and `requests` has them all."""
+    """The network of one node. `errors` answer its next requests, and `requests` has them all.
+
+    `lag` returns the seconds by which the events of a watch with this query are late.
+    """
 
     def __init__(self, server: Server) -> None:
         self.server = server
@@ -42,6 +45,7 @@ class Network:
         self.errors: list[ApiError] = []
         self.watches: list[Watch] = []
         self.requests: list[tuple[str, str]] = []
+        self.lag: Callable[[dict], float] = lambda _: 0
 
     def connect(self) -> Connection:
         return Connection(self)
@@ -120,13 +124,14 @@ class Connection:
         ends_at = now() + int(query["timeoutSeconds"])
         while True:
             watch.woken.clear()
-            await asyncio.sleep(LATENCY)
+            lag, known = self._network.lag(query), len(log)
+            await asyncio.sleep(LATENCY + lag)
             is_silent = now() < watch.silent_until
             if now() >= gives_up_at or not self._server.available:
                 raise Unavailable("the watch has ended")
             if watch.error and not is_silent:
                 yield _line("ERROR", {"code": watch.error})
-            while not is_silent and seen < len(log):
+            while not is_silent and seen < (min(known, len(log)) if lag else len(log)):
                 (kind, _), before, after = log[seen]
                 seen += 1
                 if kind == watch.kind and matches(after, query):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import json
 import re
 from collections.abc import Callable, Mapping
@@ -43,6 +44,15 @@ class Server:
         self.stored: dict[Key, Any] = {}
         self.log: list[tuple[Key, Any, Any]] = [(("", ""), None, None)] * 2
         self.watchers: list[Callable[[], None]] = []
+        self._uids = itertools.count(2)
+
+    def snapshot(self) -> tuple[dict[Key, Any], list[Any]]:
+        """A copy of the datastore."""
+        return dict(self.stored), list(self.log)
+
+    def go_back(self, snapshot: tuple[dict[Key, Any], list[Any]], bump: int = 0) -> None:
+        """Restore the datastore, as etcdutl does with --bump-revision. No watch may be open."""
+        self.stored, self.log[:] = dict(snapshot[0]), snapshot[1] + snapshot[1][:1] * bump
 
     @property
     def objects(self) -> dict[Key, Any]:
@@ -75,7 +85,7 @@ class Server:
         key = kind, body["metadata"]["name"]
         if key in self.stored:
             raise AlreadyExists(f"{key} exists")
-        facts = {"uid": f"uid-{len(self.log)}", "creationTimestamp": rfc3339(now())}
+        facts = {"uid": f"uid-{next(self._uids)}", "creationTimestamp": rfc3339(now())}
         return self._store(key, {**body, "metadata": {**facts, **body["metadata"]}})
 
     def put(self, kind: str, name: str, body: Mapping[str, Any]) -> Any:

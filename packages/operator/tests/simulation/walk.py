@@ -6,19 +6,22 @@ import asyncio
 import json
 import math
 import random
+from collections import defaultdict
 from dataclasses import dataclass
+from typing import Any
 
 from bluetooth_operator import names
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from bluezclient import Address
 from draplugin import ClaimRef
-from draplugin.kube import RESOURCECLAIMS, Conflict, Unavailable
+from draplugin.kube import RESOURCECLAIMS, SECRETS, Conflict, Unavailable
 
 from .bluetoothd import DEVICE
 from .fleet import Fleet, Pad, secret_key, secret_of, until
+from .guard import Guard
 from .node import Node
 from .pods import allocated_claim
-from .server import now
+from .server import Server, now
 
 STEPS = 16
 PAUSES = (0, 0.1, 1, 2, 3, 5, 10, 20, 90)  # seconds after a step
@@ -47,11 +50,17 @@ class Walk:
         self.tasks: list[asyncio.Task[None]] = []
         self.revoked: dict[Address, int] = {}  # the keys up to this one
         self.key_at_request: dict[str, dict[Address, int]] = {}
+        self.guard = Guard(fleet)
+        self.snapshots: list[tuple[Any, dict[Address, int]]] = []
+        self.backups: list[list[tuple[Any, Any]]] = []
+        self.revived: set[str] = set()  # a backup has brought a part of these back
+        self.by_user: list[Any] = []  # the versions of Secrets that a user has written
 
     async def run(self) -> None:
         fleet, rng = self.fleet, self.rng
         for pad in fleet.pads[:2]:
             await fleet.pair(rng.choice(fleet.radios), pad)
+            await self.save()
         try:
             for name in rng.choices(list(WEIGHTS), list(WEIGHTS.values()), k=STEPS):
                 node, radio = rng.choice(fleet.nodes), rng.choice(fleet.radios)
@@ -61,7 +70,9 @@ class Walk:
                 print(f"{now() % 1e5:7.1f} {name} {node.name} {radio} {pad.address}")
                 await getattr(self, name)(node, radio, pad)
                 await asyncio.sleep(rng.choice(PAUSES))
+                self.guard.check()
             await self._heal()
+            self.guard.check()
             self._check_history()
             self._check_keys()
             self._check_pods()
@@ -104,12 +115,15 @@ class Walk:
     async def unpair(self, _: Node, __: Address, pad: Pad) -> None:
         if self.fleet.has_peripheral(pad):
             self.revoked[pad.address] = pad.key
+            self.guard.given_up.add(pad.key)
+            self.guard.restored_blocked.discard(pad.address)
             self.server.delete(PERIPHERALS, pad.address.dashes)
             for pod in [pod for pod in self.pods if pod.pad is pad]:
                 self._end(pod)
 
     async def distrust(self, _: Node, __: Address, pad: Pad) -> None:
         if found := self.server.stored.get(("Peripheral", pad.address.dashes)):
+            self.guard.restored_blocked.discard(pad.address)
             spec = {"trusted": not found["spec"].get("trusted", True)}
             self.server.update(PERIPHERALS, pad.address.dashes, spec=spec)
 
@@ -164,6 +178,63 @@ class Walk:
                 path = bluetoothd.add_device(bluetoothd.path_of(radio), STRANGER, Trusted=False)
                 bluetoothd.write_bond(path, 1)
 
+    async def save(self, *_: object) -> None:
+        self.snapshots.append((self.server.snapshot(), dict(self.revoked)))
+        self.backups.append(self.fleet.backup())
+
+    async def restore_datastore(self, *_: object) -> None:
+        """Any snapshot, also one from a history that an earlier restore has left."""
+        snapshot, self.revoked = self.rng.choice(self.snapshots)
+        await self._go_back(snapshot)
+
+    async def _go_back(self, snapshot: Any) -> None:
+        self.revoked = dict(self.revoked)
+        self.guard.restored_blocked.clear()
+        for pod in list(self.pods):
+            self._end(pod)
+        await self.fleet.restore_datastore(
+            snapshot, self.rng.choice((0, 0, 500)), self.guard.losing
+        )
+
+    async def restore_backup(self, *_: object) -> None:
+        """In any order, beside the operators. An object that exists stays as it is."""
+        await self._create(self.rng.choice(self.backups))
+
+    async def _create(self, backup: list[tuple[Any, Any]]) -> None:
+        for resource, body in self.rng.sample(backup, len(backup)):
+            key = resource.kind, body["metadata"]["name"]
+            if key not in self.server.stored:
+                self.server.create(resource, body)
+                self.by_user.append(self.server.stored[key])
+                self.revived.add(key[1].removeprefix("bluetooth-bond-"))
+            await asyncio.sleep(self.rng.choice((0, 0, 0.1, 5)))
+
+    async def new_cluster(self, node: Node, radio: Address, pad: Pad) -> None:
+        """Block a pad, save, install again, and restore."""
+        self._repair()
+        name = pad.address.dashes
+        if self.fleet.has_peripheral(pad):
+            self.server.update(PERIPHERALS, name, spec={"trusted": False})
+        await asyncio.sleep(90)
+        backup = self.fleet.backup()
+        found = self.server.stored.get(("Peripheral", name), {"metadata": {"generation": -1}})
+        is_seen = (
+            found.get("status", {}).get("observedGeneration") == found["metadata"]["generation"]
+        )
+        is_blocked = is_seen and self.fleet.stored_key(pad) == pad.key
+        for each in self.fleet.nodes:
+            with self.guard.losing():
+                await each.delete_pod()
+        self.snapshots, self.revoked = [(Server().snapshot(), {})], {}
+        await self._go_back(self.snapshots[0][0])
+        self._repair()
+        await asyncio.sleep(self.rng.choice((0, 10)))
+        if is_blocked and "deletionTimestamp" not in found["metadata"]:
+            self.guard.restored_blocked.add(pad.address)
+        revived = set(self.revived)
+        await self._create(backup)
+        self.revived = revived
+
     # -- faults
 
     async def kill(self, node: Node, *_: object) -> None:
@@ -175,8 +246,20 @@ class Walk:
         self._later(node.start)
 
     async def replace_pod(self, node: Node, *_: object) -> None:
-        await node.delete_pod()
+        with self.guard.losing():
+            await node.delete_pod()
         self._later(node.start)
+
+    async def break_bluetoothd(self, node: Node, *_: object) -> None:
+        """It does not start again during the walk, and its operator runs on."""
+        node.bluetoothd.is_broken = True
+        await node.stop_bluetoothd()
+
+    async def delay_watches(self, node: Node, *_: object) -> None:
+        lags = defaultdict(lambda: self.rng.choice((0, 0.05, 0.12, 0.15, 1, 5)))
+        node.network.lag = lambda query: lags[
+            query.get("labelSelector"), query.get("fieldSelector")
+        ]
 
     async def replace_relay(self, node: Node, *_: object) -> None:
         node.relay.restart()
@@ -213,14 +296,33 @@ class Walk:
 
     # -- what has to hold
 
-    async def _heal(self) -> None:
+    def _repair(self) -> None:
         for pad in self.fleet.pads:
             self.fleet.hold_buttons(pad, None)
         for node in self.fleet.nodes:
-            node.network.is_online, node.bluetoothd.is_disk_full = True, False
+            node.network.is_online = True
+            node.bluetoothd.is_disk_full = node.bluetoothd.is_broken = False
             node.network.errors.clear()
             node.start()
+
+    def _decide_about_held_keys(self) -> None:
+        pads = self.fleet.pads
+        wanted = {pad.key: pad for pad in pads if pad.key > self.revoked.get(pad.address, 0)}
+        for name, key in self.fleet.held().items():
+            if key in wanted and self.fleet.stored_key(wanted[key]) != key:
+                self.fleet.adopt(name)
+                self.by_user.append(self.server.stored["Secret", secret_of(wanted[key])])
+            else:
+                self.server.delete(SECRETS, name)
+
+    async def _heal(self) -> None:
+        self._repair()
         await asyncio.sleep(SETTLE)
+        self.guard.check()
+        if self.fleet.held():
+            self._decide_about_held_keys()
+            await asyncio.sleep(SETTLE)
+            assert not self.fleet.held(), "a key is held again"
         for pod in list(self.pods):
             if "node-moved" in (self.fleet.taints(pod.node, pod.pad.address.dashes) or ()):
                 self._end(pod)  # as the eviction controller does
@@ -237,12 +339,17 @@ class Walk:
     def _check_history(self) -> None:
         newest: dict[str, int] = {}
         for (kind, name), before, after in self.server.log:
-            if kind == "Secret":
+            if kind == "Secret" and after in self.by_user:
+                newest[name] = secret_key(after)
+            elif kind == "Secret" and "-held-" not in name:
                 key = secret_key(after)
                 assert key is None or key >= newest.get(name, 0), (
                     "an older key replaced a newer one"
                 )
-                assert before or key != newest.get(name), "an unpaired key is stored again"
+                is_revived = name.removeprefix("bluetooth-bond-") in self.revived
+                assert before or is_revived or key != newest.get(name), (
+                    "an unpaired key is stored again"
+                )
                 newest[name] = key or newest[name]
             elif after and after.get("status", {}).get("phase") == "Paired":
                 device = Address(after["status"]["peripheral"])
@@ -264,6 +371,8 @@ class Walk:
             peripheral = self.server.stored.get(("Peripheral", pad.address.dashes))
             assert not (peripheral and "deletionTimestamp" in peripheral["metadata"]), "it hangs"
             if pad.key <= self.revoked.get(pad.address, 0):
+                if pad.address.dashes in self.revived:
+                    continue
                 assert not fleet.is_usable(pad), f"{pad.address} is unpaired and usable"
                 assert fleet.stored_key(pad) != pad.key, f"{pad.address} is unpaired and stored"
             elif was_stored and not self._was_deleted_since(pad):
@@ -327,6 +436,12 @@ WEIGHTS = {
     "unplug": 1,
     "move_radio": 3,
     "stranger": 1,
+    "save": 1,
+    "restore_datastore": 2,
+    "restore_backup": 1,
+    "new_cluster": 1,
+    "break_bluetoothd": 1,
+    "delay_watches": 3,
     "kill": 2,
     "kill_bluetoothd": 1,
     "replace_pod": 2,

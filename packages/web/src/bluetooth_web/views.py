@@ -123,6 +123,7 @@ class Heard:
     kind: str
     picture: str
     signal: str
+    is_used: bool = False
 
     @classmethod
     def of(cls, item: Object) -> Heard:
@@ -130,7 +131,8 @@ class Heard:
         kind = item.get("kind", "")
         picture = next((it for word, it in _KINDS.items() if word in kind), "other")
         label = readable(item.get("name") or "A device without a name")
-        return cls(item["address"], label, kind.replace("-", " "), picture, item.get("signal", ""))
+        signal, is_used = item.get("signal", ""), bool(item.get("usedOn"))
+        return cls(item["address"], label, kind.replace("-", " "), picture, signal, is_used)
 
 
 @dataclass(frozen=True)

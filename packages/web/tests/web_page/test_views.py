@@ -123,3 +123,13 @@ def test_a_wrong_option_is_refused(option):
 def test_an_empty_list_of_radios_is_none_of_them(monkeypatch):
     monkeypatch.setenv("RADIOS", "")
     assert __main__.parser().parse_args([]).radios == frozenset()
+
+
+@pytest.mark.parametrize("node", ["", "attic"])
+def test_a_device_that_a_pod_uses_elsewhere_is_marked_before_it_is_chosen(node):
+    status = {"observedGeneration": 1, "phase": "Open", "seen": [{"address": PAD, "usedOn": node}]}
+    status["conditions"] = [{"type": "Complete", "reason": "WindowOpen"}]
+    item = {"metadata": {"name": "it", "generation": 1}, "spec": {"adapter": "a"}, "status": status}
+    assert ("In use elsewhere" in shown("pairing", pairings={"it": Pairing.of(item, 0)})) is bool(
+        node
+    )

@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import cast
 
-from bluezclient import Client
+from bluezclient import Address, Client
 from draplugin import Prepared
 from draplugin.driver.cdi import DEFAULT_DIRECTORY
 from draplugin.kube import CRDS, NAMESPACES, Api, NotFound
@@ -25,9 +25,12 @@ from ..plan.actions import (
     Action,
     ApiCall,
     CheckUninstall,
+    HoldBond,
     IfAbandoned,
     LoadBonds,
+    RemoveFiles,
     SetPrivacy,
+    Unpair,
     UpdateClaimNodes,
     Witness,
     log_keys,
@@ -77,10 +80,8 @@ class Actor:
                     await self._calls.check_node(action)
                     await self.execute(inner)
                 return
-            case LoadBonds(bonds):
-                for bond in bonds:
-                    await self._calls.check(Witness.secret(bond))
-                await self._storage.load(bonds)
+            case LoadBonds() | HoldBond() | RemoveFiles() | Unpair():
+                await self._change_keys(action)
             case SetPrivacy(privacy):
                 stored = partial(stored_identity, self._api, self._namespace, self._keyring)
                 identities = {radio: await stored(radio) for radio in privacy.radios}
@@ -94,6 +95,30 @@ class Actor:
             case _:
                 await call_bluez(self._bluez, self._storage, action)
         _log.info("done: %s", action.target, extra=log_keys(action))
+
+    async def _change_keys(self, action: LoadBonds | HoldBond | RemoveFiles | Unpair) -> None:
+        """Each of these can destroy a key, so each begins with a fresh read."""
+        if isinstance(action, LoadBonds):
+            for bond in action.bonds:
+                await self._calls.check(Witness.secret(bond))
+            await self._storage.load(action.bonds)
+            return
+        await self._calls.confirm(action.reading)
+        match action:
+            case HoldBond(bond, _, is_removed):
+                await self._calls.hold(bond)
+                if is_removed:
+                    self._remove_files(bond.adapter, bond.device)
+            case RemoveFiles(adapter, device):
+                self._remove_files(adapter, device)
+            case Unpair():
+                await call_bluez(self._bluez, self._storage, action)
+
+    def _remove_files(self, adapter: Address, device: Address) -> None:
+        """Not under a bluetoothd that has loaded them: its next start would lose the bond."""
+        known = self._bluez.state.device(device, adapter)
+        if known is None or not known.bonded:
+            self._storage.remove((adapter, device))
 
     async def _is_being_uninstalled(self) -> bool:
         """Whether a kind that has finalizers, or the namespace, is being deleted or is gone."""

@@ -12,16 +12,17 @@ from contextlib import suppress
 from typing import Any, assert_never, cast
 
 from bluezclient import Address
-from draplugin.kube import SECRETS, Api, Conflict, NotFound, Object, Resource
+from draplugin.kube import LEASES, SECRETS, AlreadyExists, Api, Conflict, NotFound, Object, Resource
 
 from .. import names
 from ..bonds.encryption import Keyring
 from ..kinds.adapter import Adapter
-from ..kinds.bond_secret import secret_manifest, secret_name
-from ..kinds.form import RawObject, render
-from ..kinds.liken import joined
-from ..kinds.metadata import Metadata, parse_metadata, precondition
+from ..kinds.bond_secret import StoredBond, parse_secret, secret_manifest, secret_name
+from ..kinds.form import MalformedObject, RawObject, render
+from ..kinds.lease import parse_lease
+from ..kinds.metadata import Metadata, Version, parse_metadata, precondition
 from ..kinds.resources import ADAPTERS, PERIPHERALS
+from ..liken.shape import joined
 from ..plan.actions import (
     Adopt,
     Annotate,
@@ -29,12 +30,14 @@ from ..plan.actions import (
     Delete,
     FinishUnpairing,
     IfAbandoned,
+    Reading,
     RemoveFinalizer,
     RepairStatus,
     SaveBond,
     Witness,
     WriteStatus,
 )
+from .adoption import adopt
 from .event_recorder import EventRecorder, regarding
 
 
@@ -48,19 +51,18 @@ class ApiCalls:
         """Execute one action; raises what the call raises."""
         api = self._api
         match action:
-            case Adopt(resource, name, finalizer, labels, over, witness):
-                await self.check(witness)
-                metadata = {"name": name, "labels": dict(labels), "finalizers": [finalizer]}
-                metadata |= {"annotations": names.KEEP_ANNOTATIONS, **precondition(over)}
-                await api.apply(resource, {"metadata": metadata, "spec": {}})
+            case Adopt():
+                await self.check(action.witness)
+                await adopt(api, self._namespace, action)
             case WriteStatus():
                 await self._write_status(action)
             case RepairStatus(resource, known, members):
                 await self._patch(resource, known, {"status": members}, "status")
             case Annotate(resource, known, name, value):
                 await self._patch(resource, known, {"metadata": {"annotations": {name: value}}})
-            case SaveBond(bond, over, witness):
+            case SaveBond(bond, over, witness, reading):
                 await self.check(witness)
+                await self.confirm(reading)
                 manifest = secret_manifest(bond, self._namespace)
                 manifest["metadata"] |= precondition(over)
                 await api.apply(SECRETS, self._keyring.encrypt(bond, manifest))
@@ -88,6 +90,33 @@ class ApiCalls:
         ):
             raise Conflict(f"{witness.resource.kind} {witness.name} has changed")
 
+    async def confirm(self, reading: Reading | None) -> None:
+        """Raise Conflict unless the server has what the plan has read.
+
+        The Lease is last, so that it shows a restore that has changed one of the others.
+        """
+        if reading is None:
+            return
+        raw = await self._get(SECRETS, secret_name(reading.device), self._namespace)
+        secret = Version()
+        with suppress(MalformedObject):  # plans ignore it too
+            secret = parse_secret(cast("RawObject", raw)).version
+        peripheral = _metadata(await self._get(PERIPHERALS, reading.device.dashes))
+        lease = await self._get(LEASES, reading.node, self._namespace)
+        receipts = parse_lease(cast("RawObject", lease)).receipts if lease else frozenset()
+        if (
+            secret != reading.secret
+            or (peripheral.uid, peripheral.deleting) != reading.peripheral
+            or not reading.receipts <= receipts
+        ):
+            raise Conflict(f"the objects of {reading.device} have changed")
+
+    async def hold(self, bond: StoredBond) -> None:
+        """Create the Secret for a key in doubt. One that has its name has the same key."""
+        manifest = self._keyring.encrypt(bond, secret_manifest(bond, self._namespace))
+        with suppress(AlreadyExists):
+            await self._api.create(SECRETS, manifest)
+
     async def check_node(self, action: IfAbandoned) -> None:
         """Raise Conflict unless the Adapter still names the node, or is still absent."""
         found = await self._get(ADAPTERS, action.adapter.dashes)
@@ -98,6 +127,12 @@ class ApiCalls:
     async def _write_status(self, action: WriteStatus) -> None:
         resource, known = action.resource, action.metadata
         status = joined(render(action.status), action.liken)
+        if action.marks_block:
+            mark = {"metadata": {"annotations": {names.BLOCKED_ANNOTATION: "true"}}}
+            with suppress(NotFound):
+                await self._api.patch(
+                    SECRETS, secret_name(Address(known.name)), mark, self._namespace
+                )
         if action.reshapes_battery:  # an apply cannot turn a number into an object
             known = _metadata(
                 await self._patch(resource, known, {"status": {"battery": None}}, "status")

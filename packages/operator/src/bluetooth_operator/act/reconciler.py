@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from draplugin import Device, SlicePublisher
@@ -28,6 +29,7 @@ class Reconciler:
     storage: BondStorage
     events: NodeEvents
     le_commands: LeCommands
+    set_receipts: Callable[[frozenset[str] | None], None] = lambda _: None
     _publication: Publication = field(default_factory=Publication)
 
     def apply(self, plan: Plan) -> float | None:
@@ -35,6 +37,7 @@ class Reconciler:
         self.windows.set_desired(plan.windows)
         self.le_commands.set_desired(plan.le_devices)
         self.executor.submit(plan.actions)
+        self.set_receipts(plan.receipts)
         self.events.set_problem(plan.problem)
         if plan.relay is not None:
             self.relay.apply(plan.relay)

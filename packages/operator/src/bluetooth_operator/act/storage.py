@@ -17,7 +17,8 @@ from ..bonds.identity import read_privacy, write_privacy
 from ..bonds.ledger_file import LedgerFile
 from ..bonds.restore import write_bonds
 from ..kinds.bond_secret import StoredBond
-from ..plan.local_bonds import Storage
+from ..kinds.ledger import BondKey
+from ..plan.keys.records import Storage
 from ..settings import files as settings
 from ..world import Privacy
 
@@ -47,16 +48,22 @@ class BondStorage:
     def apply(self, storage: Storage) -> None:
         """A failure is logged once. The next plan has the same."""
         try:
-            for adapter, device in sorted(storage.removed):
-                if restore(self._root, adapter, (), unpaired=[device]).removed:
-                    keys = {"adapter": str(adapter), "peripheral": str(device)}
-                    _log.info("the bond of %s is removed from this node", device, extra=keys)
+            for key in sorted(storage.removed):
+                self.remove(key)
             self.ledger.write(storage.ledger)
             self._problem = ""
         except OSError as error:
             if str(error) != self._problem:
                 _log.error("the bonds on disk cannot be updated: %s", error)
             self._problem = str(error)
+
+    def remove(self, key: BondKey) -> None:
+        """Remove the files of a bond, and its entries in the ledger. Raises OSError."""
+        adapter, device = key
+        if restore(self._root, adapter, (), unpaired=[device]).removed:
+            keys = {"adapter": str(adapter), "peripheral": str(device)}
+            _log.info("the bond of %s is removed from this node", device, extra=keys)
+        self.ledger.write(self.ledger.value.without(key))
 
     async def load(self, bonds: Sequence[StoredBond], first: Call | None = None) -> None:
         """Write bonds while bluetoothd is stopped, and wait until it shows its radios again.

@@ -1,4 +1,4 @@
-"""Takes the ticket for each attempt to pair; see `bonds.standing` for its use."""
+"""Takes the ticket for each attempt to pair; see `plan.keys.states` for its use."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from draplugin.kube import SECRETS, Api, Conflict
 
 from .. import names
 from ..bonds.ledger_file import LedgerFile
-from ..bonds.standing import local_keys
 from ..kinds.bond_secret import secret_name
 from ..kinds.form import RawObject
 from ..kinds.ledger import Ticket
 from ..kinds.metadata import parse_metadata
+from ..plan.keys.tickets import local_keys
 from ..plan.pairing_window import DesiredWindow
 from ..world import World
 
@@ -50,7 +50,8 @@ class Tickets:
             for (adapter, bonded), keys in local_keys(world).items()
             if adapter == request.adapter
         }
-        ticket = Ticket(request.uid, request.namespace, int(version), bool(found), before)
+        over = known.pairing if known else 0
+        ticket = Ticket(request.uid, request.namespace, int(version), bool(found), before, over)
         self._ledger.write(self._ledger.value.with_ticket((request.adapter, device), ticket))
 
     def paired(self, request: DesiredWindow, identity: Address) -> None:

@@ -28,22 +28,22 @@ class BondFiles:
         self._files: dict[BondKey, Mapping[str, bytes]] = {}
         self._watches: dict[Address, asyncio.Task[None]] = {}
 
-    def read(self, recheck: bool = False) -> tuple[Files, Files]:
+    def read(self, recheck: bool = False, known: Iterable[BondKey] = ()) -> tuple[Files, Files]:
         """The complete files of the devices that are bonded now, and the present files of the rest.
 
         Files count as complete only some time after their last change. With `recheck`, those of
-        an earlier pairing are recognised at once.
+        an earlier pairing are recognised at once. `known` are read also if bluetoothd lacks them.
         """
         devices = self._bluez().devices.values()
         bonded = [(d.adapter_address, d.address) for d in devices if d.bonded and d.adapter_address]
         self._files = {key: self._files[key] for key in bonded if key in self._files}
         changing = {}
-        for key in bonded:
-            known = self._files.get(key)
-            if recheck or known is None:
+        for key in {*bonded, *known}:
+            complete = self._files.get(key)
+            if recheck or complete is None:
                 bond = read_bond(self._root, *key)
                 files = bond.files if bond else {}
-                if known is None or not same_digests(digests(known), digests(files)):
+                if complete is None or not same_digests(digests(complete), digests(files)):
                     changing[key] = files
         return {key: files for key, files in self._files.items() if key not in changing}, changing
 

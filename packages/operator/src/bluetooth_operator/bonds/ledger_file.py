@@ -41,7 +41,7 @@ class LedgerFile:
         except FileNotFoundError:
             return Ledger()
         except _DAMAGED as error:
-            # Without a ledger each Secret counts as newer than the disk, so none is overwritten.
+            # Without a ledger no Secret is overwritten, and another key on the disk is held.
             aside = self._path.replace(self._path.with_suffix(".unreadable"))
             _log.error("the ledger cannot be read, and is now in %s: %r", aside, error)
             return Ledger()
@@ -58,6 +58,7 @@ def _to_json(ledger: Ledger) -> dict[str, Any]:
                 "number": ticket.number,
                 "hadSecret": ticket.had_secret,
                 "before": {str(device): keys for device, keys in ticket.before.items()},
+                "over": ticket.over,
             }
             for key, ticket in ledger.tickets.items()
         },
@@ -69,7 +70,9 @@ def _from_json(form: Any) -> Ledger:
         raise ValueError(problem)
     return Ledger(
         {
-            _key(text): Pairing(dict(each["keys"]), int(each["number"]))
+            _key(text): Pairing(
+                dict(each["keys"]), int(each["number"]), str(each.get("namespace", ""))
+            )
             for text, each in form["stored"].items()
         },
         {
@@ -79,6 +82,7 @@ def _from_json(form: Any) -> Ledger:
                 int(ticket["number"]),
                 bool(ticket["hadSecret"]),
                 {Address(device): dict(keys) for device, keys in ticket["before"].items()},
+                int(ticket.get("over", 0)),
             )
             for text, ticket in form["tickets"].items()
         },

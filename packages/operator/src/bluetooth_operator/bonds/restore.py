@@ -1,6 +1,6 @@
 """Writes the stored bonds to disk, before bluetoothd reads them.
 
-A pod gets the bonds of the radios that the node has or had last. `plan.local_bonds` decides about
+A pod gets the bonds of the radios that the node has or had last. `plan.keys` decides about
 those of a radio that appears later.
 """
 
@@ -19,10 +19,11 @@ from uinputrelay.health import Health
 
 from .. import names
 from ..config import Config
-from ..kinds.adapter import Adapter, unmigrated_message
+from ..kinds.adapter import Adapter
 from ..kinds.bond_secret import StoredBond
 from ..kinds.form import MalformedObject, RawObject
 from ..kinds.resources import ADAPTERS
+from ..liken.takeover import is_unmigrated, unmigrated_message
 from ..settings import files as settings
 from .encryption import Keyring
 from .ledger_file import LedgerFile
@@ -103,19 +104,21 @@ async def _secrets_of_node(api: Api, config: Config) -> list[Object]:
         raise ApiError(f"{error}; apply deploy/crds.yaml of this version") from error
     last_seen = [Adapter.parse(cast("RawObject", raw)) for raw in adapters]
     for adapter in last_seen:
-        if adapter.is_unmigrated:
+        if is_unmigrated(adapter):
             raise UnmigratedError(unmigrated_message(adapter.address))
-    radios = ",".join(sorted({adapter.address.dashes for adapter in last_seen} | _plugged_in()))
+    own = {adapter.address for adapter in last_seen} | plugged_in()
+    radios = ",".join(radio.dashes for radio in sorted(own))
     selector = f"{names.ADAPTER_LABEL} in ({radios})"
     return await api.list(SECRETS, config.namespace, label_selector=selector) if radios else []
 
 
-def _plugged_in() -> set[str]:
+def plugged_in() -> frozenset[Address]:
+    """The radios that the kernel has."""
     try:
-        return {radio.address.dashes for radio in kernel_adapters() if radio.address}
+        return frozenset(radio.address for radio in kernel_adapters() if radio.address)
     except (PermissionDenied, OSError) as error:
         _log.debug("the kernel does not list its radios: %s", error)
-        return set()
+        return frozenset()
 
 
 def stored_bonds(secrets: Iterable[Object], keyring: Keyring) -> Iterator[StoredBond]:

@@ -8,21 +8,13 @@ from typing import Self
 from bluezclient import Address
 
 from .. import names
+from ..liken.shape import LikenAdapter, split_adapter
 from .conditions import Condition
 from .form import RawObject, renamed, section, status_of
-from .liken import LikenAdapter, split_adapter
 from .metadata import Metadata, address_named, parse_metadata
 from .reasons import Reason
 
 NO_PRIVACY = "off"
-
-
-def unmigrated_message(radio: Address) -> str:
-    """What a user has to do about a radio of the Go operator."""
-    return (
-        f"Radio {radio.dashes} belongs to liken's Go operator, so this operator leaves it alone."
-        ' Run "kubectl bluetooth migrate" to take its pairings over.'
-    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +48,7 @@ class Adapter:
     """One Adapter.
 
     `problem` names the invalid field of its spec, which then has its default values. `malformed`
-    names the members of its status that have the wrong type. `liken`: see `kinds.liken`.
+    names the members of its status that have the wrong type. `liken`: see `liken.shape`.
     """
 
     address: Address
@@ -75,12 +67,6 @@ class Adapter:
         status, malformed = status_of(AdapterStatus, raw)
         liken = split_adapter(raw)
         return cls(address_named(metadata), metadata, spec, status, problem, malformed, liken)
-
-    @property
-    def is_unmigrated(self) -> bool:
-        """Whether it belongs to the Go operator. One that 0.1.0 has adopted has both finalizers."""
-        has = self.metadata.has_finalizer
-        return has(names.GO_ADAPTER_FINALIZER) and not has(names.ADAPTER_FINALIZER)
 
     @property
     def adapter(self) -> Address:

@@ -33,7 +33,8 @@ class StoredBond:
     they are not known. `key` is the name of the key with which the Secret is encrypted, empty if it
     is not. `problem` names a part that cannot be read; the other parts are used, and the Secret is
     not written. `remedy` says what a user can do about it. `refusal` says why the keys cannot be
-    restored. `pairing` is the number of the pairing's ticket, 0 if it is not known.
+    restored. `pairing` is the number of the pairing's ticket, 0 if it is not known. `is_blocked`
+    repeats `spec.trusted`. `held` is the receipt of a key in doubt, and empty for one that is used.
     """
 
     adapter: Address
@@ -48,6 +49,13 @@ class StoredBond:
     remedy: str = field(default="", compare=False)
     pairing: int = 0
     version: Version = field(default=Version(), compare=False)
+    is_blocked: bool = False
+    held: str = ""
+
+    @property
+    def name(self) -> str:
+        """The name of the Secret."""
+        return secret_name(self.device) + (self.held and names.HELD_INFIX + self.held)
 
 
 def secret_name(device: Address) -> str:
@@ -71,19 +79,25 @@ def parse_secret(raw: RawObject) -> StoredBond:
         )
     if metadata.deleting:  # its key may be that of an unpaired device
         raise MalformedObject(f"Secret {metadata.key}: it is deleted, and waits for its finalizers")
-    device = parse_address(metadata.name.removeprefix(names.SECRET_PREFIX))
-    adapter = parse_address(metadata.label(names.ADAPTER_LABEL))
+    name, _, held = metadata.name.removeprefix(names.SECRET_PREFIX).partition(names.HELD_INFIX)
+    label = names.HELD_LABEL if held else names.ADAPTER_LABEL
+    device, adapter = parse_address(name), parse_address(metadata.label(label))
     if device is None or adapter is None:
         raise MalformedObject(
-            f"Secret {metadata.key}: its name or its label {names.ADAPTER_LABEL} has no address"
+            f"Secret {metadata.key}: its name or its label {label} has no address"
         )
     namespace, annotations = metadata.label(names.NAMESPACE_LABEL), metadata.annotations or {}
     request = annotations.get(names.REQUEST_ANNOTATION, "")
     bond = StoredBond(adapter, device, {}, namespace=namespace, request=request)
-    bond = replace(bond, pairing=_pairing(metadata), version=metadata.version)
+    bond = replace(bond, pairing=_pairing(metadata), version=metadata.version, held=held)
+    marker = annotations.get(names.BLOCKED_ANNOTATION)
+    bond = replace(bond, is_blocked=marker == "true")
     if problem := format_problem(annotations.get(names.FORMAT_ANNOTATION)):
         return replace(bond, problem=problem, refusal=problem, remedy="Update the operator.")
-    return _with_data(replace(bond, key=metadata.label(names.KEY_LABEL)), raw.get("data"))
+    bond = _with_data(replace(bond, key=metadata.label(names.KEY_LABEL)), raw.get("data"))
+    # Up to 0.2.0 only bluetoothd's own file says it.
+    is_blocked = marker is None and b"\nBlocked=true" in bond.files.get("info", b"")
+    return replace(bond, is_blocked=True) if is_blocked else bond
 
 
 def _pairing(metadata: Metadata) -> int:
@@ -148,15 +162,17 @@ def secret_manifest(bond: StoredBond, namespace: str) -> dict[str, Any]:
     data = dict(bond.files)
     if bond.snapshots:
         data[names.NODES_KEY] = write_snapshots(bond.snapshots)
-    labels = {names.ADAPTER_LABEL: bond.adapter.dashes, names.NAMESPACE_LABEL: bond.namespace}
+    label = names.HELD_LABEL if bond.held else names.ADAPTER_LABEL
+    labels = {label: bond.adapter.dashes, names.NAMESPACE_LABEL: bond.namespace}
     annotations = {
         names.FORMAT_ANNOTATION: FORMAT,
         names.REQUEST_ANNOTATION: bond.request,
         names.PAIRING_ANNOTATION: str(bond.pairing or ""),
+        names.BLOCKED_ANNOTATION: str(bond.is_blocked).lower(),
     }
     return {
         "metadata": {
-            "name": secret_name(bond.device),
+            "name": bond.name,
             "namespace": namespace,
             "labels": {name: value for name, value in labels.items() if value},
             "annotations": {name: value for name, value in annotations.items() if value},

@@ -41,6 +41,7 @@ class OperatorLease:
     renewed: str
     elects: bool
     version: Version
+    receipts: frozenset[str] = frozenset()
 
 
 def parse_lease(raw: RawObject) -> OperatorLease:
@@ -50,8 +51,9 @@ def parse_lease(raw: RawObject) -> OperatorLease:
     listed = annotations.get(names.ADAPTERS_ANNOTATION, "").split(",")
     radios = frozenset(address for text in listed if (address := parse_address(text)) is not None)
     elects = names.FORMAT_ANNOTATION in annotations
+    receipts = frozenset(annotations.get(names.RECEIPTS_ANNOTATION, "").split())
     return OperatorLease(
-        metadata.name, spec.holder, radios, spec.renew_time, elects, metadata.version
+        metadata.name, spec.holder, radios, spec.renew_time, elects, metadata.version, receipts
     )
 
 

@@ -41,6 +41,7 @@ class ListedDevice:
     """One device in `status.seen`; `name` is the name that the device reports.
 
     `signal` is the strongest so far: strong, medium, weak, or empty if it is not known.
+    `used_on` is the node on whose other radio a pod uses the device now.
     """
 
     address: str = ""
@@ -48,6 +49,7 @@ class ListedDevice:
     first_seen: str = renamed("firstSeen", "")
     kind: str = ""
     signal: str = ""
+    used_on: str = renamed("usedOn", "")
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,6 +20,8 @@ class Reason(StrEnum):
     ADAPTER_POWERED_OFF = "AdapterPoweredOff"
     ADAPTER_PRESENT = "AdapterPresent"
     DEVICES_BLOCKED = "DevicesBlocked"
+    KEYS_IN_DOUBT = "KeysInDoubt"
+    SERVER_WENT_BACK = "ServerWentBack"
     ADDRESS_IN_USE = "AddressInUse"
     PRIVACY_CONFLICT = "PrivacyConflict"
     BONDS_NOT_LOADED = "BondsNotLoaded"

@@ -14,8 +14,8 @@ from bluezclient import readable
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
-from ..bonds.ownership import Controller, controllers
 from ..plan.devices import is_connected
+from ..plan.keys.ownership import Controller, controllers
 from ..plan.node_problem import node_problem
 from ..plan.peripherals import battery
 from ..world import World

@@ -15,11 +15,22 @@ from ..bonds.encryption import NO_KEYS, Keyring
 from ..kinds.adapter import Adapter
 from ..kinds.bond_secret import StoredBond
 from ..kinds.form import MalformedObject, RawObject
+from ..kinds.ledger import BondKey
 from ..kinds.pairing_request import PairingRequest
 from ..kinds.peripheral import Peripheral
 from ..kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
+from ..liken.takeover import is_unmigrated
 from ..world import Cluster
-from .selections import WHOLE_CLUSTER, Selection, Value, by_name, last_seen_on, of_radio, on_node
+from .selections import (
+    WHOLE_CLUSTER,
+    Selection,
+    Value,
+    by_name,
+    for_choosing,
+    last_seen_on,
+    of_radio,
+    on_node,
+)
 
 _log = logging.getLogger(__name__)
 
@@ -48,11 +59,18 @@ class Objects:
         self._radios: Set[Address] = frozenset()
         self.listed = False
 
-    def read(self, present: Set[Address], paired: Set[Address], whole: bool) -> Cluster | None:
+    def read(
+        self,
+        present: Set[Address],
+        paired: Set[Address],
+        whole: bool,
+        kept: Set[BondKey] = frozenset(),
+    ) -> Cluster | None:
         """The objects as they were last known; None until those of the node's radios are listed.
 
         This also starts and ends watches. `present` are the radios that are plugged in, `paired`
         the devices that are being paired. With `whole`, the objects of all nodes are included.
+        `kept` are the bonds on this node's disk.
         """
         # Only at the start, because each change of a Peripheral would arrive twice.
         kinds = (ADAPTERS,) if self.listed else (ADAPTERS, PERIPHERALS)
@@ -62,21 +80,27 @@ class Objects:
         # At the start an Adapter is kept, since it can show that a Peripheral's node is outdated.
         self._radios = radios if self.listed else radios | set(self._radios)
         own = _of_radios(self._radios)
-        named = list(by_name(self._values(own), paired))
+        # Most of them are about to be listed with their radios.
+        late = {radio for radio in self._radios if not self._are_synced(of_radio(radio))}
+        is_early = not (self.listed or self._are_synced(of_node))
+        awaited = {device for radio, device in kept if is_early or radio in late}
+        named = list(by_name(self._values(own), {*paired, *({key[1] for key in kept} - awaited)}))
+        extra = WHOLE_CLUSTER if whole else for_choosing(self._values(own))
         mine = [*of_node, *own, *(selection for _, selection in named)]
-        self._watch({*mine, *(WHOLE_CLUSTER if whole else ())})
+        self._watch({*mine, *extra})
         self.listed = self.listed or self._are_synced(mine)
         if not self.listed:
             return None
-        listed = frozenset(radio for radio in self._radios if self._are_synced(of_radio(radio)))
-        is_whole = whole and all(self._watches[each][0].current for each in WHOLE_CLUSTER)
-        others = self._values(WHOLE_CLUSTER if is_whole else ())
+        listed = frozenset(self._radios) - late
+        is_current = all(self._watches[each][0].current for each in extra)
+        others = self._values(extra if is_current else ())
+        unread = awaited | {device for device, each in named if not self._are_synced([each])}
         values = _newest(self._entries(mine))
         return _cluster(
             [*(value for value in others if value.adapter not in listed), *values],
             radios=listed,
-            unread=frozenset(device for device, each in named if not self._are_synced([each])),
-            is_whole=is_whole,
+            unread=frozenset(unread),
+            is_whole=whole and is_current,
             is_stale=any(r.synced and not r.current for r in (self._watches[s][0] for s in mine)),
         )
 
@@ -107,7 +131,7 @@ class Objects:
             self._watches[selection] = reflector, task
 
     def _are_synced(self, selections: Iterable[Selection]) -> bool:
-        return all(self._watches[selection][0].synced for selection in selections)
+        return all(each in self._watches and self._watches[each][0].synced for each in selections)
 
     def _entries(self, selections: Iterable[Selection]) -> Iterator[Object]:
         for selection in selections:
@@ -147,14 +171,15 @@ def _cluster(
     is_whole: bool,
     is_stale: bool,
 ) -> Cluster:
-    unmigrated = frozenset(v.address for v in values if isinstance(v, Adapter) and v.is_unmigrated)
+    unmigrated = frozenset(v.address for v in values if isinstance(v, Adapter) and is_unmigrated(v))
     values = [value for value in values if value.adapter not in unmigrated]
     requests = {v.metadata.uid: v for v in values if isinstance(v, PairingRequest)}
     return Cluster(
         adapters={v.address: v for v in values if isinstance(v, Adapter)},
         peripherals={v.address: v for v in values if isinstance(v, Peripheral)},
         requests=tuple(sorted(requests.values(), key=_age)),
-        bonds={v.device: v for v in values if isinstance(v, StoredBond)},
+        bonds={v.device: v for v in values if isinstance(v, StoredBond) and not v.held},
+        held=tuple(v for v in values if isinstance(v, StoredBond) and v.held),
         radios=radios - unmigrated,
         unmigrated=unmigrated,
         unread=unread,

@@ -31,12 +31,19 @@ class Selection:
     fields: str | None = None
 
 
+_ALL_PERIPHERALS = Selection(PERIPHERALS, names.ADAPTER_LABEL)
 # For the leader. It needs no key.
-WHOLE_CLUSTER = (
-    Selection(ADAPTERS),
-    Selection(PERIPHERALS, names.ADAPTER_LABEL),
-    Selection(PAIRINGREQUESTS),
-)
+WHOLE_CLUSTER = (Selection(ADAPTERS), _ALL_PERIPHERALS, Selection(PAIRINGREQUESTS))
+
+
+def for_choosing(own: Iterable[Value]) -> tuple[Selection, ...]:
+    """All Peripherals while a user chooses a device, which may be in use on another node.
+
+    Not by name, because anyone in range could then start watches.
+    """
+    requests = (value for value in own if isinstance(value, PairingRequest))
+    is_choosing = any(it.status.phase == "Open" and it.device is None for it in requests)
+    return (_ALL_PERIPHERALS,) if is_choosing else ()
 
 
 def on_node(resource: Resource, node: str) -> Selection:
@@ -52,6 +59,7 @@ def of_radio(radio: Address) -> tuple[Selection, ...]:
         Selection(PERIPHERALS, label),
         Selection(PAIRINGREQUESTS, fields=f"spec.adapter={radio.dashes}"),
         Selection(SECRETS, label),
+        Selection(SECRETS, f"{names.HELD_LABEL}={radio.dashes}"),
     )
 
 
@@ -72,10 +80,11 @@ def by_name(own: Iterable[Value], paired: Iterable[Address]) -> Iterator[tuple[A
     """The Secrets and Peripherals that the objects of the node's radios name, but do not include.
 
     They can belong to another radio, or be on their way to one. So they do not count as absent
-    until they were read by name. `paired` are the devices that are being paired here.
+    until they were read by name. `paired` are the devices that are being paired here, or whose keys
+    the node has: no two watches are in step, so one alone never shows that an object is gone.
     """
     own = list(own)
-    secrets = {value.device for value in own if isinstance(value, StoredBond)}
+    secrets = {value.device for value in own if isinstance(value, StoredBond) and not value.held}
     peripherals = {value.address for value in own if isinstance(value, Peripheral)}
     approved = (
         device

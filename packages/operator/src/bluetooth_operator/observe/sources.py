@@ -18,6 +18,7 @@ from .clock import Clock
 from .le_faults import LeFaultWatch
 from .missing_nodes import MissingNodes
 from .objects import Objects
+from .restores import Restores
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,6 +49,9 @@ class Sources:
     settings: Settings = field(default_factory=Settings)
     le_faults: LeFaultWatch = field(default_factory=lambda: LeFaultWatch(lambda _: {}))
     clock: Clock = field(default_factory=Clock)
+    receipts: Callable[[], frozenset[str]] = frozenset
+    plugged: Callable[[], frozenset[Address] | None] = lambda: None
+    restores: Restores = field(default_factory=Restores)
     missing_nodes: MissingNodes = field(default_factory=MissingNodes)
 
     async def stop(self) -> None:
@@ -65,18 +69,20 @@ class Sources:
         ledger, operators, uninstall = self.ledger(), self.operators(), self.uninstall()
         paired = {device for _, device in ledger.tickets}
         paired |= {device for w in windows.values() for device in (w.bonding, w.paired) if device}
-        complete, changing = self.bonds.read(recheck=bool(ledger.tickets))
+        complete, changing = self.bonds.read(bool(ledger.tickets), ledger.bonds)
         now, relay = self.clock.now(ignore_steps=bool(windows)), self.relay()
         files = self.claims.corrupt_files()
         unread = {path: self.claims.foreign_devices(uid) for uid, path in files.items()}
+        # During an uninstallation each operator may be the last one.
+        is_whole = operators is not None or uninstall.active
+        cluster = self.objects.read(radios, paired, is_whole, ledger.bonds)
         return World(
             now=now,
             node=self.node,
             namespace=self.namespace,
             bluez=bluez,
             relay=relay,
-            # During an uninstallation each operator may be the last one.
-            cluster=self.objects.read(radios, paired, operators is not None or uninstall.active),
+            cluster=cluster,
             bond_files=complete,
             changing_files=changing,
             ledger=ledger,
@@ -101,4 +107,7 @@ class Sources:
             privacy=self.privacy(),
             settings=self.settings,
             le_faults=self.le_faults.observe(bluez, now),
+            receipts=self.receipts(),
+            restore=self.restores.observe(cluster, now),
+            plugged=None if bluez.available else self.plugged(),
         )

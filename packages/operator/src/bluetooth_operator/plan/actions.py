@@ -15,13 +15,13 @@ from uinputrelay import NodeState
 
 from ..claims.prepared import PreparedController
 from ..kinds.adapter import AdapterStatus
-from ..kinds.bond_secret import StoredBond, secret_name
-from ..kinds.liken import LikenAdapter, LikenPeripheral
+from ..kinds.bond_secret import StoredBond
 from ..kinds.metadata import Metadata, Version
 from ..kinds.pairing_request import PairingRequestStatus
 from ..kinds.peripheral import PeripheralStatus
 from ..kinds.resources import PERIPHERALS
-from ..world import Privacy
+from ..liken.shape import LikenAdapter, LikenPeripheral
+from ..world import Privacy, World
 from .events import Event
 
 
@@ -47,12 +47,37 @@ class Witness:
     def secret(cls, bond: StoredBond) -> Witness:
         """The Secret of a bond, in this version."""
         version = bond.version
-        return cls(SECRETS, secret_name(bond.device), version.uid, "", version.resource_version)
+        return cls(SECRETS, bond.name, version.uid, "", version.resource_version)
+
+
+@dataclass(frozen=True, slots=True)
+class Reading:
+    """The copies by which a key was judged. The server has to have the same when it is acted on.
+
+    `peripheral` is its UID and whether it is deleted. A missing object has empty values.
+    """
+
+    device: Address
+    secret: Version
+    peripheral: tuple[str, bool]
+    node: str
+    receipts: frozenset[str]
+
+    @classmethod
+    def of(cls, world: World, device: Address) -> Reading:
+        """The present copies of a device's objects."""
+        stored, known = world.objects.bonds.get(device), world.objects.peripherals.get(device)
+        peripheral = (known.metadata.uid, known.metadata.deleting) if known else ("", False)
+        version = stored.version if stored else Version()
+        return cls(device, version, peripheral, world.node, world.receipts)
 
 
 @dataclass(frozen=True, slots=True)
 class Adopt:
-    """Apply the operator's metadata to the version `over`; None creates the object."""
+    """Apply the operator's metadata to the version `over`; None creates the object.
+
+    A new Peripheral that `is_blocked` is not trusted.
+    """
 
     resource: Resource
     name: str
@@ -60,6 +85,7 @@ class Adopt:
     labels: Mapping[str, str] = field(default_factory=dict, hash=False)
     over: Version | None = None
     witness: Witness | None = None
+    is_blocked: bool = False
 
     @property
     def target(self) -> str:
@@ -71,7 +97,8 @@ class Adopt:
 class WriteStatus:
     """Apply the status of an object, and then create the events about the change.
 
-    Only `liken_status` sets the last two fields.
+    Only `liken.status` sets `liken` and `reshapes_battery`. With `marks_block`, the Secret of the
+    Peripheral is first marked as blocked.
     """
 
     resource: Resource
@@ -80,6 +107,7 @@ class WriteStatus:
     events: tuple[Event, ...] = field(default=(), compare=False)
     liken: LikenAdapter | LikenPeripheral | None = None
     reshapes_battery: bool = False
+    marks_block: bool = False
 
     @property
     def target(self) -> str:
@@ -182,11 +210,26 @@ class SaveBond:
     bond: StoredBond
     over: Version | None = None
     witness: Witness | None = None
+    reading: Reading | None = None
 
     @property
     def target(self) -> str:
         """The device."""
-        return secret_target(self.bond.device)
+        return f"{secret_target(self.bond.device)} {self.bond.held}".rstrip()
+
+
+@dataclass(frozen=True, slots=True)
+class HoldBond:
+    """Keep a key in doubt in a Secret of its own. With `is_removed`, then remove its files."""
+
+    bond: StoredBond
+    reading: Reading
+    is_removed: bool = False
+
+    @property
+    def target(self) -> str:
+        """The Secret."""
+        return f"holding of the key in Secret {self.bond.name}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -348,7 +391,16 @@ class NoAnswer(Exception):  # noqa: N818 - it is no error
 
 @dataclass(frozen=True, slots=True)
 class Unpair(_DeviceCall):
-    """Remove the device's bond from bluetoothd."""
+    """Remove the device's bond from bluetoothd, which tells a connected one to delete its key."""
+
+    reading: Reading | None = field(default=None, compare=False)
+
+
+@dataclass(frozen=True, slots=True)
+class RemoveFiles(_DeviceCall):
+    """Remove a bond that only the disk has."""
+
+    reading: Reading = field(compare=False)
 
 
 BluezCall = (
@@ -375,7 +427,15 @@ ApiCall = (
     | FinishUnpairing
 )
 Action = (
-    ApiCall | IfAbandoned | CheckUninstall | LoadBonds | SetPrivacy | UpdateClaimNodes | BluezCall
+    ApiCall
+    | IfAbandoned
+    | CheckUninstall
+    | LoadBonds
+    | HoldBond
+    | RemoveFiles
+    | SetPrivacy
+    | UpdateClaimNodes
+    | BluezCall
 )
 
 _KEYS = {"Adapter": "adapter", "Peripheral": "peripheral", "PairingRequest": "request"}
@@ -386,7 +446,7 @@ def log_keys(action: Action) -> dict[str, str]:
     match action:
         case UpdateClaimNodes(claimed):
             return {"claim": str(claimed.claim), "peripheral": str(claimed.address)}
-        case SaveBond(bond):
+        case SaveBond(bond) | HoldBond(bond):
             return {"adapter": str(bond.adapter), "peripheral": str(bond.device)}
         case _DeviceCall(adapter, device):
             return {"adapter": str(adapter), "peripheral": str(device)}

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from typing import assert_never
 
 import bluezclient
-from bluezclient import Address, Device, readable
+from bluezclient import Address, readable
 
 from .. import names
-from ..bonds.ownership import foreign_bonds
-from ..bonds.standing import Standing, standings
 from ..kinds.adapter import Adapter, AdapterStatus
 from ..kinds.conditions import Condition, condition, settle
 from ..kinds.reasons import Reason
@@ -29,11 +28,13 @@ from .actions import (
 )
 from .blocking import unwanted
 from .events import adapter_events
-from .local_bonds import awaits_bonds, is_starting, loading_problem
+from .keys.radios import RadioState, is_starting, loading_problem, radio_states
+from .keys.reports import key_conditions
 
 MAX_LISTED = 8  # devices in one message
 MAX_FAULTS = 4  # of the ConfigMap, in one message
 READ_BLOCKS_EVERY = 5.0  # seconds; bluetoothd sends no signal when rfkill no longer blocks a radio
+_OFF = Reason.ADAPTER_POWERED_OFF, "The radio is off. The operator is switching it on."
 _TRACE = condition(
     "TraceUnavailable",
     True,
@@ -64,8 +65,8 @@ def adapters(world: World) -> Iterator[Action]:
 
 
 def instants(world: World) -> Iterator[float]:
-    """When to read again whether rfkill blocks a radio, in seconds since the epoch."""
-    if any(radio.blocked for radio in world.radios().values()):
+    """When to read again whether rfkill blocks a radio, or which radios the kernel has."""
+    if {RadioState.RFKILLED, RadioState.NO_BLUETOOTHD} & set(radio_states(world).values()):
         yield world.now + READ_BLOCKS_EVERY
 
 
@@ -137,11 +138,10 @@ def _conditions(
         yield _ignored(world.settings.problems)
     if adapter.spec.btmon:
         yield _TRACE
-    # Outdated bonds are about to be removed.
-    foreign = foreign_bonds(world, adapter.address)
-    devices = [d for d in foreign if standings(world).get(d.key) is not Standing.OUTDATED]
-    if devices:
-        yield _foreign(devices)
+    if world.plugged is not None and adapter.address not in world.plugged:
+        # Its reason lets another node serve the radio: see `AdapterStatus.is_free`.
+        yield condition("Unplugged", True, Reason.ADAPTER_REMOVED, _removed(world, adapter.address))
+    yield from key_conditions(world, adapter.address)
 
 
 def _ignored(problems: Sequence[str]) -> Condition:
@@ -162,18 +162,6 @@ def _address_in_use(world: World, nodes: Sequence[str]) -> Condition:
     )
 
 
-def _foreign(devices: Sequence[Device]) -> Condition:
-    listed = ", ".join(f"{device.address} ({device.alias})" for device in devices[:MAX_LISTED])
-    more = f" and {len(devices) - MAX_LISTED} more" if len(devices) > MAX_LISTED else ""
-    return condition(
-        "ForeignBonds",
-        True,
-        Reason.DEVICES_BLOCKED,
-        f"The radio has bonds that were not made by a PairingRequest. These devices are blocked:"
-        f" {listed}{more}. To use one, pair it with a PairingRequest.",
-    )
-
-
 def _ready(world: World, adapter: Adapter) -> Condition:
     problem = radio_problem(world, adapter.address)
     if problem is not None:
@@ -186,29 +174,43 @@ def _ready(world: World, adapter: Adapter) -> Condition:
 
 def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
     """Why a radio of this node cannot be used now, and what to do; None if it can."""
+    problem: tuple[Reason, str] | None
     radio = world.radios().get(address)
-    if not world.bluez.available:
-        return Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
-    if radio is None:
-        message = f"Radio {address.dashes} is not plugged into node {world.node}. Plug it in."
-        if world.radios():
-            message += (
-                " If the node has only one radio, that has another address now:"
-                " docs/troubleshooting.md says how to keep it."
+    match state := radio_states(world)[address]:
+        case RadioState.NO_BLUETOOTHD:
+            problem = Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
+        case RadioState.UNPLUGGED:
+            problem = Reason.ADAPTER_REMOVED, _removed(world, address)
+        case RadioState.RFKILLED:
+            command = f'Run "rfkill unblock bluetooth" on node {world.node}.'
+            problem = Reason.ADAPTER_BLOCKED, f"The radio is blocked by rfkill. {command}"
+        case RadioState.UNLOADABLE:
+            problem = (
+                Reason.BONDS_NOT_LOADED,
+                (
+                    f"The bonds of the radio cannot be loaded on node {world.node}:"
+                    f" {loading_problem(world)}. If this lasts, restart the operator's pod."
+                ),
             )
-        return Reason.ADAPTER_REMOVED, message
-    if radio.blocked:
-        command = f'Run "rfkill unblock bluetooth" on node {world.node}.'
-        return Reason.ADAPTER_BLOCKED, f"The radio is blocked by rfkill. {command}"
-    if awaits_bonds(world, address) and (problem := loading_problem(world)):
-        message = f"The bonds of the radio cannot be loaded on node {world.node}: {problem}."
-        return Reason.BONDS_NOT_LOADED, f"{message} If this lasts, restart the operator's pod."
-    is_waiting = awaits_bonds(world, address) and not radio.powered
-    if is_waiting and (waiting := restarts.waiting_restart(world)):
-        return Reason.DEVICES_IN_USE, waiting
-    if not radio.powered:
-        return Reason.ADAPTER_POWERED_OFF, "The radio is off. The operator is switching it on."
-    return None
+        case RadioState.WAITING | RadioState.LOADING | RadioState.STARTING | RadioState.OFF:
+            waiting = restarts.waiting_restart(world) if state is RadioState.WAITING else ""
+            problem = (Reason.DEVICES_IN_USE, waiting) if waiting else _OFF
+            problem = None if radio is not None and radio.powered else problem
+        case RadioState.READY:
+            problem = None
+        case _:
+            assert_never(state)
+    return problem
+
+
+def _removed(world: World, address: Address) -> str:
+    message = f"Radio {address.dashes} is not plugged into node {world.node}. Plug it in."
+    if world.radios():
+        message += (
+            " If the node has only one radio, that has another address now:"
+            " docs/troubleshooting.md says how to keep it."
+        )
+    return message
 
 
 def _radio(world: World, adapter: Adapter, radio: bluezclient.Adapter) -> Iterator[Action]:
@@ -216,7 +218,8 @@ def _radio(world: World, adapter: Adapter, radio: bluezclient.Adapter) -> Iterat
     yield from (SetBlocked(radio.address, device.address, True) for device in unblocked)
     # bluetoothd leaves a radio off (AutoEnable=false). A device that connects before its bond is
     # loaded is told that its key is unknown, and some then forget it.
-    if not (radio.powered or radio.blocked or unblocked or awaits_bonds(world, radio.address)):
+    is_due = radio_states(world)[radio.address] in (RadioState.STARTING, RadioState.OFF)
+    if is_due and not unblocked:
         yield SetPowered(radio.address, True)
     # bluetoothd makes radios pairable when an agent is registered, a window while it pairs.
     if radio.pairable and not any(window.approved for window in world.windows.values()):

@@ -9,12 +9,11 @@ from __future__ import annotations
 
 from bluezclient import Address
 
-from ..bonds.ownership import is_first_to_approve, paired_device
 from ..kinds.pairing_request import PairingRequest
 from ..kinds.reasons import Reason
 from ..world import World
-from .local_bonds import awaits_bonds
-from .players import players
+from .keys.ownership import is_first_to_approve, paired_device
+from .keys.radios import RadioState, radio_states
 from .privacy import awaits_privacy
 
 
@@ -27,7 +26,7 @@ def approved_device(world: World, request: PairingRequest) -> Address | None:
     if device is None or adapter is None or not is_first_to_approve(world, request):
         return None
     # Bonds that wait for the end of a game keep no other device from being paired.
-    is_restarted = awaits_privacy(world) or (awaits_bonds(world, adapter) and not players(world))
+    is_restarted = awaits_privacy(world) or radio_states(world).get(adapter) is RadioState.LOADING
     if world.is_stale or device in world.objects.unread or is_restarted:
         return None
     peripheral = world.objects.peripherals.get(device)

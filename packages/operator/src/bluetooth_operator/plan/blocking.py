@@ -10,15 +10,20 @@ from collections.abc import Iterator
 
 from bluezclient import Address, Device
 
-from ..bonds.ownership import Controller, controllers, foreign_bonds
 from ..names import HID_OVER_GATT
 from ..world import World
+from .keys.ownership import Controller, controllers, foreign_bonds
 
 
 def is_untrusted(world: World, address: Address) -> bool:
-    """Whether a user has set `spec.trusted` of a device to false."""
-    peripheral = world.objects.peripherals.get(address)
-    return peripheral is not None and not peripheral.spec.trusted
+    """Whether a user has set `spec.trusted` of a device to false.
+
+    A restore can create the Secret before the Peripheral.
+    """
+    peripheral, stored = world.objects.peripherals.get(address), world.objects.bonds.get(address)
+    if peripheral is None:
+        return stored is not None and stored.is_blocked
+    return not peripheral.spec.trusted
 
 
 def awaits_restart(world: World, controller: Controller) -> bool:

@@ -10,10 +10,10 @@ from collections.abc import Iterator
 
 from bluezclient import Address, Device, classify
 
-from ..bonds.ownership import controllers
 from ..world import Missing, World
 from .actions import Call, Reconnect
 from .blocking import is_untrusted
+from .keys.ownership import controllers
 from .unpairing import is_being_unpaired
 
 REPORT_AFTER = 10.0  # seconds without an input node

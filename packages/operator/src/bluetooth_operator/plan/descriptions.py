@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from bluezclient import Address, DeviceDescription
 
-from ..bonds.ownership import Controller, controllers
 from ..world import World
+from .keys.ownership import Controller, controllers
 
 
 def description_of(controller: Controller) -> DeviceDescription:

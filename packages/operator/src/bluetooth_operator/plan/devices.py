@@ -7,23 +7,22 @@ that reads an absent attribute fails visibly, one that reads an empty value sile
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 
 from bluezclient import Address, DeviceDescription, classify
 from draplugin import AttributeValue, Device, Taint, cut_string
 from uinputrelay import Snapshot, can_rumble
 from uinputrelay.lights import shown_by
-from uinputrelay.model import MAX_NODES
 
 from .. import names
-from ..bonds.ownership import Controller, controllers
 from ..claims.classes import input_classes
 from ..kinds.metadata import parse_address
 from ..world import World
 from .blocking import is_untrusted
 from .claim_nodes import reason_to_evict
 from .descriptions import description_of
+from .keys.ownership import Controller, controllers
+from .keys.snapshots import snapshots_of
 from .unpairing import is_being_unpaired
 
 # The names of the class of device's service bits 16 to 23, which are published.
@@ -82,33 +81,6 @@ def _moved_away(address: Address) -> Device:
             Taint(names.TAINT_NODE_MOVED, "NoExecute"),
         ),
     )
-
-
-def snapshots_of(world: World, controller: Controller) -> tuple[Snapshot, ...]:
-    """The controller's input nodes: those stored with its bond, then those that were added.
-
-    Those that the controller no longer has are left out, as after a firmware update. The relay adds
-    the rest positions of the axes to a snapshot when it has found them.
-    """
-    nodes = [
-        node
-        for node in world.relay_state(controller.address).nodes
-        if node.path is not None or node.replaced
-    ]
-    reported = _numbered(node.snapshot for node in nodes)
-    replaced = {key for key, node in zip(reported, nodes, strict=True) if node.replaced}
-    known = {**_numbered(controller.stored.snapshots if controller.stored else ()), **reported}
-    return tuple(snapshot for key, snapshot in known.items() if key not in replaced)[:MAX_NODES]
-
-
-def _numbered(snapshots: Iterable[Snapshot]) -> dict[tuple[str, int], Snapshot]:
-    """Snapshots by fingerprint and number, because a device can have identical input nodes."""
-    count: Counter[str] = Counter()
-    numbered = {}
-    for snapshot in snapshots:
-        numbered[snapshot.fingerprint, count[snapshot.fingerprint]] = snapshot
-        count[snapshot.fingerprint] += 1
-    return numbered
 
 
 def classes_of(world: World, controller: Controller) -> tuple[str, ...]:

@@ -8,13 +8,13 @@ from inputid.codes import EV_SYN
 from uinputrelay import NodeState
 from uinputrelay.model import MAX_PERIPHERALS
 
-from ..bonds.ownership import Controller
 from ..kinds.conditions import Condition, condition
 from ..kinds.reasons import Reason
 from ..world import World
 from .claim_nodes import reason_to_evict
 from .connections import lacks_input_node
 from .devices import is_connected
+from .keys.ownership import Controller
 from .relay import relayed_devices
 
 MAX_DIFFERENCES = 8  # in one message

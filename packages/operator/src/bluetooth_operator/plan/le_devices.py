@@ -12,12 +12,12 @@ from dataclasses import dataclass
 
 from bluezclient import Address, Device, classify
 
-from ..bonds.ownership import controllers
 from ..claims.classes import GAMEPADS
 from ..names import HID_OVER_GATT
 from ..settings.values import GAMEPAD, Timing, resolves_addresses, timing
 from ..world import World
 from .devices import classes_of
+from .keys.ownership import controllers
 from .unpairing import is_being_unpaired
 
 
@@ -71,8 +71,7 @@ def _timing(world: World, device: Device) -> Timing | None:
     """Only gamepads get a short interval: the kernel lets no device ask for a longer one in the
     link layer (net/bluetooth/hci_event.c, hci_le_remote_conn_param_req_evt).
     """
-    files = world.bond_files.get(device.key) or world.changing_files.get(device.key, {})
-    if b"[ConnectionParameters]" in files.get("info", b""):
+    if b"[ConnectionParameters]" in world.files_of(device.key).get("info", b""):
         return None  # the device has chosen
     own = (each for each in controllers(world) if each.address == device.address)
     is_gamepad = classify.kind(device.class_of_device, device.appearance) in GAMEPADS or any(

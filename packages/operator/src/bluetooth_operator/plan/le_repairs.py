@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..bonds.ownership import Controller
 from ..names import HID_OVER_GATT
 from ..world import World
 from .actions import Disconnect, Reset
-from .local_bonds import is_pairing
-from .players import players_of
+from .keys.ownership import Controller
+from .keys.players import players_of
+from .keys.tickets import is_pairing
 
 
 def le_repairs(world: World) -> Iterator[Disconnect | Reset]:

@@ -82,4 +82,5 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
         # Any other reason stays true, and the wake press depends on Asleep.
         changed["Connected"] = condition("Connected", None, *problem)
     conditions = [changed.get(old.type, old) for old in known.conditions]
-    yield from peripherals.write(world, peripheral, replace(known, connected=False), conditions)
+    for write in peripherals.write(world, peripheral, replace(known, connected=False), conditions):
+        yield replace(write, marks_block=not peripheral.spec.trusted)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from bluezclient import Reason
 
-from ..bonds.ownership import Controller
 from ..kinds.conditions import Condition, condition, seconds
 from ..world import World
+from .keys.ownership import Controller
 
 _MESSAGES = {
     Reason.CONNECTED: "The device is connected.",

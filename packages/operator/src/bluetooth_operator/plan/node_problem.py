@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ..kinds.adapter import unmigrated_message
 from ..kinds.reasons import Reason
+from ..liken.takeover import unmigrated_message
 from ..world import World
 from .adapters import radio_problem
 

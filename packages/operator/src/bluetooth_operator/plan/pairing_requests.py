@@ -1,4 +1,4 @@
-"""The phases of a PairingRequest: Pending, Open, then Paired, Expired or Failed, then deleted.
+"""The phases of a PairingRequest: Pending, Open, then Paired, Expired or Failed.
 
 The phase is stored in the object only. If the operator restarts, the window of an Open request is
 opened again until `windowClosesAt`.
@@ -11,13 +11,9 @@ from dataclasses import dataclass, field, replace
 
 from bluezclient import Address
 
-from ..bonds.ownership import paired_device
-from ..bonds.standing import open_requests
-from ..kinds.conditions import condition, rfc3339, seconds, settle
+from ..kinds.conditions import condition, rfc3339, settle
 from ..kinds.metadata import parse_address
 from ..kinds.pairing_request import (
-    DEFAULT_TTL,
-    ListedDevice,
     PairingRequest,
     PairingRequestStatus,
     Phase,
@@ -25,25 +21,23 @@ from ..kinds.pairing_request import (
 from ..kinds.reasons import Reason
 from ..kinds.resources import PAIRINGREQUESTS
 from ..world import PairingFailure, World
-from .actions import Action, Delete, WriteStatus
+from .actions import Action, WriteStatus
 from .adapters import MAX_LISTED, operator_gone, radio_problem
 from .approval import refusal
 from .events import PROGRESS, request_events
-from .local_bonds import is_starting
+from .keys.ownership import paired_device
+from .keys.radios import is_starting
+from .keys.saving import saving_problem
+from .keys.tickets import open_requests
 from .pairing_window import MAX_OPEN, expires_at, has_expired, has_to_wait
 from .passkeys import passkey, required_step
 from .privacy import awaits_privacy
 from .restarts import waiting_restart
-from .secrets import saving_problem
+from .retention import delete
+from .seen_devices import seen_devices, warning
 from .unpairing import is_being_unpaired
 
-MAX_SEEN = 16
-MAX_NAME = 248  # the longest name in the Bluetooth Core specification, vol. 3 part C 3.2.2
 SILENT_AFTER = 30.0  # seconds
-# The word for a signal -> the least dBm. It is strong in the same room.
-SIGNALS = {"strong": -60, "medium": -75, "weak": -128}
-UNKNOWN_RSSI = 127  # Core specification, vol. 4 part E 7.7.65.2
-_LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 _TRY_AGAIN = "Hold its pairing buttons again. If it was paired with another host, remove it there."
 _SET_PIN = "Set spec.confirm to its PIN, and hold its pairing buttons again."
 _PAIR_AGAIN = "Put the device into pairing mode, and create another PairingRequest."
@@ -94,17 +88,15 @@ def step(world: World, request: PairingRequest) -> Iterator[Action]:
     if request.metadata.deleting:
         return
     if request.finished:
-        yield from _delete(world, request)
-    elif request.adapter is None or not is_starting(world, request.adapter):
+        yield from delete(world, request)
+    elif not is_starting(world, request.adapter):
         yield from _write(world, request, _next(world, request))
 
 
 def instants(world: World) -> Iterator[float]:
-    """When each window closes and each finished request is deleted, in seconds since the epoch."""
-    for request in world.objects.requests:
-        instant = _delete_at(request) if request.finished else expires_at(request)
-        if instant is not None:
-            yield instant
+    """When each window closes, in seconds since the epoch."""
+    due = (expires_at(request) for request in world.objects.requests if not request.finished)
+    return (instant for instant in due if instant is not None)
 
 
 def _is_served(world: World, request: PairingRequest) -> bool:
@@ -125,31 +117,6 @@ def is_revoked(world: World, request: PairingRequest) -> bool:
     )
 
 
-def _would_return(request: PairingRequest) -> bool:
-    """Whether a tool may create the request again, whose new window could then replace a bond.
-
-    Any tool may apply a manifest again. One that has the address is kept unless it sets its own
-    time.
-    """
-    metadata, spec = request.metadata, request.spec
-    applied = (metadata.annotations or {}).get(_LAST_APPLIED, "")
-    has_address = '"device":' in applied or (bool(spec.device) and metadata.generation == 1)
-    return metadata.is_synced or (has_address and spec.ttl_seconds_after_finished == DEFAULT_TTL)
-
-
-def _delete_at(request: PairingRequest) -> float | None:
-    if _would_return(request):
-        return None
-    finished_at = seconds(request.status.finished_at)
-    return None if finished_at is None else finished_at + request.spec.ttl_seconds_after_finished
-
-
-def _delete(world: World, request: PairingRequest) -> Iterator[Delete]:
-    due, metadata = _delete_at(request), request.metadata
-    if due is not None and due <= world.now:
-        yield Delete(PAIRINGREQUESTS, metadata.name, metadata.namespace, metadata.uid or None)
-
-
 def _next(world: World, request: PairingRequest) -> _Outcome:
     status = replace(request.status, passkey=passkey(world.window_of(request).prompt))
     if is_revoked(world, request):
@@ -164,7 +131,9 @@ def _next(world: World, request: PairingRequest) -> _Outcome:
         until = rfc3339(world.now + request.spec.window_seconds)
         return _wait(world, request, replace(status, window_closes_at=until))
     device = paired_device(world, request)
-    status = replace(status, seen=_seen(world, request), peripheral=device.dashes if device else "")
+    status = replace(
+        status, seen=seen_devices(world, request), peripheral=device.dashes if device else ""
+    )
     if device is not None and world.window_of(request).approved is None:
         return _paired(world, request, device, status)
     return _ended(world, request, status) or _wait(world, request, status)
@@ -312,6 +281,7 @@ def _wait(world: World, request: PairingRequest, status: PairingRequestStatus) -
         message = "The radio is listening. Hold the pairing buttons of the device."
         if status.seen:
             message = "Approve a device: set spec.device to one of the addresses in status.seen."
+        message += warning(world, request, (seen.address for seen in status.seen))
         message += _why_nothing_is_seen(world, request, status)
         return _Outcome("Open", Reason.WINDOW_OPEN, message, status=status)
     reason, message = _progress(world, request, device)
@@ -360,42 +330,13 @@ def _progress(world: World, request: PairingRequest, device: Address) -> tuple[R
             " they are in pairing mode. If it is the same device, create another PairingRequest for"
             f" {similar}."
         )
-    return Reason.DEVICE_NOT_SEEN, message
+    return Reason.DEVICE_NOT_SEEN, message + warning(world, request, [device.colons])
 
 
 def _is_next_to(address: Address, other: Address) -> bool:
     """Whether two addresses, read as numbers, differ by one."""
     first, second = (int(each.dashes.replace("-", ""), 16) for each in (address, other))
     return abs(first - second) == 1
-
-
-def _seen(world: World, request: PairingRequest) -> tuple[ListedDevice, ...]:
-    """The devices in the order in which they were seen, also before a restart of the operator.
-
-    If there are too many, devices of an unknown kind, such as beacons, are left out first, and then
-    those that are not seen now or have the weakest signal.
-    """
-    listed = {seen.address: seen for seen in request.status.seen}
-    in_range = world.window_of(request).seen
-    for seen in in_range:
-        address = seen.address.colons
-        known = listed.get(address, ListedDevice(first_seen=rfc3339(seen.first_seen)))
-        # The strongest one, because each change is another write to the API server.
-        signals = (known.signal, _signal(seen.rssi))
-        best = next((signal for signal in SIGNALS if signal in signals), "")
-        name = seen.name[:MAX_NAME]
-        listed[address] = ListedDevice(address, name, known.first_seen, seen.kind, best)
-    # The window has the most relevant ones first.
-    relevant = dict.fromkeys([*(seen.address.colons for seen in in_range), *listed])
-    kept = sorted(relevant, key=lambda address: not listed[address].kind)[:MAX_SEEN]
-    return tuple(device for address, device in listed.items() if address in kept)
-
-
-def _signal(rssi: int | None) -> str:
-    """The word for a signal strength in dBm, or an empty text if it is not known."""
-    if rssi is None or rssi == UNKNOWN_RSSI:
-        return ""
-    return next((signal for signal, least in SIGNALS.items() if rssi >= least), "")
 
 
 def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator[WriteStatus]:

@@ -12,11 +12,11 @@ from dataclasses import dataclass
 
 from bluezclient import Address
 
-from ..bonds.ownership import paired_device
 from ..kinds.conditions import seconds
 from ..kinds.pairing_request import PairingRequest
 from ..world import World
 from .approval import approved_device
+from .keys.ownership import paired_device
 
 SHORTEST_PAIRING = 30.0  # seconds
 MAX_OPEN = 4  # requests of one namespace that are open on a node at the same time

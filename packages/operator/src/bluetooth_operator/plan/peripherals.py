@@ -12,8 +12,6 @@ from dataclasses import replace
 from bluezclient import Device, Link, readable
 
 from .. import names
-from ..bonds.ownership import Controller, controllers
-from ..bonds.standing import open_requests, ticket_of
 from ..kinds.bond_secret import secret_name
 from ..kinds.conditions import Condition, condition, settle
 from ..kinds.peripheral import Peripheral, PeripheralStatus
@@ -36,12 +34,14 @@ from .claim_nodes import reason_to_evict
 from .devices import classes_of, is_connected
 from .events import peripheral_events
 from .input_ready import input_ready
+from .keys.ownership import Controller, controllers
+from .keys.players import players
+from .keys.radios import is_starting, to_load
+from .keys.saving import saving_problem
+from .keys.tickets import is_pairing, open_requests, ticket_of
 from .le_repairs import has_failed
 from .links import connected_condition
-from .local_bonds import is_pairing, is_starting, to_load
-from .players import players
 from .restarts import waiting_reset, waiting_restart
-from .secrets import saving_problem
 from .unpairing import is_being_unpaired, unpair
 
 
@@ -85,7 +85,8 @@ def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) 
         witness = Witness.of(PAIRINGREQUESTS, request.metadata)
     name, labels = controller.address.dashes, {names.ADAPTER_LABEL: controller.adapter.dashes}
     over = peripheral.metadata.version if peripheral else None
-    yield Adopt(PERIPHERALS, name, names.PERIPHERAL_FINALIZER, labels, over, witness)
+    is_blocked = peripheral is None and stored is not None and stored.is_blocked
+    yield Adopt(PERIPHERALS, name, names.PERIPHERAL_FINALIZER, labels, over, witness, is_blocked)
 
 
 def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
@@ -291,8 +292,9 @@ def _without_bond(world: World, peripheral: Peripheral) -> Iterator[Action]:
             yield FinishUnpairing(peripheral.metadata)
         return
     message = (
-        "The operator has no key of the device. Pair it again. If the Go operator has paired it,"
-        ' run "kubectl bluetooth migrate" instead.'
+        "The operator has no key of the device. Restore a backup, or pair it again. First run"
+        ' "kubectl bluetooth doctor", which finds keys in other namespaces. If the Go operator has'
+        ' paired it, run "kubectl bluetooth migrate" instead.'
     )
     conditions = [
         condition(type_, False, Reason.BOND_REMOVED, message)

@@ -8,11 +8,11 @@ from bluezclient import Address
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState
 from uinputrelay.model import MAX_NODES, MAX_PERIPHERALS
 
-from ..bonds.ownership import Controller, controllers
 from ..claims import demand
 from ..world import World, derived
 from .descriptions import description_of
-from .devices import snapshots_of
+from .keys.ownership import Controller, controllers
+from .keys.snapshots import snapshots_of
 from .wake_press import is_awake
 
 

@@ -6,13 +6,13 @@ from collections.abc import Iterator
 
 from bluezclient import Address
 
-from ..bonds.ownership import controllers
 from ..kinds.conditions import Condition, condition
 from ..kinds.reasons import Reason
 from ..world import World, derived
 from .blocking import awaits_restart
-from .local_bonds import to_load
-from .players import players, players_of, waiting_for
+from .keys.ownership import controllers
+from .keys.players import players, players_of, waiting_for
+from .keys.radios import to_load
 from .privacy import awaits_privacy
 
 

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 from bluezclient import Address
 
-from ..bonds.ownership import Controller
 from ..kinds.peripheral import Peripheral
 from ..world import World
-from .actions import Action, Disconnect, FinishUnpairing, SetTrusted, Unpair
+from .actions import Action, Disconnect, FinishUnpairing, Reading, SetTrusted, Unpair
+from .keys.ownership import Controller
 
 
 def is_being_unpaired(world: World, address: Address) -> bool:
@@ -40,6 +40,6 @@ def unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iter
     elif world.claims_on(address):
         return
     elif device is not None and device.bonded:
-        yield Unpair(adapter, address)
+        yield Unpair(adapter, address, Reading.of(world, address))
     else:
         yield FinishUnpairing(peripheral.metadata)

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 
 from bluezclient import Reason
 
-from ..bonds.ownership import Controller, controllers
 from ..world import World
 from .devices import is_connected
+from .keys.ownership import Controller, controllers
 from .links import last_disconnection
 
 SHORTEST_SLEEP = 10.0  # seconds

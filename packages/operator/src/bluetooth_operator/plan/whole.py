@@ -17,20 +17,20 @@ from . import (
     le_devices,
     le_repairs,
     leader,
-    local_bonds,
     node_problem,
     pairing_requests,
     pairing_window,
     peripherals,
     relay,
     repairs,
-    secrets,
+    retention,
     uninstall,
     wake_press,
 )
 from .actions import Action, BluezCall, Unpair, UpdateClaimNodes
+from .keys import records, saving, steps
+from .keys.records import Storage
 from .le_devices import LeDevice
-from .local_bonds import Storage
 from .pairing_window import DesiredWindow
 
 
@@ -38,10 +38,9 @@ from .pairing_window import DesiredWindow
 class Plan:
     """Actions and desired states.
 
-    If `devices`, `relay` or `storage` is None, the slice, the relay or the files of bonds
-    stay as they are. Without any device the slice is deleted. `next_instant` is the time at which
-    the plan changes without any event, in seconds since the epoch. `problem` says why the node has
-    no usable radio.
+    A desired state that is None stays as it is. Without any device the slice is deleted.
+    `next_instant` is the time at which the plan changes without any event, in seconds since the
+    epoch. `problem` says why the node has no usable radio.
     """
 
     actions: tuple[Action, ...] = ()
@@ -52,6 +51,7 @@ class Plan:
     next_instant: float | None = None
     problem: tuple[Reason, str] | None = None
     le_devices: frozenset[LeDevice] = frozenset()
+    receipts: frozenset[str] | None = None
 
 
 def plan(world: World) -> Plan:
@@ -70,7 +70,7 @@ def _without_writes(whole: Plan) -> Plan:
     """What a node does with objects that may be outdated: its controllers go on working."""
     local = (action for action in whole.actions if isinstance(action, BluezCall | UpdateClaimNodes))
     actions = tuple(action for action in local if not isinstance(action, Unpair))
-    return replace(whole, actions=actions, devices=None, storage=None)
+    return replace(whole, actions=actions, devices=None, storage=None, receipts=None)
 
 
 def _plan(world: World) -> Plan:
@@ -81,6 +81,7 @@ def _plan(world: World) -> Plan:
         *connections.instants(world),
         *le_repairs.instants(world),
         *pairing_requests.instants(world),
+        *retention.instants(world),
         *wake_press.instants(world),
     )
     return Plan(
@@ -88,8 +89,8 @@ def _plan(world: World) -> Plan:
             *uninstall.check(world),
             *repairs.repairs(world),
             *adapters.adapters(world),
-            *local_bonds.local_bonds(world),
-            *secrets.secrets(world),
+            *steps.local_bonds(world),
+            *saving.secrets(world),
             *peripherals.peripherals(world),
             *connections.connections(world),
             *le_repairs.le_repairs(world),
@@ -100,7 +101,8 @@ def _plan(world: World) -> Plan:
         windows=tuple(pairing_window.desired_windows(world)),
         devices=devices.devices(world),
         relay=relay.desired_state(world),
-        storage=local_bonds.storage(world) if world.bluez.available else None,
+        storage=records.storage(world) if world.bluez.available else None,
+        receipts=records.receipts(world),
         next_instant=min((at for at in instants if at > world.now), default=None),
         problem=node_problem.node_problem(world),
         le_devices=frozenset(le_devices.le_devices(world)),

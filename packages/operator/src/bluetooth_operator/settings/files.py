@@ -12,7 +12,7 @@ from .values import content
 
 FOLDER = "settings"
 _COPIES = "user"
-# With the manifests of 0.2.0 the ConfigMap is in bluetoothd's container, where `wait-for` copies it.
+# The manifests of 0.2.0 mount the ConfigMap in bluetoothd's container, whose `wait-for` copies it.
 _OF_SIDECAR = "sidecar"
 
 

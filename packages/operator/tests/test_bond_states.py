@@ -3,15 +3,16 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.bonds.ownership import (
+from bluetooth_operator.kinds.ledger import digests
+from bluetooth_operator.plan.keys.ownership import (
     controllers,
     foreign_bonds,
     is_first_to_approve,
     owned_bonds,
     paired_device,
 )
-from bluetooth_operator.bonds.standing import Standing, standings, ticket_of
-from bluetooth_operator.kinds.ledger import digests
+from bluetooth_operator.plan.keys.states import BondState, bond_states
+from bluetooth_operator.plan.keys.tickets import ticket_of
 
 from .bond_worlds import (
     A_THIRD,
@@ -26,39 +27,56 @@ from .bond_worlds import (
 )
 from .conftest import PAD, RADIO
 
-STORED, NEWER, OUTDATED, FOREIGN = Standing
+UNREAD, STORED, NEWER, SUPERSEDED, REVOKED, DOUBTFUL, HELD, FOREIGN = BondState
 
 CASES = {
     "the same key": ({"secret": {"files": ON_DISK}}, STORED),
     "the same key, stored for another radio": ({"secret": {"files": ON_DISK, **ELSEWHERE}}, FOREIGN),
-    "another key of unknown age": ({"secret": {}}, OUTDATED),
-    "only the Secret has changed": ({"secret": {}, "shared": (ON_DISK, 4)}, OUTDATED),
-    "only the Secret has changed, without a later number": ({"secret": {}, "shared": (ON_DISK, 5)}, OUTDATED),
-    "both have changed": ({"secret": {}, "shared": (A_THIRD, 4)}, OUTDATED),
+    "another key of unknown age": ({"secret": {}}, DOUBTFUL),
+    "only the Secret has changed": ({"secret": {}, "shared": (ON_DISK, 4)}, SUPERSEDED),
+    "only the Secret has changed, without a later number": ({"secret": {}, "shared": (ON_DISK, 5)}, DOUBTFUL),
+    "both have changed": ({"secret": {}, "shared": (A_THIRD, 4)}, SUPERSEDED),
     "only the disk has changed": ({"secret": {}, "shared": (ANOTHER, 5)}, NEWER),
     "the Secret is from an older backup": ({"secret": {}, "shared": (ON_DISK, 6)}, NEWER),
     "a later ticket": ({"secret": {}, "ticket": {}}, NEWER),
-    "a ticket with the Secret's number": ({"secret": {}, "ticket": {"number": 5}}, OUTDATED),
-    "an overtaken ticket, whatever was shared": ({"secret": {}, "ticket": {"number": 4}, "shared": (ANOTHER, 5)}, OUTDATED),
-    "a ticket of another radio": ({"secret": {}, "ticket": {}, "ticket_for": (OTHER_RADIO, PAD)}, OUTDATED),
-    "a ticket of another device": ({"secret": {}, "ticket": {}, "ticket_for": (RADIO, PRIVATE)}, OUTDATED),
-    "a ticket that has made no new key": ({"secret": {}, "ticket": {"before": {PAD: digests(ON_DISK)}}}, OUTDATED),
+    "a ticket with the Secret's number": ({"secret": {}, "ticket": {"number": 5}}, DOUBTFUL),
+    "an overtaken ticket, whatever was shared": ({"secret": {}, "ticket": {"number": 4}, "shared": (ANOTHER, 5)}, DOUBTFUL),
+    "a ticket of another radio": ({"secret": {}, "ticket": {}, "ticket_for": (OTHER_RADIO, PAD)}, DOUBTFUL),
+    "a ticket of another device": ({"secret": {}, "ticket": {}, "ticket_for": (RADIO, PRIVATE)}, DOUBTFUL),
+    "a ticket that has made no new key": ({"secret": {}, "ticket": {"before": {PAD: digests(ON_DISK)}}}, DOUBTFUL),
     "a ticket that has replaced a key": ({"secret": {}, "ticket": {"before": {PAD: digests(ANOTHER)}}}, NEWER),
     "it moves here within its namespace": ({"secret": ELSEWHERE, "ticket": {}}, NEWER),
     "it moves here without an owner": ({"secret": ELSEWHERE | {"namespace": ""}, "ticket": {}}, NEWER),
-    "another namespace takes it from another radio": ({"secret": ELSEWHERE | THEIRS, "ticket": {}}, OUTDATED),
+    "another namespace takes it from another radio": ({"secret": ELSEWHERE | THEIRS, "ticket": {}}, DOUBTFUL),
     "another namespace has overwritten its only key": ({"secret": THEIRS, "ticket": {}}, NEWER),
-    "it has moved away": ({"secret": ELSEWHERE, "shared": (ON_DISK, 4), "peripheral": RADIO}, OUTDATED),
+    "it has moved away": ({"secret": ELSEWHERE, "shared": (ON_DISK, 4), "peripheral": RADIO}, SUPERSEDED),
     "only its Secret was deleted": ({"peripheral": RADIO, "shared": (ON_DISK, 4)}, NEWER),
     "its Peripheral is on another radio": ({"peripheral": OTHER_RADIO}, FOREIGN),
-    "it was unpaired": ({"shared": (ON_DISK, 4)}, OUTDATED),
+    "it was unpaired": ({"shared": (ON_DISK, 4)}, REVOKED),
     "nobody knows it": ({}, FOREIGN),
     "a first pairing": ({"ticket": {}, "request": {}}, NEWER),
-    "its request was deleted": ({"ticket": {}}, OUTDATED),
-    "its request has ended": ({"ticket": {}, "request": {"phase": "Expired"}}, OUTDATED),
-    "it was unpaired while it was paired again": ({"ticket": {"had_secret": True}, "request": {}}, OUTDATED),
+    "its request was deleted": ({"ticket": {}}, DOUBTFUL),
+    "its request has ended": ({"ticket": {}, "request": {"phase": "Expired"}}, DOUBTFUL),
+    "it was unpaired while it was paired again": ({"ticket": {"had_secret": True}, "request": {}}, REVOKED),
     "a ticket, and a Peripheral on another radio": ({"ticket": {"had_secret": True}, "peripheral": OTHER_RADIO}, NEWER),
     "a ticket, and objects that are not read yet": ({"ticket": {"had_secret": True}, "unread": True}, NEWER),
+    "an overtaken ticket of a known request": ({"secret": {}, "ticket": {"number": 4}, "request": {}}, SUPERSEDED),
+    "a later ticket, and a Secret that has changed since": ({"secret": {}, "ticket": {"over": 3}, "request": {}}, NEWER),
+    "the same, but its request may be from a lost history": ({"secret": {}, "ticket": {"over": 3}}, DOUBTFUL),
+    "it was unpaired before its second key was saved": ({"ticket": {"had_secret": True}, "shared": (ANOTHER, 5)}, REVOKED),
+    "it was unpaired, and a first pairing has followed": ({"ticket": {}, "shared": (ANOTHER, 5)}, DOUBTFUL),
+    "a watch is late": ({"shared": (ON_DISK, 4), "unread": True}, UNREAD),
+    "a stranger whose objects are being read": ({"unread": True}, FOREIGN),
+    "first paired after the snapshot": ({"shared": (ON_DISK, 4), "receipts": []}, DOUBTFUL),
+    "paired again after the snapshot": ({"secret": {}, "shared": (ON_DISK, 6), "receipts": [ANOTHER]}, NEWER),
+    "a key from before the restore, and one from after it": ({"secret": {}, "shared": (ON_DISK, 6), "receipts": []}, DOUBTFUL),
+    "the same with a lower number": ({"secret": {}, "shared": (ON_DISK, 4), "receipts": []}, DOUBTFUL),
+    "moved here after the snapshot": ({"secret": ELSEWHERE, "shared": (ON_DISK, 6), "receipts": []}, DOUBTFUL),
+    "an older backup has it on another radio": ({"secret": ELSEWHERE, "shared": (ON_DISK, 6)}, DOUBTFUL),
+    "held": ({"shared": (ON_DISK, 4), "receipts": [], "held": True}, HELD),
+    "held, and a tool creates its Peripheral": ({"shared": (ON_DISK, 4), "peripheral": RADIO, "held": True}, HELD),
+    "held and adopted": ({"secret": {"files": ON_DISK}, "held": "discarded"}, STORED),
+    "held and discarded": ({"shared": (ON_DISK, 4), "receipts": [], "held": "discarded"}, REVOKED),
     **{
         f"a ticket for its private address, and {name}": ({"ticket": {}, "ticket_for": (RADIO, PRIVATE), "request": {}} | facts, NEWER)
         for name, facts in {
@@ -71,13 +89,13 @@ CASES = {
 
 
 @pytest.mark.parametrize(("facts", "expected"), CASES.values(), ids=CASES)
-def test_the_standing_of_a_bond(build, facts, expected):
-    assert standings(world_with(build, **facts)) == {(RADIO, PAD): expected}
+def test_the_state_of_a_bond(build, facts, expected):
+    assert bond_states(world_with(build, **facts)) == {(RADIO, PAD): expected}
 
 
-def test_the_bonds_of_a_radio_that_is_not_served_have_no_standing(build):
+def test_the_bonds_of_a_radio_that_is_not_served_have_no_state(build):
     world = world_with(build, shared=(ON_DISK, 4))
-    assert standings(replace(world, cluster=replace(world.cluster, radios=frozenset()))) == {}
+    assert bond_states(replace(world, cluster=replace(world.cluster, radios=frozenset()))) == {}
 
 
 def test_of_two_tickets_for_one_bond_the_later_counts(build):

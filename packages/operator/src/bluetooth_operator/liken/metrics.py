@@ -14,11 +14,11 @@ from prometheus_client.core import Metric
 from prometheus_client.registry import Collector
 
 from .. import __version__
-from ..bonds.ownership import controllers
-from ..kinds.liken import liken_reason
+from ..metrics.collector import Samples, family
+from ..plan.keys.ownership import controllers
 from ..plan.peripherals import battery
 from ..world import World
-from .collector import Samples, family
+from .shape import liken_reason
 
 _PERIPHERAL, _SOURCE = ("peripheral",), ("source",)
 # Name -> its labels, and what it says.

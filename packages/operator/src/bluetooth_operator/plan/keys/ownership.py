@@ -13,11 +13,12 @@ from dataclasses import dataclass
 
 from bluezclient import Address, Device
 
-from ..kinds.bond_secret import StoredBond
-from ..kinds.ledger import BondKey
-from ..kinds.pairing_request import PairingRequest
-from ..world import World, derived
-from .standing import Standing, candidate, standings, ticket_of
+from ...kinds.bond_secret import StoredBond
+from ...kinds.ledger import BondKey
+from ...kinds.pairing_request import PairingRequest
+from ...world import World, derived
+from .states import BondState, bond_states
+from .tickets import candidate, loaded_keys, ticket_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,12 +42,20 @@ def owned_bonds(world: World) -> Mapping[Address, Address | None]:
 
     A device has one bond. If it is paired again on another radio, the newest pairing counts.
     """
-    newer = (key for key, standing in standings(world).items() if standing is Standing.NEWER)
+    states = _loaded(world)
+    newer = (key for key, state in states.items() if state is BondState.NEWER)
     return {
+        # A late watch must not take a controller away.
+        **{key[1]: key[0] for key, state in states.items() if state is BondState.UNREAD},
         **{address: known.adapter for address, known in world.objects.peripherals.items()},
         **{address: bond.adapter for address, bond in world.objects.bonds.items()},
         **{key[1]: key[0] for key in sorted(newer, key=lambda key: _number(world, key))},
     }
+
+
+@derived
+def _loaded(world: World) -> Mapping[BondKey, BondState]:
+    return {key: state for key, state in bond_states(world).items() if key in loaded_keys(world)}
 
 
 def _number(world: World, key: BondKey) -> int:
@@ -63,13 +72,13 @@ def paired_device(world: World, request: PairingRequest) -> Address | None:
     adapter, address, metadata = request.adapter, candidate(world, request), request.metadata
     if request.status.phase != "Open" or adapter is None or address is None:
         return None
-    stored, standing = world.objects.bonds.get(address), standings(world).get((adapter, address))
+    stored, state = world.objects.bonds.get(address), _loaded(world).get((adapter, address))
     if stored is not None and stored.namespace not in ("", metadata.namespace):
         # The device advertised a private address, so only the pairing has shown whose it is.
         return None
-    if standing is Standing.STORED:
+    if state is BondState.STORED:
         return address if stored is not None and stored.request == metadata.uid else None
-    ticket = ticket_of(world, (adapter, address)) if standing is Standing.NEWER else None
+    ticket = ticket_of(world, (adapter, address)) if state is BondState.NEWER else None
     return address if ticket is not None and ticket.request == metadata.uid else None
 
 

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 
 from bluezclient import Address, classify
 
-from ..bonds.ownership import Controller, controllers
-from ..world import World, derived
+from ...world import World, derived
+from .ownership import Controller, controllers
 
 MAX_LISTED = 8  # devices in one message
 

@@ -11,13 +11,13 @@ from dataclasses import replace
 
 from bluezclient import Address
 
-from .kinds.adapter import Adapter, AdapterStatus
-from .kinds.liken import LikenAdapter, LikenBattery, LikenBond, LikenPeripheral
-from .kinds.peripheral import Peripheral, PeripheralStatus
-from .kinds.resources import ADAPTERS, PERIPHERALS
-from .plan.actions import Action, IfAbandoned, WriteStatus
-from .plan.whole import Plan, plan
-from .world import World
+from ..kinds.adapter import Adapter, AdapterStatus
+from ..kinds.peripheral import Peripheral, PeripheralStatus
+from ..kinds.resources import ADAPTERS, PERIPHERALS
+from ..plan.actions import Action, IfAbandoned, WriteStatus
+from ..plan.whole import Plan, plan
+from ..world import World
+from .shape import LikenAdapter, LikenBattery, LikenBond, LikenPeripheral
 
 
 def shaped_plan(world: World, *, is_on: bool) -> Plan:

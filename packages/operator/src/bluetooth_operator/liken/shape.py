@@ -1,7 +1,7 @@
 """The status of liken's Go operator, which has the same kinds: docs/migrating.md.
 
 Each status is read into this operator's shape, whichever it has. The members that only the Go
-operator has are a value of their own beside it, which `liken_status` decides.
+operator has are a value of their own beside it, which `status` decides.
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ from typing import Any, cast
 
 from bluezclient import Reason
 
-from .form import RawObject, renamed, render, section
-from .metadata import parse_address
+from ..kinds.form import RawObject, renamed, render, section
+from ..kinds.metadata import parse_address
 
 # This operator's reason of the condition Connected -> the Go operator's (connected.go).
 _REASONS: Mapping[str, str] = {

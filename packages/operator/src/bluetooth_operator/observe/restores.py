@@ -1,0 +1,54 @@
+"""Remembers for a day that the API server has gone back, and which devices that has revived."""
+
+from __future__ import annotations
+
+import logging
+
+from ..kinds.ledger import BondKey
+from ..world import Cluster, Restore
+
+_log = logging.getLogger(__name__)
+
+REPORT_FOR = 24 * 3600.0  # seconds
+
+
+class Restores:
+    """Compares the objects after a restore with those since the last renewal of the Lease.
+
+    A watch can show the restored objects before the next renewal has noticed the restore.
+    """
+
+    def __init__(self) -> None:
+        self._latest: frozenset[BondKey] = frozenset()
+        self._throughout: frozenset[BondKey] = frozenset()
+        self._is_due = False
+        self._restore: Restore | None = None
+
+    def renewed(self, has_gone_back: bool) -> None:
+        """The Lease was read or written. After `has_gone_back` the objects are listed again."""
+        self._is_due |= has_gone_back
+        if not self._is_due:
+            self._throughout = self._latest
+
+    def observe(self, cluster: Cluster | None, now: float) -> Restore | None:
+        """The last restore, with the revived devices that may still connect."""
+        if cluster is None or cluster.is_stale:
+            return self._restore
+        self._latest = _allowed(cluster)
+        known = self._restore
+        at, revived = (known.at, known.revived) if known else (now - REPORT_FOR, frozenset())
+        if self._is_due:
+            at, revived, self._is_due = now, revived | (self._latest - self._throughout), False
+            listed = ", ".join(sorted(str(device) for _, device in revived)) or "none"
+            _log.warning("the API server is back at an earlier state; revived devices: %s", listed)
+        self._throughout &= self._latest
+        self._restore = Restore(at, revived & self._latest) if now - at < REPORT_FOR else None
+        return self._restore
+
+
+def _allowed(cluster: Cluster) -> frozenset[BondKey]:
+    peripherals = cluster.peripherals.values()
+    barred = {it.address for it in peripherals if it.metadata.deleting or not it.spec.trusted}
+    return frozenset(
+        (b.adapter, b.device) for b in cluster.bonds.values() if b.device not in barred
+    )

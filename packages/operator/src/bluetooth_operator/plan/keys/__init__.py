@@ -1,0 +1,1 @@
+"""All decisions about keys. `states` has the table, and docs/keys.md explains its cases."""

@@ -1,0 +1,49 @@
+"""The conditions of an Adapter about keys that need a user: foreign, held and revived ones."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from bluezclient import Address
+
+from ...kinds.conditions import Condition, condition, rfc3339
+from ...kinds.reasons import Reason
+from ...world import World
+from .ownership import foreign_bonds
+from .states import BondState, bond_states
+
+MAX_LISTED = 8  # devices in one message
+
+
+def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
+    """Those that a radio has now."""
+    states = bond_states(world)
+    unowned = foreign_bonds(world, radio)
+    if foreign := [it for it in unowned if states.get(it.key) is BondState.FOREIGN]:
+        message = (
+            "The radio has bonds that were not made by a PairingRequest. These devices are blocked:"
+            f" {_listed([f'{it.address} ({it.alias})' for it in foreign])}. To use one, pair it"
+            " with a PairingRequest."
+        )
+        yield condition("ForeignBonds", True, Reason.DEVICES_BLOCKED, message)
+    if held := sorted({bond.device.dashes for bond in world.objects.held if bond.adapter == radio}):
+        message = (
+            f"A node had keys of these devices that the cluster lacks: {_listed(held)}. They may be"
+            " valid, so they are kept, but not used. To use the first, run"
+            f' "kubectl bluetooth adopt {held[0]}"; to remove it, add --discard.'
+        )
+        yield condition("HeldKeys", True, Reason.KEYS_IN_DOUBT, message)
+    if world.restore is not None:
+        revived = sorted(device.dashes for on, device in world.restore.revived if on == radio)
+        message = f"At {rfc3339(world.restore.at)} the API server was back at an earlier state."
+        if revived:
+            message += (
+                " These devices were unpaired, blocked or moved after that state, and may connect"
+                f" again: {_listed(revived)}. Unpair or block those that must not."
+            )
+        yield condition("DatastoreRestored", True, Reason.SERVER_WENT_BACK, message)
+
+
+def _listed(devices: Sequence[str]) -> str:
+    more = f" and {len(devices) - MAX_LISTED} more" if len(devices) > MAX_LISTED else ""
+    return ", ".join(devices[:MAX_LISTED]) + more

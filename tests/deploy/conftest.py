@@ -6,6 +6,9 @@ would refuse objects that these tests create on purpose.
 
 from __future__ import annotations
 
+import os
+import subprocess
+import sys
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -97,3 +100,35 @@ def _wait_until_denied(
 
 def _is_denied_by_policy(error: str | None) -> bool:
     return "ValidatingAdmissionPolicy" in str(error)
+
+
+@pytest.fixture
+def plugin(kubectl, tmp_path):
+    """Runs the plugin in a folder. With `writes`, it is killed after so many of them."""
+    (tmp_path / "bin").mkdir()
+    (tmp_path / "bin/kubectl").write_text(f"""#!/bin/sh
+{kubectl.program} "$@" || exit
+case $1 in get | wait | version | annotate) ;; *)
+    echo >>writes; [ "$(wc -l <writes)" != "$WRITES" ] || kill -KILL $PPID ;; esac
+""")
+    (tmp_path / "bin/kubectl").chmod(0o755)
+
+    def run(*arguments, status=0, writes=0, stdin=""):
+        (tmp_path / "writes").write_text("")
+        variables = {
+            "KUBECONFIG": str(kubectl.kubeconfig),
+            "HOME": str(tmp_path),
+            "WRITES": str(writes),
+        }
+        done = subprocess.run(
+            [sys.executable, "-m", "kubectl_bluetooth", *arguments],
+            cwd=tmp_path,
+            env=variables | {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}"},
+            input=stdin,
+            capture_output=True,
+            text=True,
+        )
+        assert done.returncode == status, done.stdout + done.stderr
+        return done.stdout + done.stderr
+
+    return run

@@ -5,7 +5,6 @@ import json
 import os
 import re
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -67,38 +66,6 @@ def kubectl():
         go.secret(f"bluetooth-bonds-{RADIO}", older)
         go.secret(f"bluetooth-identity-{RADIO}", {"identity": IDENTITY})
         yield running.kubectl
-
-
-@pytest.fixture
-def plugin(kubectl, tmp_path):
-    """Runs the plugin in a folder. With `writes`, it is killed after so many of them."""
-    (tmp_path / "bin").mkdir()
-    (tmp_path / "bin/kubectl").write_text(f"""#!/bin/sh
-{kubectl.program} "$@" || exit
-case $1 in get | wait | version) ;; *)
-    echo >>writes; [ "$(wc -l <writes)" != "$WRITES" ] || kill -KILL $PPID ;; esac
-""")
-    (tmp_path / "bin/kubectl").chmod(0o755)
-
-    def run(*arguments, status=0, writes=0):
-        (tmp_path / "writes").write_text("")
-        variables = {
-            "KUBECONFIG": str(kubectl.kubeconfig),
-            "HOME": str(tmp_path),
-            "WRITES": str(writes),
-        }
-        done = subprocess.run(
-            [sys.executable, "-m", "kubectl_bluetooth", *arguments],
-            cwd=tmp_path,
-            env=variables | {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}"},
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-        )
-        assert done.returncode == status, done.stdout + done.stderr
-        return done.stdout + done.stderr
-
-    return run
 
 
 def items(kubectl, *arguments):

@@ -21,12 +21,12 @@ exit status:
   0    done
   1    kubectl or the API server reported an error
   2    the arguments are wrong
-  3    the device was not paired or unpaired, or doctor has found a problem
+  3    nothing was paired, unpaired, saved or changed, or doctor has found a problem
   130  Ctrl-C
 """
 DISCOVERY = ("udev", "names", "joydev")
 SHOWN = {
-    "--namespace": "the namespace of the request and the claim",
+    "--namespace": "the namespace of the request and the claim, or of the keys",
     "--context": "the cluster and user, from the kubeconfig",
 }
 # The other options of kubectl that select a cluster and a user; see `kubectl options`.
@@ -90,6 +90,11 @@ def parser() -> argparse.ArgumentParser:
     revoke.add_argument("name", metavar="NAME", help="the name or the ID of a login")
     commands.add_parser("version", help="Print the version of the plugin")
     add("doctor", "Find out why something does not work", formats=("json", "yaml"))
+    _add_key_options(
+        add("backup", "Save the keys and the settings of all devices in a file", formats=()),
+        add("restore", "Write the keys and the settings of a backup to the cluster", formats=()),
+        add("adopt", "Use or delete a key that the operator holds in doubt", formats=()),
+    )
     migrate = add("migrate", "Take the pairings of liken's Go operator over", formats=())
     migrate.add_argument("--dry-run", action="store_true", help="only print the plan")
     migrate.add_argument("--yes", action="store_true", help="do not ask")
@@ -97,6 +102,28 @@ def parser() -> argparse.ArgumentParser:
         "--backup", type=Path, default=".", metavar="FOLDER", help="where to save the backup"
     )
     return top
+
+
+def _add_key_options(*commands: argparse.ArgumentParser) -> None:
+    backup, restore, adopt = commands
+    backup.add_argument(
+        "file", metavar="FILE", nargs="?", default="", help="- for stdout; by default a new name"
+    )
+    backup.add_argument("--force", action="store_true", help="replace a file that exists")
+    restore.add_argument("file", metavar="FILE", nargs="+", help="JSON or YAML; - for stdin")
+    restore.add_argument("--dry-run", action="store_true", help="only print the plan")
+    restore.add_argument(
+        "--replace",
+        type=_address,
+        action="append",
+        default=[],
+        metavar="ADDRESS",
+        help="also if the cluster has another key of this device or radio",
+    )
+    adopt.add_argument("held", metavar="DEVICE", help="its address, or the name of the Secret")
+    adopt.add_argument("--discard", action="store_true", help="delete the key instead")
+    for command in (restore, adopt):
+        command.add_argument("--yes", action="store_true", help="do not ask")
 
 
 def _address(text: str) -> str:
@@ -227,6 +254,8 @@ def run(options: argparse.Namespace) -> int:
             return print_claim(kubectl, terminal, *wanted, _parameters(options))
         case "invite" | "logins" | "revoke":
             return _run_for_logins(options, kubectl, terminal)
+        case "backup" | "restore" | "adopt":
+            return _run_for_keys(options, kubectl, terminal)
         case "migrate":
             from .migrate import migrate
 
@@ -236,6 +265,19 @@ def run(options: argparse.Namespace) -> int:
             from .doctor import doctor
 
             return doctor(kubectl, terminal, options.output)
+
+
+def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
+    from .keys import adopt, backup, restore
+
+    if options.command == "backup":
+        return backup.backup(kubectl, terminal, options.file, options.force)
+    if options.command == "adopt":
+        return adopt.adopt(
+            kubectl, terminal, options.held, discard=options.discard, yes=options.yes
+        )
+    how = {name: getattr(options, name) for name in ("replace", "dry_run", "yes")}
+    return restore.restore(kubectl, terminal, options.file, **how)
 
 
 def _run_for_logins(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:

@@ -49,6 +49,11 @@ def question(request: Request) -> Question:
     return _BY_REASON.get(request.reason, Question.NOTHING)
 
 
+def in_use(address: str, node: str) -> str:
+    """Return the warning before the pairing of a device that another radio has."""
+    return f"A pod on node {node} is using {address}. A pairing here takes the device from it."
+
+
 def news(known: Request, request: Request, interactive: bool, pattern: str = "") -> Iterator[str]:
     """Yield the lines to print after a change of the request.
 
@@ -60,6 +65,10 @@ def news(known: Request, request: Request, interactive: bool, pattern: str = "")
         for device in request.seen:
             if device.address not in heard:
                 yield " ".join(filter(None, ("Found", device.address, device.kind, device.name)))
+    warned = {device.address for device in known.seen if device.used_on}
+    for device in request.seen if pattern else ():
+        if device.used_on and device.address not in warned:
+            yield in_use(device.address, device.used_on)
     # The devices stay listed when the search fails, but the message is then no question.
     asked = Question.NOTHING if request.reason == "DiscoveryFailed" else question(request)
     if request.message == known.message or (interactive and asked is not Question.NOTHING):

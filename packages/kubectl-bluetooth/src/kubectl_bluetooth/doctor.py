@@ -16,6 +16,7 @@ from typing import Literal
 
 from . import go_operator
 from .claims import CLASSES, DEVICE_CLASS
+from .keys.findings import elsewhere
 from .kubectl import Kubectl, KubectlError, Object
 from .objects import ADAPTERS, GROUP, PERIPHERALS, Condition, readable
 from .output import write
@@ -68,9 +69,11 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
     findings = list(kubernetes(kubectl.run("version", "--output=json")))
     pods = _operators(kubectl)
     served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
+    left, about_keys = _left_keys(kubectl.without_namespace())
     with ThreadPoolExecutor() as pool:
-        for found in pool.map(lambda check: _run(kubectl, check), _checks(served)):
+        for found in pool.map(lambda check: _run(kubectl, check), _checks(served, left)):
             findings += found
+        findings += about_keys
         for found in pool.map(lambda pod: _on_node(kubectl, pod), pods or ()):
             findings += found
     if output:
@@ -89,6 +92,23 @@ def _run(kubectl: Kubectl, check: Check) -> list[Finding]:
             return [Finding("not visible here", f"{check.topic}: {error}")]
         answer = "{}"
     return list(check.decide(answer))
+
+
+def _left_keys(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
+    """The devices whose keys were left in another namespace, and how to fetch them."""
+    try:
+        left = elsewhere(kubectl)
+    except KubectlError as error:
+        return set(), [Finding("not visible here", f"Keys in other namespaces: {error}")]
+    return {device for devices in left.values() for device in devices}, [
+        Finding(
+            "problem",
+            f"The namespace {place} has keys that the operator lacks: {', '.join(devices)}. This"
+            " fetches all of them, also those of devices that you have unpaired since:",
+            f"kubectl bluetooth backup -n {place} - | kubectl bluetooth restore --yes -",
+        )
+        for place, devices in sorted(left.items())
+    ]
 
 
 def _operators(kubectl: Kubectl) -> list[Object] | None:
@@ -291,10 +311,13 @@ def adapters(answer: str, served: Collection[str] | None = None) -> Iterator[Fin
         yield from _conditions("adapter", item, served)
 
 
-def peripherals(answer: str, served: Collection[str] | None = None) -> Iterator[Finding]:
-    """Check the paired devices. `served` is as for `adapters`."""
+def peripherals(
+    answer: str, served: Collection[str] | None = None, left: Collection[str] = ()
+) -> Iterator[Finding]:
+    """Check the paired devices, except those whose keys were `left` in another namespace."""
     for item in _items(answer):
-        yield from _conditions("peripheral", item, served)
+        if item["metadata"]["name"] not in left:
+            yield from _conditions("peripheral", item, served)
 
 
 # The conditions that should be True. An Adapter has others only while there is a problem.
@@ -332,7 +355,7 @@ _JSON = "--output=json"
 _RADIO = f"--selector=app.kubernetes.io/part-of={GROUP}"
 
 
-def _checks(served: Collection[str] | None) -> tuple[Check, ...]:
+def _checks(served: Collection[str] | None, left: Collection[str] = ()) -> tuple[Check, ...]:
     return (
         Check("Feature gates", device_taints, ("--raw=/metrics",)),
         Check("Kinds", kinds, (f"--raw=/apis/{GROUP}/v1alpha1",)),
@@ -342,7 +365,7 @@ def _checks(served: Collection[str] | None) -> tuple[Check, ...]:
         Check("Admission policies", policies, ("validatingadmissionpolicybindings", _JSON)),
         Check("DeviceClasses", device_classes, (CLASSES, _JSON)),
         Check("Adapters", partial(adapters, served=served), (ADAPTERS, _JSON)),
-        Check("Peripherals", partial(peripherals, served=served), (PERIPHERALS, _JSON)),
+        Check("Peripherals", partial(peripherals, served=served, left=left), (PERIPHERALS, _JSON)),
     )
 
 

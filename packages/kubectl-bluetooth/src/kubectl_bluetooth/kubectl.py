@@ -9,6 +9,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import IO, Any
 
@@ -81,10 +82,11 @@ class Kubectl:
             assert process.stderr is not None
             reader = threading.Thread(target=_read_errors, args=(process.stderr, errors))
             reader.start()
-            if process.stdin is not None:
-                process.stdin.write(stdin)
-                process.stdin.close()
+            # kubectl answers the first of several documents before it reads the last.
+            writer = threading.Thread(target=_write, args=(process.stdin, stdin))
+            writer.start()
             output = process.stdout.read()
+            writer.join()
             reader.join()
         if process.returncode:
             raise KubectlError("".join(errors))
@@ -174,6 +176,13 @@ def _next(events: queue.Queue[Event], tick: float) -> Event | None:
         return events.get(timeout=tick)
     except queue.Empty:
         return None
+
+
+def _write(stream: IO[str] | None, text: str) -> None:
+    """A kubectl that ends early says why."""
+    if stream is not None:
+        with suppress(OSError), stream:
+            stream.write(text)
 
 
 def _read_errors(stream: IO[str], errors: list[str]) -> None:

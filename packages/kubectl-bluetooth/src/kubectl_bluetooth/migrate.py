@@ -11,13 +11,13 @@ from pathlib import Path
 
 from . import go_operator
 from .go_secrets import ADAPTER_LABEL, IDENTITY_LABEL, SECRET_TYPE
+from .keys.stored import NAMESPACE, served_kinds
 from .kubectl import Kubectl, KubectlError, Object
 from .migration_plan import PAIRINGS, Found, Step, notes, steps, stops
 from .objects import ADAPTERS, GROUP, PERIPHERALS
 from .problem import OK, UNFINISHED, USAGE, Problem
 from .terminal import Terminal
 
-NAMESPACE = "bluetooth-system"
 NEXT = """
 Now install the operator as docs/migrating.md says. If programs read the status or the metrics of
 the Go operator, as liken's media-operator does, add the component liken-status or the Helm value
@@ -69,7 +69,7 @@ def read(kubectl: Kubectl, namespace: str) -> Found:
     own = kubectl.items(
         "secrets", f"--namespace={namespace}", f"--field-selector=type={SECRET_TYPE}"
     )
-    kinds = _kinds(kubectl)
+    kinds = served_kinds(kubectl)
     adapters, peripherals, pairings = (
         kubectl.items(kind) if kind in kinds else [] for kind in (ADAPTERS, PERIPHERALS, PAIRINGS)
     )
@@ -85,16 +85,6 @@ def read(kubectl: Kubectl, namespace: str) -> Found:
         peripherals=peripherals,
         pairings=pairings,
     )
-
-
-def _kinds(kubectl: Kubectl) -> set[str]:
-    try:
-        served = json.loads(kubectl.run("get", f"--raw=/apis/{GROUP}/v1alpha1"))
-    except KubectlError as error:
-        if error.reason != "NotFound":
-            raise
-        return set()
-    return {f"{resource['name']}.{GROUP}" for resource in served["resources"]}
 
 
 def _print_plan(terminal: Terminal, found: Found, planned: list[Step]) -> None:

@@ -122,12 +122,13 @@ def is_address(text: str) -> bool:
 
 @dataclass(frozen=True)
 class SeenDevice:
-    """A device in pairing mode that the radio has found."""
+    """A device in pairing mode that the radio has found. A pod on node `used_on` is using it."""
 
     address: str
     name: str = ""
     kind: str = ""
     signal: str = ""
+    used_on: str = ""
 
 
 @dataclass(frozen=True)
@@ -177,5 +178,5 @@ class Request:
 
 
 def _seen(device: Object) -> SeenDevice:
-    texts = (readable(device.get(field, "")) for field in ("name", "kind", "signal"))
+    texts = (readable(device.get(field, "")) for field in ("name", "kind", "signal", "usedOn"))
     return SeenDevice(device["address"], *texts)

@@ -15,15 +15,17 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any
 
 from . import claims, speakers
-from .dialog import Declined, Dialog, news
+from .dialog import Declined, Dialog, in_use, news
 from .kubectl import Kubectl, KubectlError, Object
 from .objects import (
     ADAPTERS,
     GROUP,
     OPEN,
     PAIRED,
+    PERIPHERALS,
     REQUESTS,
     Adapter,
+    Peripheral,
     Request,
     name_of,
 )
@@ -64,6 +66,8 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     """Pair a device and print a claim for it. Returns the exit status."""
     terminal.wait()
     adapter = name_of(options.adapter) or _choose_adapter(kubectl, terminal)
+    if options.device:
+        _warn_if_used(kubectl, terminal, options.device, adapter)
     name = f"pair-{secrets.token_hex(4)}"
     with _closing(kubectl, terminal, name):
         kubectl.create(_manifest(name, adapter, options))
@@ -91,6 +95,16 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     printing = f"{program} bluetooth claim {paired.address}{namespace}{place}"
     terminal.say(f"{printing} | {program} apply{place} -f -")
     return OK
+
+
+def _warn_if_used(kubectl: Kubectl, terminal: Terminal, device: str, adapter: str) -> None:
+    """It does not ask, because a script may be running on this terminal."""
+    try:
+        known = Peripheral.parse(kubectl.get(PERIPHERALS, name_of(device)))
+    except KubectlError:
+        return  # it is new, or the user may only pair
+    if known.claims and known.connected.status == "True" and name_of(known.radio) != adapter:
+        terminal.say(in_use(known.address, known.node))
 
 
 def _typed_kubectl(sudo_command: str) -> str:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
-from .dialog import Dialog, Question, question
+from .dialog import Dialog, Question, in_use, question
 from .digits import large
 from .objects import Request
 from .tables import device_table
@@ -42,6 +42,9 @@ class PairingView:
             yield Text(f"> {self.dialog.typed}_", "bold")
         yield Text(self._time(), "dim")
         if asked is Question.DEVICE:
+            for device in self.request.seen:
+                if device.used_on:
+                    yield Text(in_use(device.address, device.used_on), "bold")
             yield device_table(options.max_width, _TITLES, self._rows())
 
     def _rows(self) -> Iterator[tuple[str, ...]]:

@@ -8,9 +8,13 @@ from typing import Any
 
 import pytest
 from kubectl_bluetooth import problem
+from kubectl_bluetooth.dialog import Dialog
 from kubectl_bluetooth.kubectl import Event, KubectlError, Object
+from kubectl_bluetooth.objects import Request, SeenDevice
 from kubectl_bluetooth.pair import Options, pair
+from kubectl_bluetooth.pairing_view import PairingView
 from kubectl_bluetooth.terminal import Terminal
+from rich.console import Console
 
 from .conftest import RecordedKubectl, objects, refused
 
@@ -172,3 +176,19 @@ def test_the_request_can_be_printed_for_programs(
     cluster = kubectl(REQUESTS["Paired Paired"])
     pair(cluster, terminal, Options(adapter=RADIO, output=output))
     assert capsys.readouterr().out.startswith(start)
+
+
+@pytest.mark.parametrize(("radio", "is_warned"), [(RADIO, False), ("04-4a-69-66-92-28", True)])
+def test_a_device_that_a_pod_uses_on_another_radio_is_named_before_the_request_is_made(
+    terminal, capsys, radio, is_warned
+):
+    used = READY | {"status": READY["status"] | {"claims": ["games/pad"], "node": "attic"}}
+    cluster = kubectl(REQUESTS["Paired Paired"], **{"get peripherals": used})
+    pair(cluster, terminal, Options(adapter=radio, device=PAD))
+    assert lines(capsys)[0].startswith(f"A pod on node attic is using {PAD}.") is is_warned
+
+
+def test_the_list_of_devices_warns_of_one_that_is_in_use(capsys):
+    seen = SeenDevice(PAD, "Pad", used_on="attic")
+    Console(width=200).print(PairingView(Request("pad", "Open", seen=(seen,)), Dialog()))
+    assert f"A pod on node attic is using {PAD}." in capsys.readouterr().out

@@ -1,0 +1,1 @@
+"""The commands about the Secrets with keys: `backup`, `restore` and `adopt`."""

@@ -1,0 +1,90 @@
+"""`kubectl bluetooth backup`: save the keys, and the settings of radios and devices, in a file."""
+
+from __future__ import annotations
+
+import json
+import os
+import tempfile
+import time
+from pathlib import Path
+
+from ..kubectl import Kubectl, Object
+from ..problem import OK, UNFINISHED, USAGE, Problem
+from ..terminal import Terminal
+from . import stored
+from .stored import BLOCKED, KEY, Objects
+
+
+def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
+    """`file` is - for stdout, and empty for a new name. Returns the exit status."""
+    path = Path(file)
+    if path.is_dir():
+        path /= time.strftime("bluetooth-backup-%Y%m%d-%H%M%S.json")
+    if file != "-" and path.exists() and not (force and path.is_file()):
+        raise Problem(f"{path} exists. Choose another name, or replace a file with --force.", USAGE)
+    terminal.wait()
+    namespace = stored.operator_namespace(kubectl)
+    kubectl = kubectl.without_namespace()
+    items = contents(stored.read(kubectl.with_namespace(namespace), stored.served_kinds(kubectl)))
+    secrets = [item for item in items if item["kind"] == "Secret"]
+    if not secrets:
+        message = f"The namespace {namespace} has no keys, so nothing was saved."
+        raise Problem(f"{message} If they are in another one, add --namespace.", UNFINISHED)
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items}, indent=1) + "\n"
+    if file == "-":
+        terminal.ready()
+        print(text, end="")
+    else:
+        _write(path, text)
+    count = sum(stored.role(item["metadata"]["name"]) == "bond" for item in secrets)
+    place = "" if file == "-" else f" in {path}"
+    terminal.say(f"Saved the keys of {count} device{'s' * (count != 1)}{place}.")
+    names = {stored.marks(item, "labels").get(KEY, "") for item in secrets}
+    if "" in names:
+        terminal.say("Anyone with this backup can imitate the devices, so keep it private.")
+    if needed := ", ".join(sorted(names - {""})):
+        terminal.say(
+            "Also save /etc/bluetooth.liken.sh/keys of a node. The backup cannot be read without"
+            f" these keys of that file: {needed}."
+        )
+    return OK
+
+
+def contents(cluster: Objects) -> list[Object]:
+    """The objects of a backup. A device that is being unpaired is left out."""
+    kept = {name: it for name, it in cluster.peripherals.items() if not _is_deleted(it)}
+    unpaired = cluster.peripherals.keys() - kept.keys()
+    secrets = [
+        _marked(secret, kept.get(stored.address(name)))
+        for name, secret in cluster.secrets.items()
+        if stored.role(name) and stored.address(name) not in unpaired and not _is_deleted(secret)
+    ]
+    return [*map(stored.portable, (*cluster.adapters.values(), *kept.values(), *secrets))]
+
+
+def _marked(secret: Object, peripheral: Object | None) -> Object:
+    """The operator may not have marked a block yet."""
+    is_due = stored.role(secret["metadata"]["name"]) == "bond" and peripheral is not None
+    blocked = str(stored.is_blocked(peripheral, secret)).lower()
+    return stored.annotated(secret, {BLOCKED: blocked}) if is_due else secret
+
+
+def _is_deleted(item: Object) -> bool:
+    return "deletionTimestamp" in item["metadata"]
+
+
+def _write(path: Path, text: str) -> None:
+    """mkstemp gives the file the mode 0600, and an earlier backup stays whole until the rename."""
+    temporary = ""
+    try:
+        descriptor, temporary = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.resolve().parent)
+        with os.fdopen(descriptor, "w", encoding="utf-8") as file:
+            file.write(text)
+            file.flush()
+            os.fsync(descriptor)
+        Path(temporary).replace(path.resolve())
+    except OSError as error:
+        raise Problem(f"{path} cannot be written: {error.strerror}.") from None
+    finally:
+        if temporary:
+            Path(temporary).unlink(missing_ok=True)

@@ -1,0 +1,108 @@
+"""Reads backups: those of `backup`, and lists that `kubectl get` has printed as YAML or JSON."""
+
+from __future__ import annotations
+
+import json
+import re
+import sys
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+from ..kubectl import Kubectl, KubectlError, Object
+from ..objects import GROUP, is_address, name_of, readable
+from ..problem import USAGE, Problem
+from . import stored
+from .stored import FORMAT, Objects
+
+_BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
+
+
+def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
+    """The objects in these files, and the kinds and names of those that are not the operator's."""
+    found, others = Objects(), []
+    places = {"Adapter": found.adapters, "Peripheral": found.peripherals, "Secret": found.secrets}
+    for file in files:
+        try:
+            for item in _items(_documents(kubectl, _text(file))):
+                name = item["metadata"]["name"]
+                if not _is_ours(item):
+                    others.append(readable(f"{item['kind']} {name}"))
+                elif places[item["kind"]].setdefault(name, own := _checked(item)) != own:
+                    raise Problem(f"The backup has two versions of {item['kind']} {name}.", USAGE)
+        except OSError as error:
+            raise Problem(f"{file} cannot be read: {error.strerror}.", USAGE) from None
+        except (ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
+            # The text of other errors could have a key.
+            where = f": {error}" if isinstance(error, _DamagedError) else ""
+            raise Problem(f"{file} is damaged, or is no backup{where}.", USAGE) from None
+    if found == Objects():
+        raise Problem(f"There is no key, Adapter or Peripheral in {', '.join(files)}.", USAGE)
+    return found, others
+
+
+class _DamagedError(ValueError):
+    """Its text has no part of a key."""
+
+
+def _text(file: str) -> str:
+    """Windows PowerShell writes the output of a command in UTF-16."""
+    data = sys.stdin.buffer.read() if file == "-" else Path(file).read_bytes()
+    return data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
+
+
+def _documents(kubectl: Kubectl, text: str) -> Iterator[Any]:
+    """kubectl converts YAML, which with --local needs neither a server nor the kinds."""
+    text = text.strip()
+    if text and not text.startswith("{"):
+        try:
+            local = ("--local", "--filename=-", "--output=json")
+            text = kubectl.run("annotate", *local, "none-", stdin=f"{text}\n").strip()
+        except KubectlError as error:
+            if "was not found" in str(error):
+                raise
+            line = re.search(r"yaml: (line \d+)", str(error))
+            raise (_DamagedError(f"see its {line[1]}") if line else ValueError()) from None
+    while text:
+        try:
+            document, end = json.JSONDecoder().raw_decode(text)
+        except json.JSONDecodeError as error:
+            raise _DamagedError(f"see its line {error.lineno}") from None
+        yield document
+        text = text[end:].lstrip()
+
+
+def _items(documents: Iterator[Any]) -> Iterator[Object]:
+    for document in documents:
+        yield from document["items"] if document["kind"].endswith("List") else [document]
+
+
+def _is_ours(item: Object) -> bool:
+    metadata = item["metadata"]
+    if "deletionTimestamp" in metadata:
+        return bool(item["kind"] == "Peripheral")
+    if item["kind"] != "Secret":
+        is_kind = item["kind"] in ("Adapter", "Peripheral")
+        return is_kind and item["apiVersion"].startswith(f"{GROUP}/")
+    if item.get("type") == "Opaque" and stored.RADIO in stored.marks(item, "labels"):
+        message = (
+            "The backup has keys of liken's Go operator. docs/migrating.md says how to use it."
+        )
+        raise Problem(message, USAGE)
+    return item.get("type") == stored.SECRET_TYPE and bool(stored.role(metadata["name"]))
+
+
+def _checked(item: Object) -> Object:
+    own = stored.portable(item)
+    name, kind = own["metadata"]["name"], own["kind"]
+    if kind != "Secret":
+        if not (is_address(name) and name == name_of(name) and isinstance(own["spec"], dict)):
+            raise _DamagedError(readable(f"see {kind} {name}"))
+        # It was being unpaired, so it must not return as a device that may connect.
+        is_revoked = "deletionTimestamp" in item["metadata"]
+        return {**own, "spec": own["spec"] | {"trusted": False}} if is_revoked else own
+    if stored.marks(own, "annotations").get(FORMAT, "2") not in ("1", "2"):
+        raise Problem(f"Secret {name} is from a later release. Update the plugin.", USAGE)
+    if not (own["data"] and all(_BASE64.fullmatch(text) for text in own["data"].values())):
+        raise _DamagedError(f"see Secret {name}")
+    return own

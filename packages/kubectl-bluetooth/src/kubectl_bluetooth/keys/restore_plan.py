@@ -1,0 +1,144 @@
+"""What a restore changes, from the backup and the cluster as it is. So it can run again any time.
+
+The order matters beside a running operator. It makes an identity key when it sees spec.privacy, and
+lets a device connect when it sees its key.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, field
+from typing import Literal
+
+from ..kubectl import Object
+from ..objects import readable
+from . import stored
+from .stored import BLOCKED, FORMAT, SECRET_TYPE, Objects
+
+_WHAT = {
+    "bond": "the key of {}",
+    "held": "the held key of {}",
+    "identity": "the identity key of radio {}",
+    "spec": "the settings of {}",
+}
+
+
+@dataclass(frozen=True)
+class Step:
+    """One write. `over` is the object that the cluster has."""
+
+    text: str
+    verb: Literal["create", "patch", "replace", "delete"]
+    body: Object = field(repr=False)
+    over: Object = field(default_factory=dict, repr=False)
+
+
+@dataclass(frozen=True)
+class Restore:
+    """`has_kinds`: the CRDs exist. `replaced` are the addresses whose keys may be replaced."""
+
+    backup: Objects
+    cluster: Objects
+    has_kinds: bool = True
+    replaced: Collection[str] = ()
+
+    def plan(self) -> list[Step | str]:
+        """The steps, and sentences about what stays as it is."""
+        return [
+            *self._secrets("identity"),
+            *(it for kind in ("Peripheral", "Adapter") for it in self._objects(kind)),
+            *self._secrets("spec", "held", "bond"),
+        ]
+
+    def _objects(self, kind: str) -> Iterator[Step | str]:
+        is_radio = kind == "Adapter"
+        saved, present = (
+            it.adapters if is_radio else it.peripherals for it in (self.backup, self.cluster)
+        )
+        for name, item in sorted(saved.items()):
+            waiting = _spec_secret(item)
+            left = self.cluster.secrets.get(waiting["metadata"]["name"])
+            if self.has_kinds:
+                yield from _object(item, present.get(name))
+                if left is not None:
+                    yield Step(f"Delete the waiting settings of {name}", "delete", left)
+            elif left is None or left["data"] != waiting["data"]:
+                text = f"Leave the settings of {name} for the operator, which is not installed yet"
+                yield Step(text, "patch" if left else "create", waiting)
+
+    def _secrets(self, *roles: str) -> Iterator[Step | str]:
+        for role in roles:
+            for name, secret in sorted(self.backup.secrets.items()):
+                if stored.role(name) == role:
+                    yield from self._secret(name, secret)
+
+    def _secret(self, name: str, secret: Object) -> Iterator[Step | str]:
+        role, address = stored.role(name), stored.address(name)
+        what, present = _WHAT[role].format(address), self.cluster.secrets.get(name)
+        known, saved = self.cluster.peripherals.get(address), self.backup.peripherals.get(address)
+        if known is not None and "deletionTimestamp" in known["metadata"]:
+            yield f"{address} is being unpaired. To restore it, run this command again afterwards."
+            return
+        if role == "spec" and (known or address in self.cluster.adapters):
+            return
+        if role == "bond" and stored.is_blocked(saved, secret):
+            secret = stored.annotated(secret, {BLOCKED: "true"})
+            if known is not None and saved is None and not stored.is_blocked(known, None):
+                yield Step(f"Block {address}", "patch", _with_spec(known, {"trusted": False}))
+        if present is None:
+            yield Step(f"Restore {what}", "create", secret)
+        elif role in ("held", "spec") or stored.has_same_key(secret, present):
+            return
+        elif address in self.replaced:
+            yield Step(f"REPLACE {what}, which the cluster then loses", "replace", secret, present)
+        else:
+            yield (
+                f"The cluster keeps its own version of {what}, which may be newer. To use that of"
+                f" the backup, add --replace {address}."
+            )
+
+
+def _object(saved: Object, present: Object | None) -> Iterator[Step | str]:
+    kind, name = saved["kind"], saved["metadata"]["name"]
+    if present is None:
+        yield Step(f"Create {kind} {name}{_listed(saved['spec'], ' with ')}", "create", saved)
+        return
+    spec = present.get("spec") or {}
+    changed = {field: value for field, value in saved["spec"].items() if spec.get(field) != value}
+    if changed.get("trusted") and stored.is_blocked(present, None):
+        del changed["trusted"]
+        yield f"{name} stays blocked, although the backup trusts it."
+    metadata = {}
+    for part in ("labels", "annotations"):
+        own = stored.marks(present, part)
+        if new := {key: text for key, text in stored.marks(saved, part).items() if key not in own}:
+            metadata[part] = new
+    if changed or metadata:
+        body = _with_spec(saved, changed)
+        body["metadata"] |= metadata
+        yield Step(f"Update {kind} {name}{_listed(changed, ': ')}", "patch", body)
+
+
+def _with_spec(item: Object, spec: Object) -> Object:
+    kind = {name: item[name] for name in ("apiVersion", "kind")}
+    return {**kind, "metadata": {"name": item["metadata"]["name"]}, "spec": spec}
+
+
+def _listed(spec: Object, before: str) -> str:
+    shown = (f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in spec.items())
+    return readable(before + ", ".join(shown)) if spec else ""
+
+
+def _spec_secret(item: Object) -> Object:
+    """The operator creates the object from it. Helm would refuse CRDs that the plugin has made."""
+    prefix = "identity" if item["kind"] == "Adapter" else "bond"
+    name = f"bluetooth-{prefix}-{item['metadata']['name']}-spec"
+    return {
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "metadata": {"name": name, "annotations": {FORMAT: "2"}},
+        "type": SECRET_TYPE,
+        "data": {"object": base64.b64encode(json.dumps(item, sort_keys=True).encode()).decode()},
+    }

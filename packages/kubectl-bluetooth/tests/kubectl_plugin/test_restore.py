@@ -1,0 +1,100 @@
+"""What a restore writes, in which order, and which files it refuses."""
+
+import base64
+import json
+
+import pytest
+from kubectl_bluetooth.keys import backup, backup_files
+from kubectl_bluetooth.keys.restore_plan import Restore, Step
+from kubectl_bluetooth.keys.stored import BLOCKED, Objects, has_same_key
+from kubectl_bluetooth.problem import Problem
+
+RADIO, PAD, KEY = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12", "[LinkKey]\nKey=11\n"
+BOND, IDENTITY = f"bluetooth-bond-{PAD}", f"bluetooth-identity-{RADIO}"
+
+
+def secret(name=BOND, info=KEY, **metadata):
+    data = {"info": base64.b64encode(info.encode()).decode()}
+    head = {"apiVersion": "v1", "kind": "Secret", "type": "bluetooth.liken.sh/bond"}
+    return head | {"metadata": {"name": name, **metadata}, "data": data}
+
+
+def item(kind, name, metadata=(), **spec):
+    head = {"apiVersion": "bluetooth.liken.sh/v1alpha1", "kind": kind}
+    return head | {"metadata": {"name": name, **dict(metadata)}, "spec": spec}
+
+
+def objects(*items):
+    kinds = ("Adapter", "Peripheral", "Secret")
+    return Objects(
+        *({it["metadata"]["name"]: it for it in items if it["kind"] == k} for k in kinds)
+    )
+
+
+TRUSTED, UNTRUSTED = (item("Peripheral", PAD, trusted=it) for it in (True, False))
+DELETED = item("Peripheral", PAD, {"deletionTimestamp": "now"}, trusted=True)
+# The backup and the cluster -> the beginning of each line of the plan.
+PLANS = {
+    "all, with the identity before the privacy and the block before the key": (
+        [secret(), item("Adapter", RADIO, privacy="device"), UNTRUSTED, secret(IDENTITY)], [],
+        ["Restore the identity key", "Create Peripheral", "Create Adapter", "Restore the key"],
+    ),
+    "the operator has created the object": ([UNTRUSTED], [TRUSTED], [f"Update Peripheral {PAD}: trusted=false"]),
+    "a later block": ([TRUSTED], [UNTRUSTED], [f"{PAD} stays blocked"]),
+    "only the Secret knows the block": ([secret(annotations={BLOCKED: "true"})], [TRUSTED], ["Block", "Restore the key"]),
+    "the same key with another name": ([secret()], [secret(info=f"[General]\nName=A\n{KEY}")], []),
+    "another key": ([secret()], [secret(info="[LinkKey]\nKey=22\n")], ["The cluster keeps"]),
+    "it is being unpaired": ([secret(), TRUSTED], [DELETED], [f"{PAD} is being unpaired"]),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("saved", "present", "lines"), PLANS.values(), ids=PLANS)
+def test_the_plan_of_a_restore(saved, present, lines):
+    plan = Restore(objects(*saved), objects(*present)).plan()
+    texts = [it.text if isinstance(it, Step) else it for it in plan]
+    assert [text[: len(line)] for text, line in zip(texts, lines, strict=True)] == lines
+
+
+def test_two_pairings_of_an_le_device_differ_although_it_keeps_its_identity_key():
+    info = "[IdentityResolvingKey]\nKey=77\n\n[PeripheralLongTermKey]\nAuthenticated=0\nKey={}\n"
+    one, same, other = (secret(info=info.format(key)) for key in ("aa", "AA", "bb"))
+    assert [has_same_key(one, it) for it in (same, other)] == [True, False]
+
+
+def test_a_backup_marks_a_block_and_leaves_out_what_is_being_unpaired():
+    pad, saved = backup.contents(objects(UNTRUSTED, secret(uid="u")))
+    assert pad["metadata"]["finalizers"] == ["bluetooth.liken.sh/unpair"]
+    assert saved["metadata"] == {"name": BOND, "labels": {}, "annotations": {BLOCKED: "true"}}
+    assert backup.contents(objects(DELETED, secret())) == []
+
+
+WHOLE = json.dumps(secret())
+REFUSED = {
+    "": "There is no key",
+    WHOLE[:-9]: "is damaged, or is no backup: see its line 1",
+    '{"kind": "List"}': "is damaged",
+    WHOLE.replace('"info": "', '"info": "!'): f"see Secret {BOND}",
+    json.dumps(secret("default-token")): "There is no key",
+    json.dumps(item("Peripheral", "--all")): "see Peripheral --all",
+    json.dumps(secret(annotations={"bluetooth.liken.sh/format": "3"})): "from a later release",
+    json.dumps(secret(labels={"bluetooth.liken.sh/adapter": RADIO}) | {"type": "Opaque"}): "Go operator",
+    WHOLE + json.dumps(secret(info="other")): "two versions",
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("text", "error"), REFUSED.items())
+def test_a_file_that_is_no_backup_is_refused_without_showing_a_key(tmp_path, text, error):
+    (tmp_path / "file").write_text(text)
+    with pytest.raises(Problem, match=error) as raised:
+        backup_files.read(None, [str(tmp_path / "file")])
+    assert secret()["data"]["info"][:8] not in str(raised.value)
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_a_device_that_was_being_unpaired_returns_blocked_and_requests_are_left_out(
+    tmp_path, encoding
+):
+    listed = {"kind": "List", "items": [DELETED, item("PairingRequest", "pad")]}
+    (tmp_path / "file").write_text(json.dumps(listed), encoding)
+    found, others = backup_files.read(None, [str(tmp_path / "file")])
+    assert (found.peripherals[PAD]["spec"], others) == ({"trusted": False}, ["PairingRequest pad"])

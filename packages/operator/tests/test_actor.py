@@ -210,13 +210,17 @@ async def test_a_device_that_is_off_does_not_answer(actor: Actor, fake_bluez: Fa
         await actor.execute(Call(RADIO, PAD))
 
 
-async def test_a_device_is_disconnected_and_called_to_reconnect_it(
-    actor: Actor, fake_bluez: FakeBluez
+@pytest.mark.parametrize(("mode", "call"), [("device", []), ("any", ["Connect"])])
+async def test_a_device_is_disconnected_and_called_unless_it_connects_by_itself(
+    actor: Actor, bluez: Client, fake_bluez: FakeBluez, mode: str, call: list[str]
 ) -> None:
-    fake_bluez.connect_device(f"/org/bluez/hci0/{PAD.path_segment}")
+    path = f"/org/bluez/hci0/{PAD.path_segment}"
+    fake_bluez.announce(path, {"org.bluez.Input1": {"ReconnectMode": mode}})
+    await bluez.until(lambda state: state.devices[path].reconnect_mode == mode, 1)
+    fake_bluez.connect_device(path)
     fake_bluez.calls.clear()
     await actor.execute(Reconnect(RADIO, PAD))
-    assert [call.member for call in fake_bluez.calls] == ["Disconnect", "Connect"]
+    assert [call.member for call in fake_bluez.calls] == ["Disconnect", *call]
 
 
 async def test_an_le_input_device_is_untrusted_and_disconnected_before_it_is_blocked(

@@ -61,7 +61,8 @@ async def _change_link(bluez: Client, call: Reset | Disconnect | Call | Reconnec
                 raise NoAnswer(str(error)) from error
         case Reconnect(adapter, device):
             await bluez.disconnect(device, adapter=adapter)
-            with suppress(BluezError):  # it has switched itself off, or has connected by itself
-                await bluez.connect(device, adapter=adapter, force=True)
+            # Not one that connects by itself: the call would collide with the user's next press.
+            with suppress(BluezError):
+                await bluez.connect(device, adapter=adapter)
         case _:
             assert_never(call)

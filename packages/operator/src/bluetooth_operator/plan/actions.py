@@ -382,7 +382,7 @@ class Call(_DeviceCall):
 
 @dataclass(frozen=True, slots=True)
 class Reconnect(_DeviceCall):
-    """End the device's link, and open a new one."""
+    """End the device's link, and call it unless it connects by itself."""
 
 
 class NoAnswer(Exception):  # noqa: N818 - it is no error

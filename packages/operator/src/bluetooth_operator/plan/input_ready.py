@@ -36,8 +36,8 @@ def input_ready(world: World, controller: Controller) -> Condition:
         return condition("InputReady", False, Reason.RELAY_UNAVAILABLE, message)
     if lacks_input_node(world, controller.address):
         message = (
-            "The device is connected, but has no input node. The operator connects it again; if"
-            ' it switches off then, press a button. If this lasts, run "dmesg" on node'
+            "The device is connected, but has no input node. The operator ends the connection; if"
+            ' it stays off then, press a button. If this lasts, run "dmesg" on node'
             f" {world.node} to see why its driver has failed."
         )
         return condition("InputReady", False, Reason.INPUT_NODE_MISSING, message)

@@ -124,8 +124,8 @@ API_CALLS: dict[str, tuple[Action, tuple[str, str, Any]]] = {
         ),
     ),
     "bond": (
-        SaveBond(BOND, KNOWN.version),
-        ("apply", "Secret", {**SECRET, "metadata": SECRET["metadata"] | OVER}),
+        SaveBond(BOND),
+        ("apply", "Secret", {**SECRET, "metadata": SECRET["metadata"] | NEW}),
     ),
     "delete": (Delete(SECRETS, "s", "ns", "uid"), ("delete", "Secret", ("s", "ns", "uid"))),
     "finalizer": (

@@ -41,6 +41,7 @@ PLANS = {
     ),
     "the operator has created the object": ([UNTRUSTED], [TRUSTED], [f"Update Peripheral {PAD}: trusted=false"]),
     "a later block": ([TRUSTED], [UNTRUSTED], [f"{PAD} stays blocked"]),
+    "a later block, and no Peripheral": ([TRUSTED], [secret(annotations={BLOCKED: "true"})], [f"Create Peripheral {PAD} with trusted=false"]),
     "only the Secret knows the block": ([secret(annotations={BLOCKED: "true"})], [TRUSTED], ["Block", "Restore the key"]),
     "the same key with another name": ([secret()], [secret(info=f"[General]\nName=A\n{KEY}")], []),
     "another key": ([secret()], [secret(info="[LinkKey]\nKey=22\n")], ["The cluster keeps"]),

@@ -6,8 +6,12 @@ import asyncio
 import shutil
 
 import pytest
+from bluetooth_operator.act.api_calls import ApiCalls
+from bluetooth_operator.bonds.encryption import Keyring
+from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
-from draplugin.kube import SECRETS
+from bluetooth_operator.plan.actions import SaveBond
+from draplugin.kube import SECRETS, Conflict
 
 from harness.cluster.kubectl import Kubectl, KubectlError
 
@@ -70,3 +74,16 @@ async def test_a_restored_pad_works_without_another_pairing(
     assert restored["data"] == secret["data"]
     assert restored["metadata"]["uid"] != secret["metadata"]["uid"]
     assert "RemoveDevice" not in {call.member for call in system.bluez.calls}
+
+
+async def test_a_restored_secret_can_be_read_after_the_encryption_has_ended(system: System) -> None:
+    keys, namespace = {"old": bytes(32)}, system.config.namespace
+    before = StoredBond(RADIO, PAD, {"info": b"a", "attributes": b"b"}, request="r", pairing=1)
+    manifest = Keyring("old", keys).encrypt(before, secret_manifest(before, namespace))
+    version = Keyring("old", keys).parse(await system.api.create(SECRETS, manifest)).version
+    after = StoredBond(RADIO, PAD, {"info": b"c"})
+    calls = ApiCalls(system.api, namespace, Keyring("", keys), None)
+    await calls.execute(SaveBond(after, version))
+    assert Keyring().parse(await system.api.get(SECRETS, after.name, namespace)) == after
+    with pytest.raises(Conflict):
+        await calls.execute(SaveBond(before, version))

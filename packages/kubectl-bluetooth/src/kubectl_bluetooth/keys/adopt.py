@@ -34,10 +34,8 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
     ):
         terminal.say("Nothing was changed.")
         return UNFINISHED
-    if not discard and present is None:
-        kubectl.create(bond)
-    elif not discard and present is not None and is_replaced:
-        stored.replace(kubectl, bond, present)
+    if not discard and (present is None or is_replaced):
+        stored.put(kubectl, bond, present)
     for name in chosen:
         kubectl.delete("secrets", name)
     done = "is deleted" if discard else "is in use now. Press a button on the device"

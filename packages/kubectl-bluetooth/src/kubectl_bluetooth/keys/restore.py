@@ -92,6 +92,6 @@ def _run(kubectl: Kubectl, step: Step) -> None:
         case "patch":
             kubectl.run("patch", kind, name, "--type=merge", f"--patch={json.dumps(body)}")
         case "replace":
-            stored.replace(kubectl, body, step.over)
+            stored.put(kubectl, body, step.over)
         case "delete":
             kubectl.delete(kind, name)

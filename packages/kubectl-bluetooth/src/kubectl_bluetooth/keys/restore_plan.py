@@ -57,7 +57,11 @@ class Restore:
         saved, present = (
             it.adapters if is_radio else it.peripherals for it in (self.backup, self.cluster)
         )
-        for name, item in sorted(saved.items()):
+        for name, original in sorted(saved.items()):
+            item = original
+            secret = self.cluster.secrets.get(f"bluetooth-bond-{name}")
+            if not is_radio and name not in present and stored.is_blocked(None, secret):
+                item = {**item, "spec": item["spec"] | {"trusted": False}}
             waiting = _spec_secret(item)
             left = self.cluster.secrets.get(waiting["metadata"]["name"])
             if self.has_kinds:
@@ -95,7 +99,7 @@ class Restore:
             yield Step(f"REPLACE {what}, which the cluster then loses", "replace", secret, present)
         else:
             yield (
-                f"The cluster keeps its own version of {what}, which may be newer. To use that of"
+                f"The cluster keeps its own version of {what}, which differs. To use that of"
                 f" the backup, add --replace {address}."
             )
 

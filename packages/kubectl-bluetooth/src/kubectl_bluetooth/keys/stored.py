@@ -141,16 +141,16 @@ def read(kubectl: Kubectl, kinds: set[str]) -> Objects:
     return Objects(*({item["metadata"]["name"]: item for item in items} for items in listed))
 
 
-def _as_newest(kubectl: Kubectl, secret: Object, over: Object) -> Object:
-    """The Secret that replaces `over`, with a number by which each node gives its own key up."""
+def put(kubectl: Kubectl, secret: Object, over: Object | None) -> None:
+    """Create a Secret, or replace the version `over`, as if its key were paired now.
+
+    Each node then gives its own key of the device up.
+    """
     path = f"/api/v1/namespaces/{kubectl.namespace}/secrets?fieldSelector=metadata.name%3Dnone"
     listed = json.loads(kubectl.without_namespace().run("get", f"--raw={path}"))
     new = annotated(secret, {PAIRING: listed["metadata"]["resourceVersion"]})
+    if over is None:
+        kubectl.create(new)
+        return
     new["metadata"]["resourceVersion"] = over["metadata"]["resourceVersion"]
-    return new
-
-
-def replace(kubectl: Kubectl, secret: Object, over: Object) -> None:
-    """Replace a key, unless its Secret has changed since it was read."""
-    body = json.dumps(_as_newest(kubectl, secret, over))
-    kubectl.run("replace", "--filename=-", "--validate=false", stdin=body)
+    kubectl.run("replace", "--filename=-", "--validate=false", stdin=json.dumps(new))

@@ -101,6 +101,8 @@ class Actor:
         if isinstance(action, LoadBonds):
             for bond in action.bonds:
                 await self._calls.check(Witness.secret(bond))
+            for reading in action.readings:
+                await self._calls.confirm(reading)
             await self._storage.load(action.bonds)
             return
         await self._calls.confirm(action.reading)

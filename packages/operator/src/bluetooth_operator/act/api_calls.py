@@ -40,6 +40,9 @@ from ..plan.actions import (
 from .adoption import adopt
 from .event_recorder import EventRecorder, regarding
 
+_OPTIONAL_LABELS = (names.KEY_LABEL, names.NAMESPACE_LABEL)
+_OPTIONAL_ANNOTATIONS = (names.REQUEST_ANNOTATION, names.PAIRING_ANNOTATION)
+
 
 class ApiCalls:
     """`namespace` is that of the Secrets."""
@@ -63,9 +66,7 @@ class ApiCalls:
             case SaveBond(bond, over, witness, reading):
                 await self.check(witness)
                 await self.confirm(reading)
-                manifest = secret_manifest(bond, self._namespace)
-                manifest["metadata"] |= precondition(over)
-                await api.apply(SECRETS, self._keyring.encrypt(bond, manifest))
+                await self._save(bond, over)
             case Delete(resource, name, namespace, uid):
                 await api.delete(resource, name, namespace, uid=uid)
             case RemoveFinalizer(resource, known, finalizer):
@@ -110,6 +111,27 @@ class ApiCalls:
             or not reading.receipts <= receipts
         ):
             raise Conflict(f"the objects of {reading.device} have changed")
+
+    async def _save(self, bond: StoredBond, over: Version | None) -> None:
+        """An apply removes nothing that a restore has written, such as the name of an old key."""
+        manifest = self._keyring.encrypt(bond, secret_manifest(bond, self._namespace))
+        metadata = manifest["metadata"] = manifest["metadata"] | precondition(over)
+        found = await self._get(SECRETS, bond.name, self._namespace) if over else {}
+        data = dict.fromkeys((found.get("data") or {}).keys() - manifest["data"].keys())
+        labels, annotations = (
+            {name: None for name in own if name in (present or {}) and name not in metadata[part]}
+            for part, present, own in (
+                ("labels", _metadata(found).labels, _OPTIONAL_LABELS),
+                ("annotations", _metadata(found).annotations, _OPTIONAL_ANNOTATIONS),
+            )
+        )
+        if not (data or labels or annotations):
+            await self._api.apply(SECRETS, manifest)
+            return
+        metadata["labels"] |= labels
+        metadata["annotations"] |= annotations
+        manifest["data"] |= data
+        await self._api.patch(SECRETS, bond.name, manifest, self._namespace)
 
     async def hold(self, bond: StoredBond) -> None:
         """Create the Secret for a key in doubt. One that has its name has the same key."""

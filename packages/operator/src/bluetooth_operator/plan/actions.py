@@ -146,9 +146,13 @@ class Annotate:
 
 @dataclass(frozen=True, slots=True)
 class LoadBonds:
-    """Write bonds to the disk, and restart bluetoothd, which reads them only then."""
+    """Write bonds to the disk, and restart bluetoothd, which reads them only then.
+
+    `readings` are those of the devices of which the disk has another key.
+    """
 
     bonds: tuple[StoredBond, ...]
+    readings: tuple[Reading, ...] = field(default=(), compare=False)
 
     @property
     def target(self) -> str:

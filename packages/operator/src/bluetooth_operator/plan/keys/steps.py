@@ -34,7 +34,10 @@ def local_bonds(world: World) -> Iterator[Action]:
     if is_pairing(world):
         return  # a restart would end it, and its bond is not yet what it will be
     if to_load(world) and not (world.storage_problem or players(world)):
-        yield LoadBonds(to_load(world))
+        replaced = (
+            b.device for b in to_load(world) if local_keys(world).get((b.adapter, b.device))
+        )
+        yield LoadBonds(to_load(world), tuple(Reading.of(world, device) for device in replaced))
     if awaits_privacy(world) and not (world.privacy.problem or players(world)):
         yield SetPrivacy(desired(world))
     for key, state in bond_states(world).items():
@@ -77,9 +80,13 @@ def _held(world: World, key: BondKey) -> StoredBond:
 
 
 def _keep(world: World, held: StoredBond) -> Iterator[Delete | SaveBond]:
-    """A held key is useless when a request has paired the device since."""
+    """A held key is useless when a request has paired the device since.
+
+    The number alone does not show that, because a backup can bring one from another history.
+    """
     stored, version = world.objects.bonds.get(held.device), held.version
-    if stored is not None and stored.request and stored.pairing > int(version.resource_version):
+    known = {request.metadata.uid for request in world.objects.requests}
+    if stored and stored.request in known and stored.pairing > int(version.resource_version):
         yield Delete(SECRETS, held.name, world.namespace, version.uid)
     elif held.key != world.bond_key and not held.problem:
         yield SaveBond(replace(held, key=world.bond_key), version)

@@ -270,7 +270,8 @@ async def test_the_adapter_says_why_bluetoothd_was_not_started(system: System) -
     found = await system.wait_for(
         ADAPTERS, RADIO.dashes, lambda it: reason(it, "Ready") == unavailable
     )
-    (ready,) = found["status"]["conditions"]
+    ready, unplugged = found["status"]["conditions"]
+    assert unplugged["type"] == "Unplugged"  # no kernel has the radio of the fake
     assert ready["message"] == f'Node {NODE}: bluetoothd was not started: Run "modprobe uhid".'
 
 

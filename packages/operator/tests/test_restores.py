@@ -140,3 +140,13 @@ async def test_a_request_says_that_a_pad_is_in_use_on_another_node_before_it_is_
     status = s.fleet.status("PairingRequest", request)
     assert [it["usedOn"] for it in status["seen"]] == [s.home.name]
     assert f"A pod on node {s.home.name} is using {s.pad.address}." in status["message"]
+
+
+@pytest.mark.parametrize("lag", [4, 5, 6, 7, 8])
+async def test_a_late_watch_does_not_lift_the_block_of_a_pad_that_has_just_moved(story, lag):
+    s = await story()
+    s.other.network.lag = lambda query: lag * ("labelSelector" in query)
+    await s.fleet.pair(s.other_radio, s.pad)
+    s.server.update(PERIPHERALS, s.name, spec={"trusted": False})
+    assert await until(lambda: not s.fleet.is_usable(s.pad), 30)
+    assert not await until(lambda: s.fleet.is_usable(s.pad), 60)

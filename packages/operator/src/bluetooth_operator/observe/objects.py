@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable, Iterable, Iterator, Mapping, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from functools import partial
 from typing import cast
 
@@ -86,7 +86,7 @@ class Objects:
         awaited = {device for radio, device in kept if is_early or radio in late}
         named = list(by_name(self._values(own), {*paired, *({key[1] for key in kept} - awaited)}))
         extra = WHOLE_CLUSTER if whole else for_choosing(self._values(own))
-        mine = [*of_node, *own, *(selection for _, selection in named)]
+        mine = [*of_node, *own, *(selection for _, selection in named), *self._ahead_of(own)]
         self._watch({*mine, *extra})
         self.listed = self.listed or self._are_synced(mine)
         if not self.listed:
@@ -114,6 +114,22 @@ class Objects:
         tasks = [task for _, task in self._watches.values()]
         self._watch(set())
         await asyncio.gather(*tasks, return_exceptions=True)
+
+    def _ahead_of(self, own: Sequence[Selection]) -> Iterator[Selection]:
+        """The watches by name that have a later version of an object than those of its radio.
+
+        Without them the copy would go back, and a device that was just blocked would be unblocked.
+        """
+        versions = {
+            (selection.resource, entry["metadata"]["name"]): _version(entry)
+            for selection in own
+            for entry in self._entries([selection])
+        }
+        for selection in self._watches:
+            name = (selection.fields or "").removeprefix("metadata.name=")
+            known = versions.get((selection.resource, name))
+            if known is not None and any(_version(it) > known for it in self._entries([selection])):
+                yield selection
 
     def _watch(self, wanted: Set[Selection]) -> None:
         for selection in self._watches.keys() - wanted:
@@ -157,9 +173,13 @@ def _of_radios(radios: Iterable[Address]) -> list[Selection]:
     return [selection for radio in sorted(radios) for selection in of_radio(radio)]
 
 
+def _version(entry: Object) -> int:
+    return int(entry["metadata"].get("resourceVersion") or 0)
+
+
 def _newest(entries: Iterable[Object]) -> list[Value]:
     """The values, of two versions of an object the later one last; see `Reflector.includes`."""
-    ordered = sorted(entries, key=lambda entry: int(entry["metadata"].get("resourceVersion") or 0))
+    ordered = sorted(entries, key=_version)
     return [entry["value"] for entry in ordered]
 
 

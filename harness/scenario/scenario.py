@@ -439,19 +439,19 @@ class Scenario:
 
     # -- clean-up
 
-    async def end_pod(self, name: str = "player") -> None:
+    async def end_pod(self, name: str = "player", *, stays: str = "") -> None:
         """Delete the pod and the claim; wait until no CDI file is left."""
         await self.api.delete(PODS, name, self.namespace)
         await self.wait_until_gone("the pod is deleted", PODS, name, self.namespace)
-        await self.end_claim()
+        await self.end_claim(stays=stays)
 
-    async def end_claim(self) -> None:
-        """Delete the claim, whose pod is gone; wait until no CDI file is left."""
+    async def end_claim(self, *, stays: str = "") -> None:
+        """Delete the claim, whose pod is gone; wait until no CDI file is left but that which `stays`."""
         await self.api.delete(RESOURCECLAIMS, "pad", self.namespace)
         await self.wait_until_gone("the claim is deleted", RESOURCECLAIMS, "pad", self.namespace)
 
         async def cdi_files() -> list[str]:
-            return [path.name for path in CDI.glob("bluetooth.liken.sh-*")]
+            return [path.name for path in CDI.glob("bluetooth.liken.sh-*") if path.name != stays]
 
         await until("no CDI file is left", cdi_files, lambda files: not files, logs=self.logs)
 

@@ -109,7 +109,7 @@ async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
     node.kubectl("apply", "--server-side", "--force-conflicts", "-f", str(CRDS))
     await asyncio.to_thread(install, node, with_liken_status)
     await pad.wait_until_gone("the pod from before is evicted", PODS, "player", pad.namespace)
-    await pad.end_claim()
+    await pad.end_claim(stays=sound_server.name)
 
     for controller in (pad, remote):
         # Before its first connection, with the capabilities that the Go operator has stored.
@@ -129,7 +129,7 @@ async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
         assert go_reader(controller.name) == ["True", "LinkUp", percentage]
         assert found["spec"]["alias"] == f"My {controller.name}"
         assert found["status"]["bond"]["pairedAt"] == go_operator.PAIRED_AT
-        await controller.end_pod()
+        await controller.end_pod(stays=sound_server.name)
         await controller.sleep()
 
     await pad.wake()

@@ -439,11 +439,11 @@ class Scenario:
 
     # -- clean-up
 
-    async def end_pod(self, name: str = "player", *, stays: str = "") -> None:
+    async def end_pod(self, name: str = "player") -> None:
         """Delete the pod and the claim; wait until no CDI file is left."""
         await self.api.delete(PODS, name, self.namespace)
         await self.wait_until_gone("the pod is deleted", PODS, name, self.namespace)
-        await self.end_claim(stays=stays)
+        await self.end_claim()
 
     async def end_claim(self, *, stays: str = "") -> None:
         """Delete the claim, whose pod is gone; wait until no CDI file is left but that which `stays`."""

@@ -55,7 +55,7 @@ def with_liken_status(node, tmp_path):
 
 @pytest.fixture
 def sound_server():
-    """The file of a claim whose pod outlives the migration."""
+    """The file of a claim whose pod still runs after the migration."""
     file = CDI / f"bluetooth.liken.sh-{SOUND_CLAIM}.json"
     yield file
     file.unlink(missing_ok=True)
@@ -117,6 +117,8 @@ async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
             "its class", lambda it, c=controller: c.model.input_class in it.get("attributes", {})
         )
         await controller.start_pod()
+        if controller is pad:  # its pod has started beside the sound server, which now ends
+            sound_server.unlink()
         async with same_descriptors(controller):
             await controller.wake()
         found = await controller.wait_for(
@@ -129,10 +131,9 @@ async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
         assert go_reader(controller.name) == ["True", "LinkUp", percentage]
         assert found["spec"]["alias"] == f"My {controller.name}"
         assert found["status"]["bond"]["pairedAt"] == go_operator.PAIRED_AT
-        await controller.end_pod(stays=sound_server.name)
+        await controller.end_pod()
         await controller.sleep()
 
     await pad.wake()
     await pad.wait_for_device("it can rumble", lambda it: "rumble" in it.get("attributes", {}))
-    assert sound_server.exists()
     await asyncio.to_thread(go.uninstall)

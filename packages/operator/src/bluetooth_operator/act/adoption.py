@@ -43,6 +43,7 @@ async def adopt(api: Api, namespace: str, action: Adopt) -> None:
     except (Invalid, ValueError, LookupError, TypeError) as error:
         _log.error("the restored settings of %s are not used: %r", action.target, error)
         await api.create(action.resource, bare)
+        return  # the Secret may be their only copy
     if saved is not None:
         await api.delete(SECRETS, saved["metadata"]["name"], namespace)
 

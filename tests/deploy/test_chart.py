@@ -94,10 +94,13 @@ def test_the_chart_renders_what_kustomize_builds(
     paths = [relative(f"components/{name}") for name in components]
     content = {"resources": [relative(variant)], "components": paths}
     (tmp_path / "kustomization.yaml").write_text(yaml.safe_dump(content))
-    built = with_complete_names(control_plane.kubectl("kustomize", str(tmp_path)))
-    assert comparable(rendered({**values, "crds": False, "deviceClass": False})) == comparable(
-        built
-    )
+    built = comparable(with_complete_names(control_plane.kubectl("kustomize", str(tmp_path))))
+    if "web" in components:
+        # Helm would delete the namespace, and the logins in it, when the page is switched off.
+        built["Namespace", "bluetooth-web"]["metadata"]["annotations"] = {
+            "helm.sh/resource-policy": "keep"
+        }
+    assert comparable(rendered({**values, "crds": False, "deviceClass": False})) == built
 
 
 def test_it_adds_the_crds_which_helm_keeps_and_the_class_but_no_namespace():

@@ -1,0 +1,59 @@
+"""Samples of what protects a key through a restore: held keys, receipts, and `backup`'s file."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+from bluetooth_operator.act.presence import Presence
+from bluetooth_operator.bonds.encryption import Keyring
+from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
+from bluetooth_operator.kinds.lease import lease_manifest
+from bluetooth_operator.kinds.ledger import digests, receipt
+from kubectl_bluetooth.keys import backup, stored
+from kubectl_bluetooth.keys.restore_plan import Restore, Step
+
+from ..values import NAMESPACE, NODE, NODE_REFERENCE, NOW, PAD, RADIO, api_objects
+from .files import write_json
+from .gamepad import BOND
+
+
+def write(folder: Path) -> None:
+    """Write the samples to a folder that has the key file."""
+    own, of_held = (receipt((RADIO, PAD), digests(BOND.files), is_held=it) for it in (False, True))
+    held = replace(BOND, held=of_held)
+    write_json(folder, "secret-held", _secret(held))
+    encrypted = Keyring.read(folder / "keys").encrypt(held, _secret(held))
+    write_json(folder, "secret-held-encrypted", encrypted)
+    write_json(folder, "lease-receipts", _lease(frozenset({own, of_held})))
+    adapter, peripheral = api_objects()["Adapter"], api_objects()["Peripheral"]
+    blocked = {**peripheral, "spec": {"alias": "Sofa Pad", "trusted": False}}
+    secrets = {bond.name: _secret(bond) for bond in (BOND, held)}
+    cluster = stored.Objects({RADIO.dashes: adapter}, {PAD.dashes: blocked}, secrets)
+    with mock.patch.multiple(stored, read=lambda *_: cluster, served_kinds=lambda _: set()):
+        backup.backup(mock.Mock(), mock.Mock(), str(folder / "backup-keys.json"), force=False)
+    (folder / "backup-keys.json").chmod(0o644)
+    saved = stored.Objects(peripherals={PAD.dashes: stored.portable(blocked)})
+    (step,) = Restore(saved, stored.Objects(), has_kinds=False).plan()
+    assert isinstance(step, Step)
+    write_json(folder, "secret-spec", step.body)
+
+
+def _secret(bond: StoredBond) -> dict[str, Any]:
+    return {"apiVersion": "v1", "kind": "Secret", **secret_manifest(bond, NAMESPACE)}
+
+
+def _lease(receipts: frozenset[str]) -> Any:
+    api = mock.AsyncMock()
+    api.apply.side_effect = lambda _, body: body
+
+    async def renew() -> None:
+        presence = Presence(api, NAMESPACE, NODE, list, *[mock.Mock()] * 3)
+        presence.set_receipts(receipts)
+        await presence._write(lease_manifest(NODE_REFERENCE, [RADIO], NAMESPACE, NOW), None)
+
+    asyncio.run(renew())
+    return api.apply.call_args.args[1]

@@ -9,7 +9,7 @@ import sys
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
-from kubectl_bluetooth.digits import large
+from kubectl_bluetooth.pair.digits import large
 
 from harness.bluetooth.controllers import Keyboard, OldKeyboard
 from harness.cluster.node import Node

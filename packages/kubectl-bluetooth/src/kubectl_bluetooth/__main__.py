@@ -12,8 +12,8 @@ from typing import Any
 
 from . import __version__
 from .kubectl import Kubectl, KubectlError
-from .objects import is_address
 from .problem import FAILED, INTERRUPTED, OK, Problem
+from .shared.objects import is_address
 from .terminal import Terminal
 
 EPILOG = """\
@@ -224,7 +224,7 @@ def run(options: argparse.Namespace) -> int:
     kubectl, terminal = Kubectl(*options.before, *options.kubectl), Terminal()
     match options.command:
         case "pair":
-            from .pair import Options, pair
+            from .pair.command import Options, pair
 
             options.device = options.device or options.chosen
             names = ("adapter", "device", "pattern", "seconds", "output")
@@ -232,23 +232,23 @@ def run(options: argparse.Namespace) -> int:
                 kubectl, terminal, Options(**{name: getattr(options, name) for name in names})
             )
         case "list":
-            from .peripherals import list_peripherals
+            from .devices.listing import list_peripherals
 
             return list_peripherals(kubectl, terminal, options.output)
         case "watch":
-            from .peripherals import watch_peripherals
+            from .devices.listing import watch_peripherals
 
             return watch_peripherals(kubectl, terminal, options.output)
         case "unpair":
-            from .unpair import unpair
+            from .devices.unpair import unpair
 
             return unpair(kubectl, terminal, options.device, options.force)
         case "rename":
-            from .rename import rename
+            from .devices.rename import rename
 
             return rename(kubectl, terminal, options.device, options.name)
         case "claim":
-            from .claims import print_claim
+            from .devices.claims import print_claim
 
             wanted = (options.device, options.name, options.template, options.output)
             return print_claim(kubectl, terminal, *wanted, _parameters(options))
@@ -257,7 +257,7 @@ def run(options: argparse.Namespace) -> int:
         case "backup" | "restore" | "adopt":
             return _run_for_keys(options, kubectl, terminal)
         case "migrate":
-            from .migrate import migrate
+            from .migrate.command import migrate
 
             how = {name: getattr(options, name) for name in ("dry_run", "yes", "backup")}
             return migrate(kubectl, terminal, **how)

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from .__main__ import parser
 from .kubectl import Kubectl, KubectlError
-from .objects import ADAPTERS, PERIPHERALS
+from .shared.objects import ADAPTERS, PERIPHERALS
 
 NO_FILES = ":4"  # Cobra's ShellCompDirectiveNoFileComp
 # The objects whose names complete the value of an option or argument.

@@ -14,14 +14,14 @@ from dataclasses import asdict, dataclass
 from functools import partial
 from typing import Literal
 
-from . import go_operator
-from .claims import CLASSES, DEVICE_CLASS
+from .devices.claims import CLASSES, DEVICE_CLASS
 from .keys.findings import elsewhere
 from .kubectl import Kubectl, KubectlError, Object
-from .objects import ADAPTERS, GROUP, PERIPHERALS, Condition, readable
-from .output import write
+from .migrate import go_operator
 from .problem import OK, UNFINISHED
+from .shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition, readable
 from .terminal import Terminal
+from .terminal.output import write
 
 Status = Literal["ok", "problem", "not visible here"]
 _STYLES: dict[Status, str] = {"ok": "green", "problem": "bold red", "not visible here": "dim"}

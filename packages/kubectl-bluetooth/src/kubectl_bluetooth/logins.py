@@ -13,8 +13,8 @@ from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
 
 from .kubectl import Kubectl, KubectlError, Object
-from .objects import GROUP, readable
 from .problem import OK, Problem
+from .shared.objects import GROUP, readable
 from .terminal import Terminal
 
 NAMESPACE = "bluetooth-web"
@@ -105,7 +105,7 @@ def _configured_url(kubectl: Kubectl) -> str:
 
 def list_logins(kubectl: Kubectl, terminal: Terminal) -> int:
     """Print the logins and invitations. Returns the exit status."""
-    from .tables import NARROW, device_table
+    from .terminal.tables import NARROW, device_table
 
     terminal.wait()
     if found := _logins(_in_own_namespace(kubectl)):

@@ -6,13 +6,14 @@ from dataclasses import replace
 import pytest
 import yaml
 from kubectl_bluetooth import __main__, problem
-from kubectl_bluetooth.claims import claim, print_claim
+from kubectl_bluetooth.devices.claims import claim, print_claim
+from kubectl_bluetooth.devices.finding import find
+from kubectl_bluetooth.devices.listing import list_peripherals
+from kubectl_bluetooth.devices.rename import rename
+from kubectl_bluetooth.devices.unpair import unpair
 from kubectl_bluetooth.kubectl import Event
-from kubectl_bluetooth.objects import Peripheral
-from kubectl_bluetooth.pair import Options, pair
-from kubectl_bluetooth.peripherals import find, list_peripherals
-from kubectl_bluetooth.rename import rename
-from kubectl_bluetooth.unpair import unpair
+from kubectl_bluetooth.pair.command import Options, pair
+from kubectl_bluetooth.shared.objects import Peripheral
 
 from .conftest import RecordedKubectl, refused
 from .test_pair import ANSWERS, RADIO, REQUESTS
@@ -98,7 +99,7 @@ def test_the_wide_list_has_the_radio(terminal, capsys):
 def test_options_can_precede_the_command_and_an_address_can_follow_pair(monkeypatch):
     seen = []
     monkeypatch.setattr(
-        "kubectl_bluetooth.pair.pair", lambda k, _, o: seen.append((k.namespace, o.device))
+        "kubectl_bluetooth.pair.command.pair", lambda k, _, o: seen.append((k.namespace, o.device))
     )
     __main__.main(["-n", "play", "pair", PAD])
     assert seen == [("play", PAD)]

@@ -7,8 +7,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kubectl_bluetooth import __main__, completion, pair, problem
+from kubectl_bluetooth import __main__, completion, problem
 from kubectl_bluetooth.kubectl import Kubectl, KubectlError
+from kubectl_bluetooth.pair import command as pair
 
 from .conftest import refused
 

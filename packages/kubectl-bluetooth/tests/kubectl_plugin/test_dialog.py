@@ -6,9 +6,9 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from kubectl_bluetooth.dialog import Declined, Dialog, Question, news, question
-from kubectl_bluetooth.digits import large
-from kubectl_bluetooth.objects import Request, SeenDevice
+from kubectl_bluetooth.pair.dialog import Declined, Dialog, Question, news, question
+from kubectl_bluetooth.pair.digits import large
+from kubectl_bluetooth.shared.objects import Request, SeenDevice
 
 from .conftest import objects
 

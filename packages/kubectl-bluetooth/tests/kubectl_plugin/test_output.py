@@ -8,7 +8,7 @@ import pytest
 import yaml
 from hypothesis import given
 from hypothesis import strategies as st
-from kubectl_bluetooth.output import full_name, to_yaml
+from kubectl_bluetooth.terminal.output import full_name, to_yaml
 
 TEXTS = st.text(st.characters(exclude_categories=["Cs"]))
 VALUES: st.SearchStrategy[Any] = st.recursive(

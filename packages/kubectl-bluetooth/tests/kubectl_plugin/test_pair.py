@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 from kubectl_bluetooth import problem
-from kubectl_bluetooth.dialog import Dialog
 from kubectl_bluetooth.kubectl import Event, KubectlError, Object
-from kubectl_bluetooth.objects import Request, SeenDevice
-from kubectl_bluetooth.pair import Options, pair
-from kubectl_bluetooth.pairing_view import PairingView
+from kubectl_bluetooth.pair.command import Options, pair
+from kubectl_bluetooth.pair.dialog import Dialog
+from kubectl_bluetooth.pair.view import PairingView
+from kubectl_bluetooth.shared.objects import Request, SeenDevice
 from kubectl_bluetooth.terminal import Terminal
 from rich.console import Console
 

@@ -9,12 +9,13 @@ from typing import Any
 import pytest
 import yaml
 from kubectl_bluetooth import __main__, problem
-from kubectl_bluetooth.claims import claim, print_claim, to_text
+from kubectl_bluetooth.devices.claims import claim, print_claim, to_text
+from kubectl_bluetooth.devices.finding import find
+from kubectl_bluetooth.devices.listing import list_peripherals, watch_peripherals
+from kubectl_bluetooth.devices.unpair import unpair
 from kubectl_bluetooth.kubectl import Event, KubectlError, Object
-from kubectl_bluetooth.objects import Peripheral
-from kubectl_bluetooth.peripherals import find, list_peripherals, watch_peripherals
+from kubectl_bluetooth.shared.objects import Peripheral
 from kubectl_bluetooth.terminal import Terminal
-from kubectl_bluetooth.unpair import unpair
 
 from .conftest import RecordedKubectl, objects, refused
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from ..kubectl import Kubectl, Object
-from ..objects import name_of
 from ..problem import OK, UNFINISHED, USAGE, Problem
+from ..shared.objects import name_of
 from ..terminal import Terminal
 from . import stored
 from .stored import HELD, RADIO

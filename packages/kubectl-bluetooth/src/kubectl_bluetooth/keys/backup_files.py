@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from ..kubectl import Kubectl, KubectlError, Object
-from ..objects import GROUP, is_address, name_of, readable
 from ..problem import USAGE, Problem
+from ..shared.objects import GROUP, is_address, name_of, readable
 from . import stored
 from .stored import FORMAT, Objects
 

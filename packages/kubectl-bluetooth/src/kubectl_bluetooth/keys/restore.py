@@ -6,8 +6,8 @@ import json
 from collections.abc import Sequence
 
 from ..kubectl import Kubectl, KubectlError
-from ..objects import ADAPTERS, PERIPHERALS, name_of
 from ..problem import OK, UNFINISHED, USAGE, Problem
+from ..shared.objects import ADAPTERS, PERIPHERALS, name_of
 from ..terminal import Terminal
 from . import backup_files, stored
 from .restore_plan import Restore, Step

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from ..kubectl import Kubectl, KubectlError, Object
-from ..objects import ADAPTERS, GROUP, PERIPHERALS
 from ..problem import USAGE, Problem
+from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS
 
 NAMESPACE = "bluetooth-system"
 SECRET_TYPE = f"{GROUP}/bond"

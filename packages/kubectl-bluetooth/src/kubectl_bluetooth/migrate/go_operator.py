@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from .kubectl import Object
-from .objects import GROUP
+from ..kubectl import Object
+from ..shared.objects import GROUP
 
 FINALIZER = f"{GROUP}/radio-present"
 # In the node selector of its DaemonSet. No node has this label, so it has no pods.

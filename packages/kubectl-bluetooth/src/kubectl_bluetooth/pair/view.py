@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
+from ..shared.objects import Request
+from ..terminal.tables import device_table
 from .dialog import Dialog, Question, in_use, question
 from .digits import large
-from .objects import Request
-from .tables import device_table
 
 _TITLES = ("KEY", "NAME", "ADDRESS", "KIND", "SIGNAL", "HEARD")
 

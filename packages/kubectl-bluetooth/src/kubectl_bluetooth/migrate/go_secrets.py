@@ -7,8 +7,8 @@ import json
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from .kubectl import Object
-from .objects import GROUP, is_address, name_of
+from ..kubectl import Object
+from ..shared.objects import GROUP, is_address, name_of
 
 ADAPTER_LABEL, IDENTITY_LABEL = f"{GROUP}/adapter", f"{GROUP}/identity"
 SECRET_TYPE = f"{GROUP}/bond"

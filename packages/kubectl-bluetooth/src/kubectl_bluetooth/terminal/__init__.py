@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING
 
+from ..problem import UNFINISHED, Problem
 from .keyboard import Keyboard
-from .problem import UNFINISHED, Problem
 
 if TYPE_CHECKING:
     from rich.console import Console, RenderableType

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import time
 
-from .problem import UNFINISHED, Problem
-from .terminal import Terminal
+from ..problem import UNFINISHED, Problem
+from . import Terminal
 
 # Seconds. An operator answers in less than one, and a restarted one on a Raspberry Pi within 30.
 SAY_AFTER, GIVE_UP_AFTER = 5.0, 45.0

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from .kubectl import Kubectl, KubectlError
-from .objects import PERIPHERALS, Peripheral
-from .peripherals import find
-from .problem import OK
-from .terminal import Terminal
+from ..kubectl import Kubectl, KubectlError
+from ..problem import OK
+from ..shared.objects import PERIPHERALS, Peripheral
+from ..terminal import Terminal
+from .finding import find
 
 
 def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str) -> int:

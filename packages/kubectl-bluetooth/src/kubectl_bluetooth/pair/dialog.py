@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from fnmatch import fnmatchcase
 
-from .kubectl import Object
-from .objects import OPEN, Request, SeenDevice
+from ..kubectl import Object
+from ..shared.objects import OPEN, Request, SeenDevice
 
 _KEYS = string.digits[1:] + string.ascii_lowercase
 _ENTER, _BACKSPACE = "\r\n", "\b\x7f"

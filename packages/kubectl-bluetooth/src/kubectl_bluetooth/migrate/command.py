@@ -9,14 +9,14 @@ import time
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
+from ..keys.stored import NAMESPACE, served_kinds
+from ..kubectl import Kubectl, KubectlError, Object
+from ..problem import OK, UNFINISHED, USAGE, Problem
+from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS
+from ..terminal import Terminal
 from . import go_operator
 from .go_secrets import ADAPTER_LABEL, IDENTITY_LABEL, SECRET_TYPE
-from .keys.stored import NAMESPACE, served_kinds
-from .kubectl import Kubectl, KubectlError, Object
-from .migration_plan import PAIRINGS, Found, Step, notes, steps, stops
-from .objects import ADAPTERS, GROUP, PERIPHERALS
-from .problem import OK, UNFINISHED, USAGE, Problem
-from .terminal import Terminal
+from .plan import PAIRINGS, Found, Step, notes, steps, stops
 
 NEXT = """
 Now install the operator as docs/migrating.md says. If programs read the status or the metrics of

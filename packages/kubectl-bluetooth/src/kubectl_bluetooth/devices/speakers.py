@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from .kubectl import Kubectl, KubectlError, Object
-from .objects import GROUP, Peripheral
+from ..kubectl import Kubectl, KubectlError, Object
+from ..shared.objects import GROUP, Peripheral
 
 DEVICE_CLASS = "bluetooth-media"
 _ATTRIBUTES = f'device.attributes["{GROUP}"]'

@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass, replace
 from typing import Self
 
-from .kubectl import Object
+from ..kubectl import Object
 
 GROUP = "bluetooth.liken.sh"
 ADAPTERS = f"adapters.{GROUP}"

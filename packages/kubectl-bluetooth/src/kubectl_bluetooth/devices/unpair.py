@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from .kubectl import Kubectl
-from .objects import PERIPHERALS, Peripheral
-from .patience import Patience
-from .peripherals import find, is_part_of_name, users
-from .problem import OK, UNFINISHED
-from .terminal import Terminal
+from ..kubectl import Kubectl
+from ..problem import OK, UNFINISHED
+from ..shared.objects import PERIPHERALS, Peripheral
+from ..terminal import Terminal
+from ..terminal.patience import Patience
+from .finding import find, is_part_of_name
+from .listing import users
 
 TICK = 1.0  # seconds
 

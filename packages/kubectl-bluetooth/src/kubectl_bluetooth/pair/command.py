@@ -14,10 +14,12 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from . import claims, speakers
-from .dialog import Declined, Dialog, in_use, news
-from .kubectl import Kubectl, KubectlError, Object
-from .objects import (
+from ..devices import claims, speakers
+from ..devices.finding import find
+from ..devices.rename import ask_for_name
+from ..kubectl import Kubectl, KubectlError, Object
+from ..problem import OK, UNFINISHED, Problem
+from ..shared.objects import (
     ADAPTERS,
     GROUP,
     OPEN,
@@ -29,15 +31,13 @@ from .objects import (
     Request,
     name_of,
 )
-from .output import write
-from .patience import Patience
-from .peripherals import find
-from .problem import OK, UNFINISHED, Problem
-from .rename import ask_for_name
-from .terminal import Terminal
+from ..terminal import Terminal
+from ..terminal.output import write
+from ..terminal.patience import Patience
+from .dialog import Declined, Dialog, in_use, news
 
 if TYPE_CHECKING:
-    from .pairing_view import PairingView
+    from .view import PairingView
 
 _Handler = Callable[[int, FrameType | None], Any] | signal.Handlers
 
@@ -239,7 +239,7 @@ class _Pairing:
             self._kubectl.patch(REQUESTS, self._name, answer)
 
     def _view(self, request: Request) -> PairingView:
-        from .pairing_view import PairingView
+        from .view import PairingView
 
         # Not from status.windowClosesAt, because the clocks of cluster and user can differ.
         now, opened_at = time.monotonic(), self._opened_at

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from .kubectl import Object
+from ..kubectl import Object
 
 # Texts that mean the same with and without quotes in every version of YAML.
 _PLAIN = re.compile(r"[A-Za-z][A-Za-z0-9_./-]*")

@@ -6,13 +6,13 @@ import re
 import unicodedata
 from collections.abc import Mapping
 
+from ..kubectl import Kubectl, KubectlError, Object
+from ..problem import OK
+from ..shared.objects import GROUP, Peripheral
+from ..terminal import Terminal
+from ..terminal.output import to_yaml, write
 from . import speakers
-from .kubectl import Kubectl, KubectlError, Object
-from .objects import GROUP, Peripheral
-from .output import to_yaml, write
-from .peripherals import find
-from .problem import OK
-from .terminal import Terminal
+from .finding import find
 
 API_VERSION = "resource.k8s.io/v1"
 CLASSES = "deviceclasses.resource.k8s.io"

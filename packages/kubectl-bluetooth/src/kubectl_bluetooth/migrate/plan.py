@@ -11,10 +11,10 @@ import json
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from ..kubectl import Object
+from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS, readable
 from . import go_operator
 from .go_secrets import Copy, copies
-from .kubectl import Object
-from .objects import ADAPTERS, GROUP, PERIPHERALS, readable
 
 # Older versions of the Go operator have this kind instead of Peripheral.
 PAIRINGS = f"pairings.{GROUP}"

@@ -1,0 +1,56 @@
+"""Finds the paired device that a user means by an address, a name or a part of one."""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections.abc import Sequence
+
+from ..kubectl import Kubectl, KubectlError
+from ..problem import Problem
+from ..shared.objects import PERIPHERALS, Condition, Peripheral, address_of, is_address, name_of
+
+
+def find(kubectl: Kubectl, text: str) -> Peripheral:
+    """Return the paired device with this address, name or unique part of one. Raises Problem.
+
+    A user who may not read Peripherals gets one with the address only.
+    """
+    # As the commands print it: `Pad (ADDRESS)`, or `peripheral.bluetooth.liken.sh/NAME`.
+    printed = re.fullmatch(r"(?s).* \((.{17})\)|peripherals?[\w.]*/(.{17})", text.strip())
+    address = (printed[1] or printed[2]) if printed else text.strip()
+    if is_address(address):
+        try:
+            return Peripheral.parse(kubectl.get(PERIPHERALS, name_of(address)))
+        except KubectlError as error:
+            if error.reason == "Forbidden":
+                name = name_of(address)
+                return Peripheral(name, address_of(name), name, Condition(), Condition())
+            if error.reason != "NotFound":
+                raise
+    peripherals = [Peripheral.parse(item) for item in kubectl.items(PERIPHERALS)]
+    found = matching(peripherals, text)
+    if len(found) == 1:
+        return found[0]
+    listed = ", ".join(f"{each.label} ({each.address})" for each in found or peripherals) or "none"
+    if found:
+        raise Problem(f"Several paired devices have the name {text}. Use the address: {listed}.")
+    what = "address" if is_address(address) else "name"
+    raise Problem(f"No paired device has the {what} {text}. Paired devices: {listed}.")
+
+
+def is_part_of_name(text: str, peripheral: Peripheral) -> bool:
+    """Whether a text has found this device only as a part of its name."""
+    wanted, label = _folded(text), _folded(peripheral.label)
+    return wanted != label and wanted in label and not is_address(wanted)
+
+
+def matching(peripherals: Sequence[Peripheral], text: str) -> list[Peripheral]:
+    """Return the devices with this name or, if there is none, with it in their name."""
+    wanted = _folded(text)
+    same = [each for each in peripherals if _folded(each.label) == wanted]
+    return same or [each for each in peripherals if wanted and wanted in _folded(each.label)]
+
+
+def _folded(text: str) -> str:
+    return " ".join(unicodedata.normalize("NFKC", text).casefold().split())

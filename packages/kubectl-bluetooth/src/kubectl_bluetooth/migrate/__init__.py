@@ -1,0 +1,1 @@
+"""`kubectl bluetooth migrate`, and all else that knows liken's Go operator."""

@@ -1,0 +1,1 @@
+"""`kubectl bluetooth pair`: the command, its questions, and what it draws."""

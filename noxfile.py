@@ -40,7 +40,7 @@ PACKAGES: dict[str, tuple[str, ...]] = {
     "draplugin": (),
     "operator": ("inputid", "bluezclient", "uinputrelay", "draplugin"),
     "kubectl-bluetooth": (),
-    "web": ("draplugin",),
+    "web": ("draplugin", "kubectl-bluetooth"),
 }
 # Folder of a package -> the optional dependencies that its tests need.
 EXTRAS: dict[str, str] = {"draplugin": "[cel,metrics,testing]", "uinputrelay": "[rumble]"}

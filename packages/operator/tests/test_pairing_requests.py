@@ -494,7 +494,7 @@ PROBLEMS: dict[str, tuple[str, dict[str, Any], bool, tuple[str, str]]] = {
     ),
     "its address has changed by one": (
         "A0:AB:51:33:B7:11", {"seen": (SEEN,)}, False,
-        ("DeviceNotSeen", "If it is the same device, create another PairingRequest for A0:AB:51:33:B7:12."),
+        ("DeviceNotSeen", "If it is the same device, start a new pairing with A0:AB:51:33:B7:12."),
     ),
     "nothing is seen while another device is connected": (
         "", {}, True,
@@ -577,7 +577,7 @@ def test_a_window_that_is_not_open_shows_no_passkey(build: Any, available: bool)
 def never_seen(seen: str) -> tuple[str, str, str]:
     message = (
         f"{OTHER} was not seen while the window was open. Devices seen: {seen}. Hold its pairing"
-        " buttons until its light blinks fast, and create another PairingRequest."
+        " buttons until its light blinks fast, and start a new pairing."
     )
     return "Expired", "DeviceNeverSeen", message
 
@@ -600,7 +600,7 @@ ENDS: dict[str, tuple[str, str, dict[str, Any], tuple[str, str, str]]] = {
             "Failed", "PairingRejected",
             (
                 "Pairing A0:AB:51:33:B7:12 failed: Authentication Rejected. Put the device into"
-                " pairing mode, and create another PairingRequest."
+                " pairing mode, and start a new pairing."
             ),
         ),
     ),
@@ -611,7 +611,7 @@ ENDS: dict[str, tuple[str, str, dict[str, Any], tuple[str, str, str]]] = {
             "Failed", "PairingRejected",
             (
                 "Pairing A0:AB:51:33:B7:12 failed: Authentication Rejected. Put the device into"
-                " pairing mode, and create another PairingRequest. Its earlier bond is loaded again"
+                " pairing mode, and start a new pairing. Its earlier bond is loaded again"
                 " at the end of this request."
             ),
         ),
@@ -623,7 +623,7 @@ ENDS: dict[str, tuple[str, str, dict[str, Any], tuple[str, str, str]]] = {
             "Failed", "StaleKernelKey",
             (
                 "Pairing A0:AB:51:33:B7:12 failed: the kernel has an old key. Restart the"
-                " operator's pod, and create another PairingRequest."
+                " operator's pod, and start a new pairing."
             ),
         ),
     ),
@@ -632,7 +632,7 @@ ENDS: dict[str, tuple[str, str, dict[str, Any], tuple[str, str, str]]] = {
         (
             "Expired", "NotApproved",
             ("The window closed before a device was approved. Devices seen: A0:AB:51:33:B7:12."
-            " Put the device into pairing mode, and create another PairingRequest."),
+            " Put the device into pairing mode, and start a new pairing."),
         ),
     ),
     "approved and never seen": (OTHER, EARLIER, {}, never_seen("none")),
@@ -640,7 +640,7 @@ ENDS: dict[str, tuple[str, str, dict[str, Any], tuple[str, str, str]]] = {
         PAD.colons, EARLIER, {"seen": (SEEN,)},
         (
             "Expired", "WindowClosed",
-            "The window closed before A0:AB:51:33:B7:12 was paired. Create another PairingRequest.",
+            "The window closed before A0:AB:51:33:B7:12 was paired. Start a new pairing.",
         ),
     ),
 }  # fmt: skip

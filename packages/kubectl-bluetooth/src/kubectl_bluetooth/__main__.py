@@ -73,6 +73,13 @@ def parser() -> argparse.ArgumentParser:
     unpair = add("unpair", "Unpair a device", formats=())
     unpair.add_argument("device", metavar="DEVICE", help="its address or name")
     unpair.add_argument("--force", action="store_true", help="also if a pod uses it")
+    for verb, text in (
+        ("block", "Keep a paired device from connecting"),
+        ("unblock", "Undo block"),
+    ):
+        add(verb, text, formats=()).add_argument(
+            "device", metavar="DEVICE", help="its address or name"
+        )
     claim = add("claim", "Print a ResourceClaim for a paired device")
     claim.add_argument("device", metavar="DEVICE", help="its address or name")
     claim.add_argument("--name", default="", help="the name of the claim")
@@ -243,6 +250,10 @@ def run(options: argparse.Namespace) -> int:
             from .devices.unpair import unpair
 
             return unpair(kubectl, terminal, options.device, options.force)
+        case "block" | "unblock":
+            from .devices.block import set_blocked
+
+            return set_blocked(kubectl, terminal, options.device, options.command == "block")
         case "rename":
             from .devices.rename import rename
 

@@ -19,7 +19,8 @@ from .keys.findings import elsewhere
 from .kubectl import Kubectl, KubectlError, Object
 from .migrate import go_operator
 from .problem import OK, UNFINISHED
-from .shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition, readable
+from .shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition
+from .shared.text import readable
 from .terminal import Terminal
 from .terminal.output import write
 

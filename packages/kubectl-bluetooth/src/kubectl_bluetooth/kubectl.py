@@ -11,9 +11,10 @@ import threading
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import IO, Any
+from typing import IO
 
-Object = dict[str, Any]  # an object of the API server, as kubectl prints it
+from .shared.objects import Object as Object
+
 # The errors of kubectl, log lines of its libraries (klog), and the end of `kubectl __complete`.
 _ERROR = re.compile(r"error|unable to |the |\* |[efiw]\d{4} |completion ended", re.IGNORECASE)
 _LOG_LINE = re.compile(r"^[EFIW]\d{4} .*\n?", re.MULTILINE)

@@ -1,27 +1,19 @@
-"""`kubectl bluetooth invite`, `logins` and `revoke`: who may use the web page.
-
-Each login is a Secret that has only a hash. The page replaces `invitation` with `session`.
-"""
+"""`kubectl bluetooth invite`, `logins` and `revoke`: who may use the web page."""
 
 from __future__ import annotations
 
-import hashlib
 import io
 import re
 import secrets
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime
 from typing import NamedTuple
 
 from .kubectl import Kubectl, KubectlError, Object
 from .problem import OK, Problem
-from .shared.objects import GROUP, readable
+from .shared import logins
+from .shared.logins import NAMESPACE
+from .shared.text import readable
 from .terminal import Terminal
-
-NAMESPACE = "bluetooth-web"
-_TYPE, _NAME = f"{GROUP}/login", f"{GROUP}/name"
-# A Secret without the marker is from 0.2.0, and has the same format.
-_MARKER, _FORMAT = f"{GROUP}/format", "2"
-_VALID_FOR = timedelta(minutes=10)
 
 
 class Login(NamedTuple):
@@ -35,15 +27,13 @@ class Login(NamedTuple):
     @classmethod
     def parse(cls, item: Object, now: datetime) -> Login:
         """Parse a Secret."""
+        state = "expired" if logins.has_expired(item, now.timestamp()) else "invited"
+        if not logins.is_readable(item):
+            state = "needs a later plugin"
+        elif logins.SESSION in item.get("data", {}):
+            state = "logged in"
         metadata = item["metadata"]
-        invited = metadata["creationTimestamp"]
-        state = "expired" if now > datetime.fromisoformat(invited) + _VALID_FOR else "invited"
-        annotations = metadata.get("annotations", {})
-        name = readable(annotations.get(_NAME, ""))
-        if annotations.get(_MARKER, _FORMAT) != _FORMAT:
-            return cls(metadata["name"], name, "needs a later plugin", invited)
-        is_used = "session" in item.get("data", {})
-        return cls(metadata["name"], name, "logged in" if is_used else state, invited)
+        return cls(metadata["name"], logins.owner(item), state, metadata["creationTimestamp"])
 
 
 def _in_own_namespace(kubectl: Kubectl) -> Kubectl:
@@ -51,7 +41,7 @@ def _in_own_namespace(kubectl: Kubectl) -> Kubectl:
 
 
 def _logins(kubectl: Kubectl) -> list[Login]:
-    items = kubectl.items("secrets", f"--field-selector=type={_TYPE}")
+    items = kubectl.items("secrets", f"--field-selector=type={logins.TYPE}")
     return [Login.parse(item, datetime.now(UTC)) for item in items]
 
 
@@ -68,15 +58,7 @@ def invite(
             f"URL in the ConfigMap {NAMESPACE}."
         )
     code = secrets.token_urlsafe(16)
-    kubectl.create(
-        {
-            "apiVersion": "v1",
-            "kind": "Secret",
-            "type": _TYPE,
-            "metadata": {"generateName": "login-", "annotations": {_NAME: name, _MARKER: _FORMAT}},
-            "stringData": {"invitation": hashlib.sha256(code.encode()).hexdigest()},
-        }
-    )
+    kubectl.create(logins.invitation(name, code))
     link = f"{url}/login#{code}"
     if not link_only:
         # The blocks are the light squares, whatever the colours of the terminal are.

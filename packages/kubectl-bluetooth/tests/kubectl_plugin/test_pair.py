@@ -60,9 +60,9 @@ def test_every_state_is_reported_in_the_words_of_the_operator(
     else:
         status = problem.OK if phase == "Paired" else problem.UNFINISHED
         assert pair(cluster, terminal, options) == status
-    words = re.sub(
-        r"(, and c|\. C)reate another PairingRequest\.$", ".", recorded["status"]["message"]
-    )
+    words = recorded["status"]["message"]
+    if phase == "Failed" and "spec.confirm" in words:
+        words = "The device needs the PIN in its manual. Pair it again, and type the PIN."
     assert words in lines(capsys)
 
 

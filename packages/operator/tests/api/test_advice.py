@@ -70,5 +70,5 @@ async def test_each_message_asks_only_for_what_the_request_still_allows(system, 
             for command in re.findall(r'"kubectl ([^"]+)"', message):
                 await asyncio.to_thread(kubectl, *shlex.split(command))
             if not is_open:
-                assert "reate another PairingRequest" in message
+                assert re.search("tart a new pairing|Create another PairingRequest", message)
     assert followed == VALUES.keys()

@@ -8,15 +8,16 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 
 from draplugin.kube import SECRETS, Api, ApiError, Object, Reflector, Resource
+from kubectl_bluetooth.shared import logins
+from kubectl_bluetooth.shared.objects import GROUP
 
 from .settings import Settings
 
-GROUP = "bluetooth.liken.sh"
 ADAPTERS = Resource(GROUP, "v1alpha1", "adapters", "Adapter", namespaced=False)
 PERIPHERALS = Resource(GROUP, "v1alpha1", "peripherals", "Peripheral", namespaced=False)
 REQUESTS = Resource(GROUP, "v1alpha1", "pairingrequests", "PairingRequest", namespaced=True)
-#: The label of the requests that the page has created, and the type of its Secrets.
-OWN, LOGIN = f"{GROUP}/web", f"{GROUP}/login"
+#: The label of the requests that the page has created.
+OWN = f"{GROUP}/web"
 # Seconds. A watch stays silent for minutes if the server has lost power, so the page asks.
 _ASK_EVERY = 3.0
 _OPERATOR_ANSWERS_IN = 5.0
@@ -31,7 +32,9 @@ class Cluster:
         self.api, self.settings, self.clock = api, settings, clock
         self.adapters, self.peripherals = Reflector(api, ADAPTERS), Reflector(api, PERIPHERALS)
         self.requests = Reflector(api, REQUESTS, settings.household, OWN)
-        self.logins = Reflector(api, SECRETS, settings.namespace, field_selector=f"type={LOGIN}")
+        self.logins = Reflector(
+            api, SECRETS, settings.namespace, field_selector=f"type={logins.TYPE}"
+        )
         self._copies = (self.adapters, self.peripherals, self.requests, self.logins)
         self._changed = asyncio.Event()
         self._is_silent = False

@@ -9,9 +9,10 @@ from typing import Any
 
 from aiohttp import web
 from draplugin.kube import SECRETS
+from kubectl_bluetooth.shared.objects import GROUP
 
 from . import logins
-from .cluster import GROUP, OWN, PERIPHERALS, REQUESTS
+from .cluster import OWN, PERIPHERALS, REQUESTS
 from .guard import COOKIE, login_of
 from .pages import CLUSTER, Refusal, household, live_parts, page
 from .streams import stream

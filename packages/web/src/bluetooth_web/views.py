@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import re
-import unicodedata
-from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
 from draplugin.kube import Object
+from kubectl_bluetooth.shared.objects import Adapter, Peripheral, Request, SeenDevice, name_of
 
 # The first input class that a device has -> its picture. A gamepad can also have a touchpad.
 _PICTURES = {
@@ -34,24 +32,6 @@ _STEPS = {
     "PasskeyRequired": "number",
     "PinRequired": "pin",
 }
-# Its advice for those who write requests themselves. The page has a button.
-_ANOTHER_REQUEST = re.compile(r"(?:, and c|\. C)reate another PairingRequest\.$")
-_BIDI = "\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069"
-
-
-def readable(text: str) -> str:
-    """Replace what could reorder the text around it. Any device in range chooses its own name."""
-    return "".join("\ufffd" if c in _BIDI or unicodedata.category(c) == "Cc" else c for c in text)
-
-
-def _condition(item: Object, name: str) -> Mapping[str, str]:
-    conditions = item.get("status", {}).get("conditions", ())
-    return next((it for it in conditions if it["type"] == name), {})
-
-
-def _problem(item: Object) -> str:
-    ready = _condition(item, "Ready")
-    return "" if ready.get("status") == "True" else readable(ready.get("message", ""))
 
 
 @dataclass(frozen=True)
@@ -65,14 +45,13 @@ class Radio:
     @classmethod
     def of(cls, item: Object) -> Radio:
         """Describe an Adapter."""
-        name = item["metadata"]["name"]
-        label = item.get("spec", {}).get("alias") or item.get("status", {}).get("node") or name
-        return cls(name, readable(label), _problem(item))
+        known = Adapter.parse(item)
+        return cls(known.name, known.label, known.advice)
 
 
 @dataclass(frozen=True)
 class Controller:
-    """`state` is connected, asleep, blocked, unpairing or unknown. `users` are claims."""
+    """`look` is the class for the style sheet: connected, quiet or attention."""
 
     name: str
     label: str
@@ -80,6 +59,7 @@ class Controller:
     address: str
     picture: str
     state: str
+    look: str
     battery: int | None
     radio: str
     users: tuple[str, ...]
@@ -87,31 +67,23 @@ class Controller:
 
     @classmethod
     def of(cls, item: Object) -> Controller:
-        """Describe a Peripheral, whose status can have the shape of liken's Go operator."""
-        name, status = item["metadata"]["name"], item.get("status", {})
-        alias, battery = item.get("spec", {}).get("alias", ""), status.get("battery")
-        inputs = status.get("inputs", ())
+        """Describe a Peripheral."""
+        known = Peripheral.parse(item)
+        look = "attention" if known.advice or known.is_deleted else "quiet"
+        workloads = tuple(user.partition("/")[2] for user in known.users)
         return cls(
-            name=name,
-            label=readable(alias or status.get("deviceName") or status.get("name") or name),
-            alias=alias,
-            address=name.upper().replace("-", ":"),
-            picture=next((it for has, it in _PICTURES.items() if has in inputs), "other"),
-            state=_state(item),
-            battery=battery.get("percentage") if isinstance(battery, dict) else battery,
-            radio=status.get("adapter", ""),
-            users=tuple(status.get("claims", ())),
-            problem="" if _state(item) == "blocked" else _problem(item),
+            name=known.name,
+            label=known.label,
+            alias=known.alias,
+            address=known.address,
+            picture=next((it for has, it in _PICTURES.items() if has in known.inputs), "other"),
+            state=known.state,
+            look="connected" if known.state == "connected" else look,
+            battery=known.battery,
+            radio=name_of(known.radio),
+            users=workloads if known.pods else known.claims,
+            problem=known.advice,
         )
-
-
-def _state(item: Object) -> str:
-    if "deletionTimestamp" in item["metadata"]:
-        return "unpairing"
-    if item.get("spec", {}).get("trusted") is False:
-        return "blocked"
-    connected = _condition(item, "Connected").get("status", "")
-    return {"True": "connected", "False": "asleep"}.get(connected, "unknown")
 
 
 @dataclass(frozen=True)
@@ -126,13 +98,11 @@ class Heard:
     is_used: bool = False
 
     @classmethod
-    def of(cls, item: Object) -> Heard:
+    def of(cls, seen: SeenDevice) -> Heard:
         """Describe an item of status.seen."""
-        kind = item.get("kind", "")
-        picture = next((it for word, it in _KINDS.items() if word in kind), "other")
-        label = readable(item.get("name") or "A device without a name")
-        signal, is_used = item.get("signal", ""), bool(item.get("usedOn"))
-        return cls(item["address"], label, kind.replace("-", " "), picture, signal, is_used)
+        picture = next((it for word, it in _KINDS.items() if word in seen.kind), "other")
+        label, kind = seen.name or "A device without a name", seen.kind.replace("-", " ")
+        return cls(seen.address, label, kind, picture, seen.signal, bool(seen.used_on))
 
 
 @dataclass(frozen=True)
@@ -158,31 +128,30 @@ class Pairing:
     @classmethod
     def of(cls, item: Object, now: float) -> Pairing:
         """Describe a PairingRequest."""
-        status, device = item.get("status", {}), item["spec"].get("device", "")
-        heard = tuple(map(Heard.of, status.get("seen", ())))
-        passkey, closes = status.get("passkey") or {}, status.get("windowClosesAt")
+        known = Request.parse(item)
+        heard, closes = tuple(map(Heard.of, known.seen)), known.closes_at
         seconds = (
             max(0, round(datetime.fromisoformat(closes).timestamp() - now)) if closes else None
         )
         return cls(
-            name=item["metadata"]["name"],
-            radio=item["spec"]["adapter"],
-            step=_step(item),
-            message=_ANOTHER_REQUEST.sub(".", readable(status.get("message", ""))),
+            name=known.name,
+            radio=known.adapter,
+            step=_step(known),
+            message=known.sentence,
             heard=heard,
-            chosen=next((it.label for it in heard if it.address == device), device),
-            digits=passkey.get("digits", ""),
-            entered=passkey.get("entered"),
+            chosen=next((it.label for it in heard if it.address == known.device), known.device),
+            digits=known.digits,
+            entered=known.entered,
             seconds=seconds,
-            peripheral=status.get("peripheral", ""),
+            peripheral=known.peripheral,
         )
 
 
-def _step(item: Object) -> str:
-    status = item.get("status", {})
-    phase = status.get("phase", "Pending")
-    if phase != "Open":
-        return {"Pending": "opening", "Paired": "paired"}.get(phase, "failed")
-    if status.get("observedGeneration", 0) < item["metadata"]["generation"]:
+def _step(request: Request) -> str:
+    if request.phase != "Open":
+        return {"": "opening", "Pending": "opening", "Paired": "paired"}.get(
+            request.phase, "failed"
+        )
+    if not request.is_answered:
         return "pairing"  # the user has answered, and must not be asked again
-    return _STEPS.get(_condition(item, "Complete").get("reason", ""), "waiting")
+    return _STEPS.get(request.reason, "waiting")

@@ -8,10 +8,11 @@ from datetime import datetime
 
 import aiohttp
 import pytest
-from bluetooth_web.cluster import ADAPTERS, LOGIN, OWN, PERIPHERALS, REQUESTS
+from bluetooth_web.cluster import ADAPTERS, OWN, PERIPHERALS, REQUESTS
 from bluetooth_web.server import serve
 from bluetooth_web.settings import ACTIONS, Settings
 from draplugin.kube import SECRETS
+from kubectl_bluetooth.shared.logins import TYPE as LOGIN
 
 from .memory_api import CREATED, MemoryApi
 

@@ -32,6 +32,7 @@ def shown(template, **values):
         ("Open", "AReasonOfALaterRelease", PAD, "It says why."),
         ("Paired", "Paired", PAD, "is paired"),
         ("Expired", "WindowClosed", PAD, "It says why.</p>"),
+        ("Failed", "PinRequired", PAD, "Pair it again, and type the PIN.</p>"),
     ],
 )
 def test_each_step_of_a_pairing_is_shown_with_names_as_text(phase, reason, device, words):
@@ -39,7 +40,7 @@ def test_each_step_of_a_pairing_is_shown_with_names_as_text(phase, reason, devic
         "observedGeneration": 1,
         "phase": phase,
         "conditions": [{"type": "Complete", "reason": reason}],
-        "message": f"{ATTACK} It says why. Create another PairingRequest.",
+        "message": f"{ATTACK} It says why.",
         "seen": [{"address": PAD, "name": ATTACK, "kind": "gamepad"}],
         "passkey": {"digits": "004711", "entered": 2},
         "windowClosesAt": "1970-01-01T00:01:05Z",
@@ -60,25 +61,33 @@ def test_a_controller_has_its_battery_its_users_and_the_words_of_its_condition(b
 
 
 @pytest.mark.parametrize(
-    ("metadata", "spec", "connected", "state"),
+    ("metadata", "spec", "reason", "state", "has_message"),
     [
-        ({}, {}, "True", "connected"),
-        ({}, {"trusted": True}, "False", "asleep"),
-        ({}, {}, "Unknown", "unknown"),
-        ({}, {"trusted": False}, "True", "blocked"),
-        ({"deletionTimestamp": "now"}, {"trusted": False}, "True", "unpairing"),
+        ({}, {}, "Connected", "Connected", False),
+        ({}, {"trusted": True}, "Asleep", "Asleep", False),
+        ({}, {}, "DisconnectedByDevice", "Switched off", False),
+        ({}, {}, "LinkLost", "Link lost", True),
+        ({}, {}, "AuthenticationFailed", "Key refused", True),
+        ({}, {}, "NeverConnected", "Never connected", True),
+        ({}, {}, "AReasonOfLater", "Areason of later", True),
+        ({}, {}, "", "Unknown", True),
+        ({}, {"trusted": False}, "Connected", "Blocked", False),
+        ({"deletionTimestamp": "now"}, {"trusted": False}, "Connected", "Unpairing", False),
     ],
 )
-def test_the_state_of_a_controller(metadata, spec, connected, state):
-    conditions = [{"type": "Ready", "status": "True"}, {"type": "Connected", "status": connected}]
-    item = {
-        "metadata": {"name": "it"} | metadata,
-        "spec": spec,
-        "status": {"conditions": conditions},
-    }
-    assert f">{state.capitalize()}<" in shown(
-        "controllers", controllers={"it": Controller.of(item)}
-    )
+def test_the_state_of_a_controller(metadata, spec, reason, state, has_message):
+    connected = {"type": "Connected", "status": "False", "reason": reason, "message": "Why."}
+    status = {"conditions": [{"type": "Ready", "status": "True"}, connected]}
+    item = {"metadata": {"name": "it"} | metadata, "spec": spec, "status": status}
+    html = shown("controllers", controllers={"it": Controller.of(item)})
+    assert (f">{state}<" in html, "Why." in html) == (True, has_message)
+
+
+def test_a_controller_is_used_by_a_workload_and_not_by_its_generated_claim():
+    pod = "games/retroarch-5d9f7c8b64-x7k2p"
+    status = {"claims": [f"{pod}-bluetooth-4fz9q"], "pods": [pod]}
+    it = Controller.of({"metadata": {"name": "it"}, "status": status})
+    assert "Used by retroarch<" in shown("controllers", controllers={"it": it})
 
 
 @pytest.mark.parametrize("text", [ATTACK, "a\x1b[2J\u2067"])

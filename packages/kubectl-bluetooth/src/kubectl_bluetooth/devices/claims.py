@@ -68,7 +68,7 @@ def _name(peripheral: Peripheral) -> str:
     letters = unicodedata.normalize("NFKD", peripheral.label.casefold())
     plain = "".join(letter for letter in letters if not unicodedata.combining(letter))
     name = re.sub(r"[^a-z0-9]+", "-", plain)[:50].strip("-")
-    if peripheral.has_alias and plain.isascii() and len(plain) <= 50 and re.search("[a-z]", name):
+    if peripheral.alias and plain.isascii() and len(plain) <= 50 and re.search("[a-z]", name):
         return name
     if name == peripheral.name:
         return name

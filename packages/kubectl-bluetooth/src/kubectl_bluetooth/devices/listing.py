@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
-from ..kubectl import Event, Kubectl, KubectlError
+from ..kubectl import Event, Kubectl, KubectlError, Object
 from ..problem import OK
 from ..shared.objects import (
     PERIPHERALS,
     Peripheral,
-    words,
 )
 from ..terminal import Terminal
 from ..terminal.output import write
@@ -22,7 +22,6 @@ if TYPE_CHECKING:
     from rich.console import Console, ConsoleOptions, RenderResult
 
 QUIET = 0.3  # seconds without a change after which `watch` shows the last ones
-Users = Mapping[str, str]  # a claim as namespace/name -> the pods that use it
 
 
 class Row(NamedTuple):
@@ -45,7 +44,7 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
         write(found, output)
     elif peripherals:
         places = {it.address: (it.node, it.radio) for it in peripherals} if output else None
-        terminal.result(PeripheralTable(rows(peripherals, users(kubectl, peripherals)), places))
+        terminal.result(PeripheralTable(rows(with_pods(kubectl, peripherals)), places))
         for line in problems(peripherals):
             terminal.say(f"\n{line}")
     else:
@@ -92,7 +91,7 @@ def snapshots(kubectl: Kubectl) -> Iterator[Sequence[Row]]:
             changed = event.type != "RESTARTED"  # the devices follow
         elif changed:
             changed = False
-            yield rows(known.values(), users(kubectl, known.values()))
+            yield rows(with_pods(kubectl, known.values()))
 
 
 def after(known: Mapping[str, Peripheral], event: Event) -> dict[str, Peripheral]:
@@ -104,32 +103,25 @@ def after(known: Mapping[str, Peripheral], event: Event) -> dict[str, Peripheral
     return others if event.type == "DELETED" else {**others, changed.name: changed}
 
 
-def rows(peripherals: Iterable[Peripheral], pods: Users) -> list[Row]:
+def rows(peripherals: Iterable[Peripheral]) -> list[Row]:
     """Return the rows of the table, sorted by the name of the device."""
     return sorted(
         Row(
             peripheral.label,
             peripheral.address,
-            state(peripheral),
+            peripheral.state,
             "-" if peripheral.battery is None else f"{peripheral.battery} %",
-            ", ".join(pods.get(claim, f"claim {claim}") for claim in peripheral.claims) or "-",
+            ", ".join(peripheral.users) or "-",
         )
         for peripheral in peripherals
     )
 
 
-def state(peripheral: Peripheral) -> str:
-    """Return the reason why no pod can claim the device, or else the state of its connection."""
-    is_ready = peripheral.ready.status == "True"
-    shown = peripheral.connected if is_ready else peripheral.ready
-    return words(shown.reason) or "unknown"
-
-
 def problems(peripherals: Iterable[Peripheral]) -> Iterator[str]:
-    """Yield the message of each device that no pod can claim."""
+    """Yield what is wrong with each device."""
     for peripheral in peripherals:
-        if peripheral.ready.status != "True" and peripheral.ready.message:
-            yield f"{peripheral.label} ({peripheral.address}): {peripheral.ready.message}"
+        if peripheral.advice:
+            yield f"{peripheral.label} ({peripheral.address}): {peripheral.advice}"
 
 
 @dataclass(frozen=True)
@@ -151,18 +143,18 @@ class PeripheralTable:
         yield device_table(options.max_width, (*titles, "NODE", "RADIO"), wide)
 
 
-def users(kubectl: Kubectl, peripherals: Iterable[Peripheral]) -> Users:
-    """Return the pods of each claim, or nothing if the user may not list claims."""
-    if not any(peripheral.claims for peripheral in peripherals):
-        return {}
-    try:
-        claims = kubectl.items("resourceclaims.resource.k8s.io", "--all-namespaces")
-    except KubectlError:
-        return {}
-    found: dict[str, str] = {}
+def with_pods(kubectl: Kubectl, peripherals: Collection[Peripheral]) -> list[Peripheral]:
+    """Add the pods that an operator of 0.2.0 does not report, if the user may list claims."""
+    claims: list[Object] = []
+    if any(peripheral.claims and not peripheral.pods for peripheral in peripherals):
+        with suppress(KubectlError):
+            claims = kubectl.items("resourceclaims.resource.k8s.io", "--all-namespaces")
+    pods: dict[str, list[str]] = {}
     for claim in claims:
         namespace, name = claim["metadata"]["namespace"], claim["metadata"]["name"]
         consumers = claim.get("status", {}).get("reservedFor", [])
-        if pods := ", ".join(f"{namespace}/{consumer['name']}" for consumer in consumers):
-            found[f"{namespace}/{name}"] = pods
-    return found
+        pods[f"{namespace}/{name}"] = [f"{namespace}/{it['name']}" for it in consumers]
+    return [
+        replace(it, pods=it.pods or tuple(pod for name in it.claims for pod in pods.get(name, ())))
+        for it in peripherals
+    ]

@@ -35,5 +35,5 @@ def ask_for_name(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> Per
         except KubectlError as error:
             terminal.say(str(error))
         else:
-            return replace(known, label=name, has_alias=True)
+            return replace(known, label=name, alias=name)
     return known

@@ -10,7 +10,7 @@ from ..shared.objects import PERIPHERALS, Peripheral
 from ..terminal import Terminal
 from ..terminal.patience import Patience
 from .finding import find, is_part_of_name
-from .listing import users
+from .listing import with_pods
 
 TICK = 1.0  # seconds
 
@@ -26,10 +26,9 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
     ):
         terminal.say("Nothing was changed.")
         return UNFINISHED
-    pods = users(kubectl, [peripheral])
     if peripheral.claims:
-        used_by = ", ".join(pods.get(claim, f"claim {claim}") for claim in peripheral.claims)
-        terminal.say(f"{peripheral.label} is in use by {used_by}. These pods have to end.")
+        used_by = ", ".join(with_pods(kubectl, [peripheral])[0].users)
+        terminal.say(f"{peripheral.label} is in use by {used_by}. Its pods have to end.")
         if not force and not terminal.confirm("Unpair it?", "To unpair it anyway, add --force."):
             terminal.say("Nothing was changed.")
             return UNFINISHED

@@ -11,7 +11,8 @@ from typing import Any
 
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import USAGE, Problem
-from ..shared.objects import GROUP, is_address, name_of, readable
+from ..shared.objects import GROUP, is_address, name_of
+from ..shared.text import readable
 from . import stored
 from .stored import FORMAT, Objects
 

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from ..kubectl import Object
-from ..shared.objects import readable
+from ..shared.text import readable
 from . import stored
 from .stored import BLOCKED, FORMAT, SECRET_TYPE, Objects
 

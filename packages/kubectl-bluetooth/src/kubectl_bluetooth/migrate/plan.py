@@ -12,7 +12,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ..kubectl import Object
-from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS, readable
+from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS
+from ..shared.text import readable
 from . import go_operator
 from .go_secrets import Copy, copies
 

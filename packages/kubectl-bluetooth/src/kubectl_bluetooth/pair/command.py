@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import secrets
 import shlex
 import signal
@@ -44,8 +43,6 @@ _Handler = Callable[[int, FrameType | None], Any] | signal.Handlers
 TICK = 0.2  # seconds between two looks at the keyboard
 # Another attempt would end in the same way.
 _FINAL = ("DeviceNotOwned", "InvalidSpec")
-# The operator's advice for those who write requests themselves. This command has its own.
-_ANOTHER_REQUEST = re.compile(r"(?:, and c|\. C)reate another PairingRequest\.$")
 # Seconds after the end of the window in which an operator ends the request.
 # The pairing of an approved device can outlast the window, for example while a passkey is typed.
 _OVERDUE, _OVERDUE_WITH_DEVICE = 5.0, 60.0
@@ -82,7 +79,7 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         return OK
     paired = find(kubectl, request.peripheral)
     # With --device or --name, a script may be running on this terminal.
-    if terminal.interactive and not (options.device or options.pattern or paired.has_alias):
+    if terminal.interactive and not (options.device or options.pattern or paired.alias):
         paired = ask_for_name(kubectl, terminal, paired)
     is_speaker = speakers.is_speaker(kubectl, paired)
     manifest = claims.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
@@ -222,7 +219,7 @@ class _Pairing:
     def _report(self, known: Request, request: Request) -> None:
         """Print what has changed, and note when."""
         for line in news(known, request, self._terminal.interactive, self._dialog.pattern):
-            self._terminal.say(_ANOTHER_REQUEST.sub(".", line))
+            self._terminal.say(line)
         now = time.monotonic()
         if request.phase == OPEN and self._opened_at is None:
             self._opened_at = now

@@ -76,17 +76,18 @@ def news(known: Request, request: Request, interactive: bool, pattern: str = "")
     if pattern and asked is Question.DEVICE:
         yield f"Looking for a device whose name matches {pattern}."
     else:
-        yield _with_name(request, known) if interactive else request.message
+        yield _with_name(request, known) if interactive else request.sentence
 
 
 def _with_name(request: Request, known: Request) -> str:
     """The operator names the address, but the user has chosen a name that the radio has heard."""
     heard = (device for device in (*request.seen, *known.seen) if device.address == request.device)
     name = next((device.name for device in heard), "")
-    if not name or name in request.message:
-        return request.message
-    message = request.message.replace(request.device, f"{name} ({request.device})", 1)
-    return message.partition(" Hold its")[0] if message.startswith("Waiting") else message
+    if not name or name in request.sentence:
+        return request.sentence
+    if request.reason == "DeviceNotSeen":  # the user has just held its buttons
+        return f"Waiting for {name} ({request.device})."
+    return request.sentence.replace(request.device, f"{name} ({request.device})", 1)
 
 
 @dataclass

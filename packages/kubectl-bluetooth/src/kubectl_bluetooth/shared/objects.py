@@ -1,33 +1,24 @@
-"""The parts of the operator's objects that the commands show.
+"""Reads the operator's objects for the plugin and the page.
 
-The objects can be older or newer than this program, so every field can be missing.
+The objects can be older or newer than these programs, so every field can be missing.
 """
 
 from __future__ import annotations
 
 import re
 from dataclasses import dataclass, replace
-from typing import Self
+from typing import Any, Self
 
-from ..kubectl import Object
+from .reasons import words_for
+from .text import readable
+from .workloads import workload_of
 
+Object = dict[str, Any]  # an object of the API server
 GROUP = "bluetooth.liken.sh"
 ADAPTERS = f"adapters.{GROUP}"
 PERIPHERALS = f"peripherals.{GROUP}"
 REQUESTS = f"pairingrequests.{GROUP}"
 OPEN, PAIRED = "Open", "Paired"
-
-
-def readable(text: str) -> str:
-    """Replace control characters. Any device in range can choose its name."""
-    return "".join(
-        character if character.isprintable() else "\N{REPLACEMENT CHARACTER}" for character in text
-    )
-
-
-def words(reason: str) -> str:
-    """Return the reason of a condition in words: LinkLost is "link lost"."""
-    return re.sub(r"(?<=[a-z])(?=[A-Z])", " ", reason).lower()
 
 
 @dataclass(frozen=True)
@@ -43,30 +34,39 @@ class Condition:
         """Return the condition of this type."""
         for found in item.get("status", {}).get("conditions", []):
             if found["type"] == type_:
-                return cls(
-                    found["status"], found.get("reason", ""), readable(found.get("message", ""))
-                )
+                texts = (found.get(name, "") for name in ("status", "reason", "message"))
+                return cls(*map(readable, texts))
         return cls()
 
 
 @dataclass(frozen=True)
 class Adapter:
-    """A radio of the cluster."""
+    """A radio of the cluster. `label` is its alias, or the name of its node."""
 
     name: str
     node: str
     ready: Condition
+    label: str = ""
 
     @classmethod
     def parse(cls, item: Object) -> Self:
         """Parse an Adapter."""
-        node = item.get("status", {}).get("node", "")
-        return cls(item["metadata"]["name"], node, Condition.of(item, "Ready"))
+        name, node = item["metadata"]["name"], item.get("status", {}).get("node", "")
+        label = readable(item.get("spec", {}).get("alias") or node or name)
+        return cls(name, node, Condition.of(item, "Ready"), label)
+
+    @property
+    def advice(self) -> str:
+        """What is wrong with the radio, or an empty text."""
+        return "" if self.ready.status == "True" else self.ready.message
 
 
 @dataclass(frozen=True)
 class Peripheral:
-    """A paired device. `claims` are the ResourceClaims that use it, as namespace/name."""
+    """A paired device. `claims` and `pods` use it, each as namespace/name.
+
+    `is_answered`: the operator has seen the present spec.
+    """
 
     name: str
     address: str
@@ -77,9 +77,13 @@ class Peripheral:
     battery: int | None = None
     inputs: tuple[str, ...] = ()
     claims: tuple[str, ...] = ()
-    has_alias: bool = False
+    alias: str = ""
     radio: str = ""
     node: str = ""
+    pods: tuple[str, ...] = ()
+    is_blocked: bool = False
+    is_deleted: bool = False
+    is_answered: bool = False
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -87,22 +91,60 @@ class Peripheral:
         name, status = item["metadata"]["name"], item.get("status", {})
         # The status can have the shape of liken's Go operator.
         reported, battery = status.get("deviceName") or status.get("name"), status.get("battery")
-        label = item.get("spec", {}).get("alias") or reported or name
+        spec = item.get("spec", {})
+        alias = readable(spec.get("alias", ""))
         connected = Condition.of(item, "Connected")
         return cls(
             name,
             address_of(name),
-            readable(label),
+            alias or readable(reported or name),
             Condition.of(item, "Ready"),
             replace(connected, reason=status.get("linkReason") or connected.reason),
             status.get("bonded", status.get("bond", {}).get("bonded", False)),
             battery.get("percentage") if isinstance(battery, dict) else battery,
             tuple(status.get("inputs", [])),
             tuple(status.get("claims", [])),
-            bool(item.get("spec", {}).get("alias")),
+            alias,
             address_of(status.get("adapter", "")),
             status.get("node", ""),
+            tuple(status.get("pods", [])),
+            spec.get("trusted") is False,
+            "deletionTimestamp" in item["metadata"],
+            _is_answered(item),
         )
+
+    @property
+    def shown(self) -> Condition:
+        """Why no pod can claim the device, or else the state of its connection.
+
+        A user's own change counts before the operator has reported it.
+        """
+        wished = "Unpairing" if self.is_deleted else "NotTrusted" if self.is_blocked else ""
+        if wished and self.ready.reason != wished:
+            return Condition("False", wished)
+        return self.connected if self.ready.status == "True" else self.ready
+
+    @property
+    def state(self) -> str:
+        """One to three words, such as "asleep" or "key refused"."""
+        return words_for(self.shown.reason).state
+
+    @property
+    def advice(self) -> str:
+        """What is wrong and what to do, or an empty text."""
+        words = words_for(self.shown.reason)
+        return "" if words.is_normal else words.sentence or self.shown.message
+
+    @property
+    def users(self) -> tuple[str, ...]:
+        """The workloads that use the device. Up to 0.2.0 the operator names only their claims."""
+        workloads = tuple(dict.fromkeys(map(workload_of, self.pods)))
+        return workloads or tuple(f"claim {claim}" for claim in self.claims)
+
+
+def _is_answered(item: Object) -> bool:
+    status, generation = item.get("status", {}), item["metadata"].get("generation", 0)
+    return bool(status) and status.get("observedGeneration", generation) >= generation
 
 
 def address_of(name: str) -> str:
@@ -149,11 +191,13 @@ class Request:
     entered: int | None = None
     peripheral: str = ""
     is_answered: bool = False
+    adapter: str = ""
+    closes_at: str = ""
 
     @classmethod
     def parse(cls, item: Object) -> Self:
         """Parse a PairingRequest."""
-        status, generation = item.get("status", {}), item["metadata"].get("generation", 0)
+        status = item.get("status", {})
         passkey = status.get("passkey") or {}
         if not isinstance(passkey, dict):  # format 1 has only the digits
             passkey = {"digits": str(passkey)}
@@ -168,13 +212,20 @@ class Request:
             digits=readable(passkey.get("digits", "")),
             entered=passkey.get("entered"),
             peripheral=status.get("peripheral", ""),
-            is_answered=bool(status) and status.get("observedGeneration", generation) >= generation,
+            is_answered=_is_answered(item),
+            adapter=item.get("spec", {}).get("adapter", ""),
+            closes_at=status.get("windowClosesAt", ""),
         )
 
     @property
     def finished(self) -> bool:
         """Whether the request has ended, successfully or not."""
         return self.phase in (PAIRED, "Expired", "Failed")
+
+    @property
+    def sentence(self) -> str:
+        """The message for a user who has written no request."""
+        return (self.finished and words_for(self.reason).sentence) or self.message
 
 
 def _seen(device: Object) -> SeenDevice:

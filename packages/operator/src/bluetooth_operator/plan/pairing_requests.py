@@ -40,11 +40,12 @@ from .unpairing import is_being_unpaired
 SILENT_AFTER = 30.0  # seconds
 _TRY_AGAIN = "Hold its pairing buttons again. If it was paired with another host, remove it there."
 _SET_PIN = "Set spec.confirm to its PIN, and hold its pairing buttons again."
-_PAIR_AGAIN = "Put the device into pairing mode, and create another PairingRequest."
+# The plugin and the page show these messages to users who have written no PairingRequest.
+_PAIR_AGAIN = "Put the device into pairing mode, and start a new pairing."
 _OLD_BOND = "Its earlier bond is loaded again at the end of this request."
 _ADVICE = {
     Reason.PIN_REQUIRED: "Create another PairingRequest with its PIN in spec.confirm.",
-    Reason.STALE_KERNEL_KEY: "Restart the operator's pod, and create another PairingRequest.",
+    Reason.STALE_KERNEL_KEY: "Restart the operator's pod, and start a new pairing.",
 }
 _ADVICE_WHILE_OPEN = {
     Reason.PIN_REQUIRED: _SET_PIN,
@@ -262,12 +263,10 @@ def _why_expired(request: PairingRequest, status: PairingRequestStatus) -> tuple
     if request.device.colons not in addresses:
         message = (
             f"{request.device} was not seen while the window was open. {listed} Hold its pairing"
-            " buttons until its light blinks fast, and create another PairingRequest."
+            " buttons until its light blinks fast, and start a new pairing."
         )
         return Reason.DEVICE_NEVER_SEEN, message
-    message = (
-        f"The window closed before {request.device} was paired. Create another PairingRequest."
-    )
+    message = f"The window closed before {request.device} was paired. Start a new pairing."
     return Reason.WINDOW_CLOSED, message
 
 
@@ -327,7 +326,7 @@ def _progress(world: World, request: PairingRequest, device: Address) -> tuple[R
     if known is None and similar is not None:
         message = (
             f"{device} is not there, but {similar} is. Some devices have another address each time"
-            " they are in pairing mode. If it is the same device, create another PairingRequest for"
+            " they are in pairing mode. If it is the same device, start a new pairing with"
             f" {similar}."
         )
     return Reason.DEVICE_NOT_SEEN, message + warning(world, request, [device.colons])

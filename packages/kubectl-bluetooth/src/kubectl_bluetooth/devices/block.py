@@ -1,0 +1,40 @@
+"""`kubectl bluetooth block` and `unblock`: a blocked device stays paired, and cannot connect."""
+
+from __future__ import annotations
+
+from ..kubectl import Kubectl
+from ..problem import OK, UNFINISHED, Problem
+from ..shared.objects import PERIPHERALS, Peripheral
+from ..terminal import Terminal
+from ..terminal.patience import Patience
+from .finding import find
+
+TICK = 1.0  # seconds
+
+
+def set_blocked(kubectl: Kubectl, terminal: Terminal, device: str, is_blocked: bool) -> int:
+    """Change spec.trusted, and wait until the operator has acted. Returns the exit status."""
+    terminal.wait()
+    known = find(kubectl, device)
+    kubectl.patch(PERIPHERALS, known.name, {"trusted": not is_blocked})
+    patience = Patience(terminal, "It makes the change when it runs again. ")
+    for event in kubectl.watch(PERIPHERALS, known.name, tick=TICK):
+        if event is not None and event.type == "DELETED":
+            raise Problem(f"{known.label} was unpaired meanwhile.", UNFINISHED)
+        if event is not None and event.object:
+            known = Peripheral.parse(event.object)
+            if _is_done(known, is_blocked):
+                break
+        patience.check(False)
+    terminal.say(f"{known.label} ({known.address}) is {'' if is_blocked else 'un'}blocked.")
+    if is_blocked and known.users:
+        terminal.say(f"{', '.join(known.users)} keeps running, and gets no input from it.")
+    elif not is_blocked:
+        terminal.say(known.advice or "Press a button to connect it.")
+    return OK
+
+
+def _is_done(known: Peripheral, is_blocked: bool) -> bool:
+    if not known.is_answered or known.is_blocked != is_blocked:
+        return False
+    return known.connected.status != "True" if is_blocked else known.ready.reason != "NotTrusted"

@@ -14,6 +14,7 @@ from .handover import _privileges
 from .handover._store import HANDOFF, DescriptorStore
 from .health import Health
 from .inputs._discovery import udev_context
+from .mirrors import _openablenodes
 from .mirrors._udevrule import UdevRule
 from .mirrors._uinput import uinput_problem
 
@@ -27,6 +28,8 @@ def serve(options: argparse.Namespace) -> int:
     udev_rule = UdevRule(options.udev_rule, options.phys_prefix) if options.udev_rule else None
     if udev_rule is not None and not store.inherited:
         udev_rule.install()  # takes seconds, during which the running relay still forwards events
+    if options.openable_nodes:
+        _openablenodes.create(options.openable_nodes)
     # A relay that cannot create mirrors does not replace one that can.
     if not store.inherited and not uinput_problem():
         udev_context()  # takes a while too

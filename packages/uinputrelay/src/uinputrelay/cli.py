@@ -169,6 +169,13 @@ def _add_serve(serve: argparse.ArgumentParser) -> None:
         "programs of the host, such as /run/udev/rules.d/72-uinputrelay.rules. The number must be "
         "72: tags are added before and applied after it",
     )
+    serve.add_argument(
+        "--openable-nodes",
+        type=Path,
+        metavar="FOLDER",
+        help="create input nodes with the mode 0666 in a folder that only root can enter, to be "
+        "mounted into containers that have a user namespace",
+    )
     _add_prefix(serve)
     serve.set_defaults(run=_serve.serve)
 

@@ -1,0 +1,36 @@
+"""Device nodes that a container in a user namespace can open.
+
+There a runtime cannot create nodes. It mounts those of the host, which only root may open (runc,
+issue 2121). These have the mode 0666, in a folder that only root can enter. The relay drops the
+right to create nodes, so it makes one for each number that a mirror can get.
+"""
+
+from __future__ import annotations
+
+import logging
+import os
+import stat
+from pathlib import Path
+
+_log = logging.getLogger(__name__)
+
+MAJOR = 13
+# Those of joydev, of evdev, and the dynamic ones of both (drivers/input/input.c).
+MINORS = (*range(16), *range(64, 96), *range(256, 1024))
+
+
+def create(folder: Path) -> None:
+    """Create the missing nodes, each named MAJOR:MINOR. A failure is logged."""
+    mask = os.umask(0o022)
+    try:
+        folder.mkdir(0o700, parents=True, exist_ok=True)
+        folder.chmod(0o700)
+        present = {path.name for path in folder.iterdir()}
+        os.umask(0)
+        for minor in MINORS:
+            if (name := f"{MAJOR}:{minor}") not in present:
+                os.mknod(folder / name, stat.S_IFCHR | 0o666, os.makedev(MAJOR, minor))
+    except OSError as error:
+        _log.warning("containers in a user namespace cannot open the mirrors: %s", error)
+    finally:
+        os.umask(mask)

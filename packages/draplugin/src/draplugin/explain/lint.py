@@ -26,7 +26,7 @@ from . import guards, workloads
 from .cluster import ClusterState, read_cluster
 from .corrections import correct
 from .matching import evaluate, selector_input
-from .spelling import Known, correct_selector, similar_name
+from .spelling import Known, correct_selector, installed, similar_name
 
 # The devices that selectors are evaluated on, as selectors see them, by `driver/pool/name`.
 _Devices = Mapping[str, Mapping[str, Any]]
@@ -171,6 +171,8 @@ def _workload_warnings(obj: Mapping[str, Any], context: Context) -> Iterator[Cau
         if (value.metadata.namespace or "default") == namespace:
             known.setdefault(value.kind, set()).add(value.metadata.name)
     yield from workloads.claim_warnings(obj, known)
+    for path, name in workloads._limited_classes(obj):
+        yield from _check_extended(path, context.cluster.class_selectors(name))
     devices, _ = context._about_devices()
     for path, name, pods in workloads.surge_claims(obj):
         template = context.cluster.template(namespace, name)
@@ -180,7 +182,8 @@ def _workload_warnings(obj: Mapping[str, Any], context: Context) -> Iterator[Cau
             if not getattr(spec, "admin_access", None) and available < pods * max(spec.count, 1):
                 text = (
                     "a rolling update starts a new pod before the old one releases its device; if"
-                    " there is no further device, it never ends; set `type: Recreate`"
+                    " there is no further device, it never ends; set `type: Recreate` and"
+                    " `rollingUpdate: null`"
                 )
                 yield Cause(path, "RollingUpdate", text)
                 break
@@ -191,6 +194,8 @@ def _warnings(value: Any, context: Context) -> Iterator[Cause]:
     yield from _misspellings(value, known)
     if isinstance(value, DeviceClass):
         yield from _check_selectors("spec.selectors", value.spec.selectors, devices)
+        if value.spec.extended_resource_name:
+            yield from _check_extended("spec.extendedResourceName", value.spec.selectors)
         compiled = [_compiled(selector.expression) for selector in value.spec.selectors]
         if not any(selector and guards.reads_driver(selector.root) for selector in compiled):
             text = "no selector checks device.driver, so devices of other drivers can match as well"
@@ -203,6 +208,17 @@ def _warnings(value: Any, context: Context) -> Iterator[Cause]:
         if getattr(spec, "admin_access", None) and namespace not in context.admin_namespaces:
             text = f'namespace {namespace} needs the label {_ADMIN_LABEL}: "true"'
             yield Cause(f"{path}.adminAccess", "AdminAccess", text)
+
+
+def _check_extended(path: str, selectors: Sequence[DeviceSelector]) -> Iterator[Cause]:
+    """Warn about an extended resource for a class whose driver taints its devices."""
+    for driver, spelling in installed().items():
+        if spelling.taints and any(driver in selector.expression for selector in selectors):
+            text = (
+                "the claim for an extended resource has no tolerations, so its pod is deleted when"
+                f" the device gets a taint such as {spelling.taints[0]}; use a claim instead"
+            )
+            yield Cause(path, "ExtendedResource", text)
 
 
 def _misspellings(value: Any, known: Known) -> Iterator[Cause]:

@@ -18,6 +18,18 @@ from draplugin.cel.ast import Aggregate, Call, Comprehension, Literal, Node, chi
 
 from . import guards
 
+__all__ = [
+    "ENTRY_POINTS",
+    "Correction",
+    "Known",
+    "Spelling",
+    "Value",
+    "compared",
+    "correct_selector",
+    "installed",
+    "similar_name",
+]
+
 #: Entry points are named like a driver, and refer to a `Spelling`.
 ENTRY_POINTS = "draplugin.spelling"
 Value = str | int | bool
@@ -30,11 +42,13 @@ class Spelling:
     """How a driver writes what it publishes.
 
     `attributes` has a function for each name, which returns a value as a device would have it, or
-    None if it cannot tell. `taints` are the keys of the driver's taints.
+    None if it cannot tell. `taints` are the keys of the driver's taints. `claim_annotation` is the
+    annotation, if the driver has one, with which a pod names a ResourceClaimTemplate.
     """
 
     attributes: Mapping[str, Callable[[Value], Value | None]] = field(default_factory=dict)
     taints: tuple[str, ...] = ()
+    claim_annotation: str = ""
 
 
 @cache

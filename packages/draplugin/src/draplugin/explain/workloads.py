@@ -7,6 +7,8 @@ from typing import Any
 
 from draplugin.validation import Cause
 
+from .spelling import installed
+
 _POD = ("spec", "template", "spec")
 #: The path of the pod's spec by kind.
 POD_SPECS: dict[str, tuple[str, ...]] = {
@@ -14,17 +16,38 @@ POD_SPECS: dict[str, tuple[str, ...]] = {
     **dict.fromkeys(("Deployment", "DaemonSet", "StatefulSet", "ReplicaSet", "Job"), _POD),
     "CronJob": ("spec", "jobTemplate", *_POD),
 }
+# With a class after it, a name in resources.limits that works without extendedResourceName.
+_IMPLICIT = "deviceclass.resource.kubernetes.io/"
 _CONTAINERS = ("initContainers", "containers")
-_REFERENCES = {
-    "resourceClaimName": "ResourceClaim",
-    "resourceClaimTemplateName": "ResourceClaimTemplate",
-}
+_TEMPLATE = "ResourceClaimTemplate"
+_REFERENCES = {"resourceClaimName": "ResourceClaim", "resourceClaimTemplateName": _TEMPLATE}
 
 
 def uses_claims(obj: Mapping[str, Any]) -> bool:
     """Whether the object is a pod, or creates pods, with claims."""
     spec = mapping_at(obj, *POD_SPECS.get(str(obj.get("kind")), ("-",)))
-    return bool(spec.get("resourceClaims")) or any(_container_claims(spec))
+    if spec.get("resourceClaims") or any(_container_claims(spec)):
+        return True
+    return bool(spec) and (any(_annotated(obj)) or any(_limited_classes(obj)))
+
+
+def _annotated(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """Iterate over the annotations of the pods that name a template, each with its path."""
+    steps = (*POD_SPECS[str(obj.get("kind"))][:-1], "metadata", "annotations")
+    annotations = mapping_at(obj, *steps)
+    for driver in installed().values() if annotations else ():
+        if name := annotations.get(driver.claim_annotation):
+            yield f"{'.'.join(steps)}[{driver.claim_annotation}]", str(name)
+
+
+def _limited_classes(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """Iterate over the classes that containers ask for as a resource, each with its path."""
+    path, spec = _pod_spec(obj)
+    for group in _CONTAINERS:
+        for index, container in enumerate(items_at(spec, group)):
+            for name in map(str, mapping_at(container, "resources", "limits")):
+                if name.startswith(_IMPLICIT):
+                    yield f"{path}.{group}[{index}].resources.limits", name.removeprefix(_IMPLICIT)
 
 
 def claim_errors(obj: Mapping[str, Any]) -> Iterator[Cause]:
@@ -55,6 +78,11 @@ def claim_warnings(obj: Mapping[str, Any], known: Mapping[str, set[str]]) -> Ite
         for reference, kind in _REFERENCES.items():
             if hint := _misspelt(str(entry.get(reference) or ""), kind, known):
                 yield Cause(f"{field}.{reference}", "UnknownClaim", hint)
+    for field, template in _annotated(obj):
+        if template in known.get("ResourceClaim", ()) and template not in known.get(_TEMPLATE, ()):
+            yield Cause(field, "UnknownClaim", f"{template} is a ResourceClaim; name a {_TEMPLATE}")
+        elif hint := _misspelt(template, _TEMPLATE, known):
+            yield Cause(field, "UnknownClaim", hint)
 
 
 def _misspelt(name: str, kind: str, known: Mapping[str, set[str]]) -> str:
@@ -92,9 +120,11 @@ def surge_claims(obj: Mapping[str, Any]) -> Iterator[tuple[str, str, int]]:
         return
     replicas = deployment.get("replicas")
     count = replicas if isinstance(replicas, int) else 1
-    for entry in items_at(_pod_spec(obj)[1], "resourceClaims"):
-        if entry.get("resourceClaimTemplateName") and count > 0:
-            yield "spec.strategy", str(entry["resourceClaimTemplateName"]), count + 1
+    entries = items_at(_pod_spec(obj)[1], "resourceClaims")
+    names = [entry.get("resourceClaimTemplateName") for entry in entries]
+    for name in (*names, *(name for _, name in _annotated(obj))):
+        if name and count > 0:
+            yield "spec.strategy", str(name), count + 1
 
 
 def _pod_spec(obj: Mapping[str, Any]) -> tuple[str, Mapping[str, Any]]:

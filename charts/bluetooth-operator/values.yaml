@@ -30,6 +30,8 @@ selinux: false
 prepareNode: false
 # Encrypt the Secrets with a key file that each node needs first: docs/encryption.md.
 encryptedKeys: false
+# Where the server can, an annotation gives a pod a claim: docs/workloads.md.
+claimByAnnotation: true
 # Metrics, alerts and a dashboard. This needs the CRDs of the Prometheus Operator.
 monitoring: false
 # The status and the metrics that programs for liken's Go operator read: docs/migrating.md.

@@ -71,10 +71,10 @@ spec:
   validations:
     - expression: >-
         variables.parameters.all(p, p.all(k, k in ['apiVersion', 'kind', 'inputs', 'axes',
-        'discovery', 'feedback', 'lights']))
+        'discovery', 'feedback', 'lights', 'order', 'hostUsers']))
       message: >-
         parameters of bluetooth.liken.sh: unknown field; accepted: apiVersion, axes, discovery,
-        feedback, inputs, kind, lights
+        feedback, hostUsers, inputs, kind, lights, order
     - expression: >-
         variables.parameters.all(p, !has(p.apiVersion) ||
         p.apiVersion == 'bluetooth.liken.sh/v1alpha1')
@@ -147,6 +147,10 @@ spec:
         variables.lightMaps.all(m, !has(m.color) || type(m.color) == string &&
         m.color.matches('^#[0-9a-fA-F]{6}$'))
       message: 'parameters of bluetooth.liken.sh: lights.color must be like "#ff0040", in quotes'
+    - expression: variables.parameters.all(p, !has(p.order) || p.order in ['address', 'connected'])
+      message: "parameters of bluetooth.liken.sh: order must be address or connected"
+    - expression: variables.parameters.all(p, !has(p.hostUsers) || type(p.hostUsers) == bool)
+      message: "parameters of bluetooth.liken.sh: hostUsers must be true or false, without quotes"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,5 +1,6 @@
 # The permissions of the operator. They are exactly those that its code uses (tests/deploy/test_grants.py).
 # policy.yaml restricts it further: to the ResourceSlices of its own node, and to Secrets with bonds.
+# evictions.yaml restricts it to the status of its own devices in claims.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -32,6 +33,18 @@ rules:
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims, deviceclasses]
     verbs: [get]
+  # It marks the devices in a claim whose pods are evicted, so that no new pod joins it. Claims cannot be
+  # selected by their node. The last rule is needed since Kubernetes 1.36.
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims]
+    verbs: [list, watch]
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims/status]
+    verbs: [patch]
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims/driver]
+    resourceNames: [bluetooth.liken.sh]
+    verbs: [associated-node:patch]
   # The Node is the owner of the slices, so the operator reads its UID.
   - apiGroups: [""]
     resources: [nodes]

@@ -39,9 +39,11 @@ spec:
       containers:
         - name: relay
           image: uinputrelay
+          # Container runtimes copy the nodes in /dev into privileged containers, except those in /dev/.udev.
           command: [uinputrelay, serve, --socket, /run/bluetooth.liken.sh/relay.sock,
                     --handoff, /run/uinputrelay/handoff.sock, --phys-prefix, bluetooth.liken.sh,
-                    --udev-rule, /run/udev/rules.d/72-bluetooth.liken.sh.rules]
+                    --udev-rule, /run/udev/rules.d/72-bluetooth.liken.sh.rules,
+                    --openable-nodes, /dev/.udev/bluetooth.liken.sh]
           # Privileged, because the device cgroup of other containers blocks /dev/uinput and input
           # devices that appear later. At startup the relay drops the privileges that it does not need.
           # It has no token.

@@ -83,3 +83,58 @@ metadata:
 spec:
   policyName: spelling.bluetooth.liken.sh
   validationActions: [Warn]
+---
+# Lets kubectl apply warn about a Deployment whose next update would wait for the controller of its own old pod.
+# The policy runs for each ResourceClaimTemplate in the namespace, so that those of other drivers get no warning.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: updates.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: resource.k8s.io/v1, kind: ResourceClaimTemplate}
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [deployments]
+        scope: "*"
+  matchConditions:
+    - name: has-this-template
+      expression: >-
+        object.spec.template.?metadata.?annotations[?'bluetooth.liken.sh/claim'].orValue('') == params.metadata.name ||
+        object.spec.template.spec.?resourceClaims.orValue([])
+        .exists(c, c.?resourceClaimTemplateName.orValue('') == params.metadata.name)
+    - name: starts-the-new-pod-first
+      expression: >-
+        object.spec.strategy.type == 'RollingUpdate' && object.spec.replicas > 0 &&
+        !(string(object.spec.strategy.rollingUpdate.maxSurge) in ['0', '0%'])
+  variables:
+    - name: devices
+      expression: dyn(params.spec).spec.?devices.orValue({})
+    # The classes of deploy/samples, or any mention of the driver.
+    - name: isOurs
+      expression: >-
+        variables.devices.?config.orValue([]).exists(c, c.?opaque.?driver.orValue('') == 'bluetooth.liken.sh') ||
+        variables.devices.?requests.orValue([]).exists(r, (has(r.exactly) ? [r.exactly] : r.firstAvailable).exists(e,
+        !e.?adminAccess.orValue(false) && (e.deviceClassName.matches('^(bluetooth-.*|game|gamepad|kiosk)$') ||
+        e.?tolerations.orValue([]).exists(t, t.?key.orValue('').startsWith('bluetooth.liken.sh/')) ||
+        e.?selectors.orValue([]).exists(s, s.cel.expression.contains('bluetooth.liken.sh')))))
+  validations:
+    - expression: "!variables.isOurs"
+      message: >-
+        a rolling update starts the new pod while the old one has the controller, so the new pod waits or
+        gets another one; set spec.strategy to {type: Recreate, rollingUpdate: null}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: updates.bluetooth.liken.sh
+spec:
+  policyName: updates.bluetooth.liken.sh
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Warn]

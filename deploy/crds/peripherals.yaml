@@ -209,6 +209,20 @@ spec:
                   items:
                     type: string
                     maxLength: 317
+                pods:
+                  type: array
+                  description: The pods that use these claims, each as namespace/name.
+                  maxItems: 256
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    maxLength: 317
+                lastConnectedAt:
+                  type: string
+                  format: date-time
+                  description: >-
+                    When the last connection of the device ended. Not set while it is connected.
+                    Of the disconnected devices, a claim gets the one with the latest time.
                 secret:
                   type: string
                   maxLength: 253

@@ -4,6 +4,8 @@
 # In the order for kustomize: `namespace` moves what is before it, and the page has its own namespace.
 COMPONENTS="k0s microk8s selinux labeled-nodes prepare-node encrypted-keys liken-status trusted-sound-server \
 monitoring namespace web"
+# It is on wherever the server has its kind. It is not among the others, with which the script of 0.2.0 refuses a rollback.
+BY_ANNOTATION=claim-by-annotation
 CHOICES=bluetooth-installer
 DEFAULT_NAMESPACE=bluetooth-system
 
@@ -74,8 +76,11 @@ change_choices() {
                 fail "--set needs KEY=VALUE, with one of these keys: $keys"
             choose "${value%%=*}" "${value#*=}"
             configured="$configured ${value%%.*}"
+        elif [ "$value" = $BY_ANNOTATION ]; then
+            [ "$option" != --with ] || has_mutating_policies || fail "the component $value needs Kubernetes 1.36."
+            if [ "$option" = --with ]; then choose "$value" ''; else choose "$value" off; fi
         else
-            is_in "$value" "$COMPONENTS" || fail "there is no component '$value'. These exist: $COMPONENTS"
+            is_in "$value" "$COMPONENTS" || fail "there is no component '$value'. These exist: $COMPONENTS $BY_ANNOTATION"
             if [ "$option" = --with ]; then choose "$value" on; else choose "$value" ''; fi
         fi
     done <"$work/changes"
@@ -104,6 +109,7 @@ check_choices() {
 }
 
 has_prometheus() { kubectl get crd podmonitors.monitoring.coreos.com prometheusrules.monitoring.coreos.com >/dev/null 2>&1; }
+has_mutating_policies() { kubectl get --raw /apis/admissionregistration.k8s.io/v1 | grep -q '"mutatingadmissionpolicies"'; }
 bonds() { kubectl -n "$namespace" get secrets --field-selector type=bluetooth.liken.sh/bond -o name "$@"; }
 
 choose_namespace() {

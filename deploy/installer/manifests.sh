@@ -33,6 +33,7 @@ kustomization() {
         if [ "$name" = monitoring ]; then folders="$folders deploy/$name,"; else folders="$folders deploy/components/$name,"; fi
         mark="$MARK_WITH_COMPONENTS: $components"
     done
+    if [ -z "$(choice "$BY_ANNOTATION")" ] && has_mutating_policies; then folders="$folders deploy/components/$BY_ANNOTATION,"; fi
     if is_on web; then
         write_web_settings "$work/web"
         folders="$folders web"
@@ -61,6 +62,7 @@ apply() {
 delete_labelled() {
     kinds=$KINDS
     ! has_prometheus || kinds=$kinds,podmonitors,prometheusrules
+    ! has_mutating_policies || kinds=$kinds,mutatingadmissionpolicybindings,mutatingadmissionpolicies
     kubectl delete "$kinds" --all-namespaces -l "$1" --wait=false >/dev/null
 }
 

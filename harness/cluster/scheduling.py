@@ -46,7 +46,7 @@ def node(client: ApiClient) -> Iterator[None]:
     client.delete(f"{NODES}/{NODE}")
 
 
-def device(name: str, *taints: Object, **attributes: object) -> Object:
+def device(name: str, /, *taints: Object, **attributes: object) -> Object:
     types = {str: "string", bool: "bool"}
     values = {key: {types[type(value)]: value} for key, value in attributes.items()}
     return {"name": name, "attributes": values, "taints": list(taints)}

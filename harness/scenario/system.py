@@ -39,6 +39,7 @@ INSTALLED = (
     "crds.yaml",
     "base/rbac.yaml",
     "base/policy.yaml",
+    "base/evictions.yaml",
     "samples/bluetooth-input/deviceclass.yaml",
 )
 

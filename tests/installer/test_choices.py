@@ -95,7 +95,7 @@ def test_every_component_can_be_added_and_leaves_nothing_when_it_is_removed(node
     node.kubectl.apply(prometheus_crd("PodMonitor"), prometheus_crd("PrometheusRule"))
     node.write(KEYS)
     folders = {folder.name for folder in (ROOT / "deploy/components").iterdir()}
-    names = folders - {"images", "namespace", "microk8s"} | {"monitoring"}
+    names = folders - {"images", "namespace", "microk8s", "claim-by-annotation"} | {"monitoring"}
 
     node.succeed(f"./install --with {' --with '.join(names)}")
     assert plain < applied(node)
@@ -109,6 +109,18 @@ def test_every_component_can_be_added_and_leaves_nothing_when_it_is_removed(node
     node.succeed(f"./install --without {' --without '.join(names)}")
     assert (applied(node), json.loads(operator(node))["spec"]["template"]) == (plain, pod)
     node.kubectl("get", "namespace", "bluetooth-web")
+
+
+def test_the_policy_for_the_annotation_is_installed_unless_the_user_has_removed_it(node):
+    for options, is_there in (
+        ("", True),
+        ("--without claim-by-annotation", False),
+        ("", False),
+        ("--with claim-by-annotation", True),
+    ):
+        node.succeed(f"./install {options}")
+        assert sum(name.startswith("mutatingadmission") for name in applied(node)) == 2 * is_there
+        assert '"bluetooth.liken.sh/installer"' in operator(node), "0.2.0 would refuse a rollback"
 
 
 @pytest.mark.quick

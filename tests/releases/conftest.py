@@ -14,6 +14,7 @@ from tools.compatibility import samples
 HERE = Path(__file__).parent
 # The two releases before 0.2.0 are named by their commits.
 VERSIONS = sorted(path.parent.name for path in HERE.glob("*.*.*/data"))
+SINCE_0_3 = [*(version for version in VERSIONS if version != "0.2.0"), "today"]
 
 
 @dataclass

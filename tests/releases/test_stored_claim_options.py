@@ -26,6 +26,8 @@ from tools.compatibility.samples import SNAPSHOT
 from tools.compatibility.samples.claim_options import EFFECTS, OBSERVED
 from tools.compatibility.values import CLAIM, PAD, RADIO
 
+from .conftest import SINCE_0_3
+
 FINGERPRINT = SNAPSHOT.fingerprint
 
 
@@ -42,6 +44,16 @@ def test_the_record_has_the_options_the_joystick_and_the_folder(stored) -> None:
     assert list(prepared_controllers(claims)) == [
         PreparedController(CLAIM, PAD, parameters, (event,), {(13, 73)}, "", (joystick,), "pad")
     ]
+
+
+@pytest.mark.parametrize("stored", SINCE_0_3, indirect=True)
+def test_the_record_has_the_place_and_the_numbers_of_mounted_nodes(stored) -> None:
+    (claimed,) = prepared_controllers(
+        cdi.Store(stored.folder / "cdi-places", names.CDI_KIND).claims()
+    )
+    assert (claimed.parameters.order, claimed.parameters.host_users) == ("connected", False)
+    assert (claimed.place, claimed.folder, claimed.numbered_folder) == (0, "pad", "pad-1")
+    assert (claimed.numbers, [node.minor for node in claimed.joysticks]) == ({(13, 73)}, [2])
 
 
 def test_the_cdi_file_has_the_nodes_and_the_entries_for_udev(stored) -> None:

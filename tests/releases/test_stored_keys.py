@@ -20,11 +20,9 @@ from kubectl_bluetooth.keys.adopt import _as_bond
 from tools.compatibility.samples import BOND
 from tools.compatibility.values import FILES, NAMESPACE, PAD, RADIO
 
-from .conftest import VERSIONS
+from .conftest import SINCE_0_3
 
-pytestmark = pytest.mark.parametrize(
-    "stored", [*(version for version in VERSIONS if version != "0.2.0"), "today"], indirect=True
-)
+pytestmark = pytest.mark.parametrize("stored", SINCE_0_3, indirect=True)
 
 # With another hash, an updated node would doubt every key whose Secret was deleted.
 RECEIPT, OF_HELD = "b2c18aa4c1c0", "4df5160d0c8e"

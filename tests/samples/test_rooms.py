@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
+import yaml
 
 from harness.cluster.client import DRY_RUN, ApiClient, Object
 from harness.cluster.controlplane import ControlPlane
@@ -44,6 +45,11 @@ def test_a_namespace_can_claim_the_controllers_of_its_room_only(
     client = ApiClient(control_plane.kubeconfig)
     claims = f"/apis/resource.k8s.io/v1/namespaces/{room}/resourceclaims"
     client.create(claims, claim("kids-room"))
-    for device_class in ("kids-room", "living-room", "bluetooth-input", "gamepad"):
+    objects = (
+        it for path in SAMPLES.glob("*/*.yaml") for it in yaml.safe_load_all(path.read_text())
+    )
+    classes = [it["metadata"]["name"] for it in objects if it["kind"] == "DeviceClass"]
+    assert len(classes) >= 7
+    for device_class in classes:
         error = client.call("POST", claims + DRY_RUN, claim(device_class, "second")).error
         assert EXCEEDED in str(error), device_class

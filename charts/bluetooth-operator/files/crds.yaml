@@ -826,6 +826,12 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: set
+              lastConnectedAt:
+                description: When the last connection of the device ended. Not set
+                  while it is connected. Of the disconnected devices, a claim gets
+                  the one with the latest time.
+                format: date-time
+                type: string
               linkReason:
                 description: Only with liken-status. The reason that the condition
                   Connected has without it.
@@ -849,6 +855,14 @@ spec:
                   paired through a PairingRequest.
                 format: date-time
                 type: string
+              pods:
+                description: The pods that use these claims, each as namespace/name.
+                items:
+                  maxLength: 317
+                  type: string
+                maxItems: 256
+                type: array
+                x-kubernetes-list-type: set
               request:
                 description: The PairingRequest through which the device was paired,
                   as namespace/name.

@@ -71,6 +71,27 @@ rules:
   verbs:
   - get
 - apiGroups:
+  - resource.k8s.io
+  resources:
+  - resourceclaims
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - resource.k8s.io
+  resources:
+  - resourceclaims/status
+  verbs:
+  - patch
+- apiGroups:
+  - resource.k8s.io
+  resourceNames:
+  - bluetooth.liken.sh
+  resources:
+  - resourceclaims/driver
+  verbs:
+  - associated-node:patch
+- apiGroups:
   - ""
   resources:
   - nodes
@@ -185,6 +206,74 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: evictions.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: oldObject.?status.?devices.orValue([]).exists(d, d.driver == 'bluetooth.liken.sh'
+      && has(d.conditions) && d.conditions != null && d.conditions.exists(c, c.type
+      == 'Evicting'))
+    name: is-marked
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - resource.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - resourceclaims/status
+      scope: '*'
+  validations:
+  - expression: object.?status.?reservedFor.orValue([]).all(r, r.uid in variables.users)
+    message: the pods of this claim are being evicted because of its controller; this
+      pod waits until the claim is released
+  variables:
+  - expression: oldObject.status.?reservedFor.orValue([]).map(r, r.uid)
+    name: users
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: own-claims.bluetooth.liken.sh
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:bluetooth-operator$')
+      && !authorizer.group('bluetooth.liken.sh').resource('adapters').subresource('status').check('update').allowed()
+    name: is-the-operator
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - resource.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - resourceclaims/status
+      scope: '*'
+  validations:
+  - expression: object.?status.?allocation == oldObject.?status.?allocation && object.?status.?reservedFor
+      == oldObject.?status.?reservedFor && variables.others[0] == variables.others[1]
+    message: the operator can only write the status of the devices of its own node
+  variables:
+  - expression: request.userInfo.?extra[?'authentication.kubernetes.io/node-name'][?0].orValue('')
+    name: node
+  - expression: '[object, oldObject].map(o, o.?status.?devices.orValue([]) .filter(d,
+      d.driver != ''bluetooth.liken.sh'' || d.pool != variables.node))'
+    name: others
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: own-slices.bluetooth.liken.sh
 spec:
   failurePolicy: Fail
@@ -260,9 +349,9 @@ spec:
       scope: '*'
   validations:
   - expression: variables.parameters.all(p, p.all(k, k in ['apiVersion', 'kind', 'inputs',
-      'axes', 'discovery', 'feedback', 'lights']))
+      'axes', 'discovery', 'feedback', 'lights', 'order', 'hostUsers']))
     message: 'parameters of bluetooth.liken.sh: unknown field; accepted: apiVersion,
-      axes, discovery, feedback, inputs, kind, lights'
+      axes, discovery, feedback, hostUsers, inputs, kind, lights, order'
   - expression: variables.parameters.all(p, !has(p.apiVersion) || p.apiVersion ==
       'bluetooth.liken.sh/v1alpha1')
     message: 'parameters of bluetooth.liken.sh: apiVersion must be bluetooth.liken.sh/v1alpha1'
@@ -324,6 +413,13 @@ spec:
       && m.color.matches('^#[0-9a-fA-F]{6}$'))
     message: 'parameters of bluetooth.liken.sh: lights.color must be like "#ff0040",
       in quotes'
+  - expression: variables.parameters.all(p, !has(p.order) || p.order in ['address',
+      'connected'])
+    message: 'parameters of bluetooth.liken.sh: order must be address or connected'
+  - expression: variables.parameters.all(p, !has(p.hostUsers) || type(p.hostUsers)
+      == bool)
+    message: 'parameters of bluetooth.liken.sh: hostUsers must be true or false, without
+      quotes'
   variables:
   - expression: '[''accelerometer'', ''joystick'', ''key'', ''keyboard'', ''mouse'',
       ''pointingstick'', ''switch'', ''tablet'', ''tablet_pad'', ''touchpad'', ''touchscreen'']'
@@ -433,11 +529,77 @@ spec:
     name: keys
 ---
 apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: updates.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: object.spec.template.?metadata.?annotations[?'bluetooth.liken.sh/claim'].orValue('')
+      == params.metadata.name || object.spec.template.spec.?resourceClaims.orValue([])
+      .exists(c, c.?resourceClaimTemplateName.orValue('') == params.metadata.name)
+    name: has-this-template
+  - expression: object.spec.strategy.type == 'RollingUpdate' && object.spec.replicas
+      > 0 && !(string(object.spec.strategy.rollingUpdate.maxSurge) in ['0', '0%'])
+    name: starts-the-new-pod-first
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - deployments
+      scope: '*'
+  paramKind:
+    apiVersion: resource.k8s.io/v1
+    kind: ResourceClaimTemplate
+  validations:
+  - expression: '!variables.isOurs'
+    message: 'a rolling update starts the new pod while the old one has the controller,
+      so the new pod waits or gets another one; set spec.strategy to {type: Recreate,
+      rollingUpdate: null}'
+  variables:
+  - expression: dyn(params.spec).spec.?devices.orValue({})
+    name: devices
+  - expression: 'variables.devices.?config.orValue([]).exists(c, c.?opaque.?driver.orValue('''')
+      == ''bluetooth.liken.sh'') || variables.devices.?requests.orValue([]).exists(r,
+      (has(r.exactly) ? [r.exactly] : r.firstAvailable).exists(e, !e.?adminAccess.orValue(false)
+      && (e.deviceClassName.matches(''^(bluetooth-.*|game|gamepad|kiosk)$'') || e.?tolerations.orValue([]).exists(t,
+      t.?key.orValue('''').startsWith(''bluetooth.liken.sh/'')) || e.?selectors.orValue([]).exists(s,
+      s.cel.expression.contains(''bluetooth.liken.sh'')))))'
+    name: isOurs
+---
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: bond-secrets.bluetooth.liken.sh
 spec:
   policyName: bond-secrets.bluetooth.liken.sh
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: evictions.bluetooth.liken.sh
+spec:
+  policyName: evictions.bluetooth.liken.sh
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: own-claims.bluetooth.liken.sh
+spec:
+  policyName: own-claims.bluetooth.liken.sh
   validationActions:
   - Deny
 ---
@@ -465,6 +627,18 @@ metadata:
   name: spelling.bluetooth.liken.sh
 spec:
   policyName: spelling.bluetooth.liken.sh
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: updates.bluetooth.liken.sh
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: updates.bluetooth.liken.sh
   validationActions:
   - Warn
 ---
@@ -786,6 +960,8 @@ spec:
         - bluetooth.liken.sh
         - --udev-rule
         - /run/udev/rules.d/72-bluetooth.liken.sh.rules
+        - --openable-nodes
+        - /dev/.udev/bluetooth.liken.sh
         image: docker.io/library/uinputrelay:0.3.0
         livenessProbe:
           exec:

@@ -3,6 +3,9 @@
 {{- if .Values.crds }}{{ $names = append $names "crds" }}{{ end -}}
 {{- if .Values.deviceClass }}{{ $names = append $names "deviceclass" }}{{ end -}}
 {{- if .Values.monitoring }}{{ $names = concat $names (list "alerts" "podmonitor") }}{{ end -}}
+{{- if and .Values.claimByAnnotation (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy") -}}
+{{- $names = append $names "claim-by-annotation" -}}
+{{- end -}}
 {{- range $name := $names -}}
 {{- $text := $.Files.Get (printf "files/%s.yaml" $name) -}}
 {{- $text = replace "namespace: bluetooth-system" (print "namespace: " (quote $.Release.Namespace)) $text -}}

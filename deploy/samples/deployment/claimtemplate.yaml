@@ -12,9 +12,14 @@ spec:
             deviceClassName: bluetooth-input
             selectors:
               - cel:
-                  # A device without keys does not have this attribute, so test it with has().
+                  # Headphones, mice and gamepads can have keys too. A device lacks the attributes
+                  # that are not true of it, so test them with has().
                   expression: |
-                    has(device.attributes["bluetooth.liken.sh"].key)
+                    has(device.attributes["bluetooth.liken.sh"].key) &&
+                    !has(device.attributes["bluetooth.liken.sh"].audioSink) &&
+                    device.attributes["bluetooth.liken.sh"].?icon.orValue("") != "input-mouse" &&
+                    (!has(device.attributes["bluetooth.liken.sh"].joystick) ||
+                    device.attributes["bluetooth.liken.sh"].?icon.orValue("") == "input-keyboard")
             tolerations:
               - key: bluetooth.liken.sh/disconnected
                 operator: Exists

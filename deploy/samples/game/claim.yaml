@@ -1,19 +1,36 @@
 apiVersion: resource.k8s.io/v1
 kind: ResourceClaimTemplate
 metadata:
-  name: one-player
+  name: up-to-four-players
   namespace: default
 spec:
   spec:
     devices:
       requests:
         - name: gamepads
-          exactly:
-            deviceClassName: game
-            # For a game with more players, increase this number.
-            count: 1
-            # The pod also starts and keeps running while the gamepad is off.
-            tolerations:
-              - key: bluetooth.liken.sh/disconnected
-                operator: Exists
-                effect: NoExecute
+          # The first of these that the free gamepads allow. With the toleration, the pod also starts
+          # and keeps running while a gamepad is off.
+          firstAvailable:
+            - name: four
+              deviceClassName: game
+              count: 4
+              tolerations: [{key: bluetooth.liken.sh/disconnected, operator: Exists, effect: NoExecute}]
+            - name: three
+              deviceClassName: game
+              count: 3
+              tolerations: [{key: bluetooth.liken.sh/disconnected, operator: Exists, effect: NoExecute}]
+            - name: two
+              deviceClassName: game
+              count: 2
+              tolerations: [{key: bluetooth.liken.sh/disconnected, operator: Exists, effect: NoExecute}]
+            - name: one
+              deviceClassName: game
+              count: 1
+              tolerations: [{key: bluetooth.liken.sh/disconnected, operator: Exists, effect: NoExecute}]
+      config:
+        - opaque:
+            driver: bluetooth.liken.sh
+            parameters:
+              # The gamepads that are on when the pod starts are the first players, and show their numbers.
+              order: connected
+              lights: {player: 1}

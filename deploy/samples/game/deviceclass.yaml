@@ -6,9 +6,11 @@ metadata:
 spec:
   selectors:
     - cel:
+        # Some keyboards have axes, so udev calls them joysticks too.
         expression: |
           device.driver == "bluetooth.liken.sh" &&
-          has(device.attributes["bluetooth.liken.sh"].joystick)
+          has(device.attributes["bluetooth.liken.sh"].joystick) &&
+          device.attributes["bluetooth.liken.sh"].?icon.orValue("") != "input-keyboard"
   config:
     - opaque:
         driver: bluetooth.liken.sh

@@ -43,4 +43,4 @@ spec:
         sizeLimit: 64Mi
   resourceClaims:
     - name: gamepads
-      resourceClaimTemplateName: one-player
+      resourceClaimTemplateName: up-to-four-players

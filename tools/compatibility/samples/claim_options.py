@@ -17,7 +17,12 @@ from bluetooth_operator import names
 from bluetooth_operator.act.udev_entries import deliver
 from bluetooth_operator.claims.delivery import delivery
 from bluetooth_operator.claims.parameters import Parameters
-from bluetooth_operator.claims.prepared import discovery_record, prepared_controllers, record
+from bluetooth_operator.claims.prepared import (
+    discovery_record,
+    place_record,
+    prepared_controllers,
+    record,
+)
 from bluetooth_operator.plan.descriptions import description_at
 from bluetooth_operator.plan.relay import desired_state
 from draplugin import Prepared, cdi
@@ -51,6 +56,7 @@ def write(folder: Path) -> None:
     with chdir(folder):  # so that the mounts do not name a folder of this machine
         device = _prepared(Path(store.directory.name))
     store.write(CLAIM, [device])
+    cdi.Store(folder / "cdi-places", names.CDI_KIND).write(CLAIM, [_with_a_place(folder)])
     prepared = tuple(prepared_controllers(store.claims()))
     desired = desired_state(replace(gamepad.world(), relay=OBSERVED, prepared=prepared))
     (pad,) = desired.peripherals
@@ -66,6 +72,16 @@ def _prepared(cdi_folder: Path) -> Prepared:
     given = delivery([MIRROR], parameters, description_at(gamepad.world(), PAD), "pad")
     annotations = record(PAD, parameters, [MIRROR]) | discovery_record(given, [MIRROR], "pad")
     return deliver(Prepared(PAD.dashes, NODE, ("pad",), annotations=annotations), given, cdi_folder)
+
+
+def _with_a_place(folder: Path) -> Prepared:
+    """A lone pad of a request for several, in a pod with a user namespace."""
+    asked = {"discovery": ["names", "joydev"], "order": "connected", "hostUsers": False}
+    parameters, description = decode(Parameters, asked), description_at(gamepad.world(), PAD)
+    given = delivery([MIRROR], parameters, description, "pad", "pad-1")
+    annotations = record(PAD, parameters, [MIRROR]) | discovery_record(given, [MIRROR], "pad")
+    annotations |= place_record(0, "pad-1")
+    return deliver(Prepared(PAD.dashes, NODE, ("pad",), annotations=annotations), given, folder)
 
 
 def _handover() -> Iterator[tuple[str, dict[str, str]]]:

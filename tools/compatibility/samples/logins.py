@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import base64
 import io
 from contextlib import redirect_stdout
 from pathlib import Path
@@ -43,7 +42,6 @@ def _invitation() -> dict[str, Any]:
     with code, redirect_stdout(io.StringIO()):
         invite(kubectl, mock.Mock(), GUEST, "https://pads.example", link_only=True)
     secret: dict[str, Any] = kubectl.create.call_args.args[0]
-    metadata, texts = secret["metadata"], secret.pop("stringData")
+    metadata = secret["metadata"]
     metadata |= {"name": f"{metadata['generateName']}x7k2p", "creationTimestamp": CREATED}
-    secret["data"] = {key: base64.b64encode(text.encode()).decode() for key, text in texts.items()}
     return secret

@@ -64,6 +64,12 @@ NODES_KEY = "nodes.json"
 TAINT_DISCONNECTED = f"{DRIVER}/disconnected"
 TAINT_NO_INPUT_NODE = f"{DRIVER}/no-input-node"
 TAINT_NODE_MOVED = f"{DRIVER}/node-moved"
+# The condition of a device in the status of a claim whose pods are evicted: plan/evictions.py.
+EVICTING = "Evicting"
+# On a pod: the name of a ResourceClaimTemplate; see deploy/components/claim-by-annotation.
+CLAIM_ANNOTATION = f"{GROUP}/claim"
+# The folder of the relay's option --openable-nodes.
+OPENABLE_NODES = "/dev/.udev/bluetooth.liken.sh"
 
 # On the Lease of each operator: what selects it, and the radios of its node.
 OPERATOR_LABEL = ("app.kubernetes.io/name", "bluetooth-operator")

@@ -27,6 +27,7 @@ from . import names, readiness
 from .act.actor import Actor
 from .act.event_recorder import EventRecorder
 from .act.executor import Executor
+from .act.health import HealthReports
 from .act.kubelet import ControllerHandler
 from .act.le_commands import LeCommands
 from .act.node_events import NodeEvents
@@ -44,6 +45,7 @@ from .config import Config
 from .liken.status import shaped_plan
 from .loop import Loop
 from .metrics import Measurements
+from .observe.allocations import Allocations
 from .observe.batteries import Batteries
 from .observe.kernel_links import KernelLinks
 from .observe.le_faults import LeFaultWatch
@@ -109,6 +111,26 @@ class PluginRecorder(Recorder):
         self._changed()
 
 
+class SliceRecorder(Recorder):
+    """Calls `changed` when the API server has the slices, and so the times of their taints."""
+
+    def __init__(self, recorder: Recorder, changed: Callable[[], None]) -> None:
+        self._recorder, self._changed = recorder, changed
+
+    def published(self, devices: int, slices: int) -> None:
+        """Report the change."""
+        self._recorder.published(devices, slices)
+        self._changed()
+
+    def omitted(self, count: int) -> None:
+        """Record what was not published."""
+        self._recorder.omitted(count)
+
+    def publish_failed(self, reason: str) -> None:
+        """Record an error."""
+        self._recorder.publish_failed(reason)
+
+
 async def run(config: Config) -> None:
     """Run the operator until cancelled. Mirrors, slices and prepared claims then stay in place."""
     wakeup, keyring = Wakeup(), Keyring.read(config.bond_keys)
@@ -119,11 +141,12 @@ async def run(config: Config) -> None:
         bluez = await enter(Client.open(config.bus, storage_root=config.bluetooth))
         # Before any device connects: the kernel copies the agent's capability into each connection.
         agent = await enter(bluez.pairing_agent())
-        slices = await enter(
-            SlicePublisher(api, names.DRIVER, config.node, recorder=measurements.recorder)
-        )
+        recorder = SliceRecorder(measurements.recorder, wakeup)
+        slices = await enter(SlicePublisher(api, names.DRIVER, config.node, recorder=recorder))
         store = ObservedStore(config, wakeup)
         objects = Objects(api, config.node, config.namespace, wakeup, keyring)
+        allocations = Allocations(api, config.node, wakeup)
+        await enter(allocations.watch)
 
         def observe() -> World:
             return sources.observe()
@@ -131,9 +154,11 @@ async def run(config: Config) -> None:
         def relist() -> None:
             objects.relist()
             slices.relist()
+            allocations.watch.relist()
 
         # The plugin is started last, because its handler reads `sources`, which is created below.
-        handler = ControllerHandler(observe, wakeup, config.cdi, EventRecorder(api).warn)
+        health, warn = HealthReports(config.node), EventRecorder(api).warn
+        handler = ControllerHandler(observe, wakeup, config.cdi, warn, health)
         plugin = _plugin(config, api, store, PluginRecorder(measurements.recorder, wakeup), handler)
         restores, place = Restores(), (api, config.namespace, config.node)
         presence = Presence(*place, lambda: _radios(bluez.state), wakeup, relist, restores.renewed)
@@ -149,6 +174,7 @@ async def run(config: Config) -> None:
             events=NodeEvents(api, config.node),
             le_commands=LeCommands(config.bluetooth),
             set_receipts=presence.set_receipts,
+            set_health=health.set_desired,
         )
         batteries = Batteries(lambda: bluez.state, wakeup)
         sources = Sources(
@@ -178,6 +204,8 @@ async def run(config: Config) -> None:
             receipts=lambda: presence.receipts,
             plugged=plugged_in,
             restores=restores,
+            allocated=allocations.claims,
+            slices=lambda: slices.slices.values(),
         )
         stack.push_async_callback(sources.stop)
         stack.push_async_callback(reconciler.stop)

@@ -56,4 +56,5 @@ SPELLING = Spelling(
         **dict.fromkeys(FLAGS, _flag),
     },
     (names.TAINT_DISCONNECTED, names.TAINT_NO_INPUT_NODE, names.TAINT_NODE_MOVED),
+    names.CLAIM_ANNOTATION,
 )

@@ -11,6 +11,7 @@ from functools import wraps
 from typing import Any, TypeVar, cast
 
 from bluezclient import Adapter, Address, Battery, Prompt, SeenDevice, State
+from draplugin import Taint
 from uinputrelay import NodeState, Observed, PeripheralState
 
 from .claims.prepared import PreparedController
@@ -21,6 +22,7 @@ from .kinds.ledger import BondKey, Ledger
 from .kinds.pairing_request import PairingRequest
 from .kinds.peripheral import Peripheral
 from .kinds.reasons import Reason
+from .kinds.resource_claim import AllocatedClaim
 from .settings.lines import Settings
 
 
@@ -172,6 +174,8 @@ class World:
     `privacy`, `settings`: what bluetoothd was started with.
     `receipts`: those in this node's Lease. `restore`: the last one of the datastore, if recent.
     `plugged`: the radios that the kernel has; only known while bluetoothd is unavailable.
+    `allocated`: the claims with devices of this node, None if they are not known.
+    `published_taints`: those that the API server has, by the name of their device.
     """
 
     now: float
@@ -207,6 +211,8 @@ class World:
     receipts: frozenset[str] = frozenset()
     restore: Restore | None = None
     plugged: frozenset[Address] | None = None
+    allocated: tuple[AllocatedClaim, ...] | None = None
+    published_taints: Mapping[str, Sequence[Taint]] = field(default_factory=dict)
     _derived: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @property

@@ -21,7 +21,7 @@ from bluetooth_operator import names, run
 from bluetooth_operator.bonds import restore
 from bluetooth_operator.config import Config
 from bluetooth_operator.observe.clock import Clock
-from bluezclient import Address, Client
+from bluezclient import Address, Client, reconnect
 from bluezclient.testing import LoopbackBroker
 from draplugin.driver.claimservice import ClaimService
 from draplugin.kube import SECRETS, Api, reflector
@@ -128,6 +128,8 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(restore, "kernel_adapters", _kernel_adapters, raising=False)
     patch.setattr(asyncio, "to_thread", call_disk)
     patch.setattr(time, "time", time_of_day)
+    # The model of the bus delivers a signal in the context of the test that has caused it.
+    patch.setattr(reconnect, "time", SimpleNamespace(time=now, monotonic=time.monotonic))
     patch.setattr(Clock.__init__, "__defaults__", (time_of_day, now))
     patch.setattr(Path, "write_text", write)
     patch.setattr(os, "statvfs", statvfs)

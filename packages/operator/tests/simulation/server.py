@@ -99,6 +99,10 @@ class Server:
                 raise Conflict(f"uid mismatch: {kind} {name} does not exist")
             return self.post(kind, body)
         before = self._checked(kind, name, body["metadata"])
+        if status and kind == "ResourceClaim":  # the rest belongs to the scheduler
+            return self._store(
+                (kind, name), {**before, "status": before["status"] | body["status"]}
+            )
         if status:
             return self._store((kind, name), {**before, "status": body["status"]})
         old, new = before["metadata"], body["metadata"]
@@ -126,6 +130,9 @@ class Server:
 
     def _store(self, key: Key, value: Any) -> Any:
         before, value = self.stored.get(key), json.loads(json.dumps(value))
+        for device in value["spec"].get("devices", ()) if key[0] == "ResourceSlice" else ():
+            for taint in device.get("taints", ()):
+                taint.setdefault("timeAdded", rfc3339(now()))
         if value == before:
             return before
         metadata, old = value["metadata"], before or {"metadata": {"generation": 0}}

@@ -17,7 +17,7 @@ from draplugin.kube import CRDS, NAMESPACES, Api, NotFound
 from ..bonds.encryption import NO_KEYS, Keyring
 from ..bonds.identity import stored_identity
 from ..claims.delivery import delivery
-from ..claims.prepared import ADDRESS, discovery_record, record
+from ..claims.prepared import ADDRESS, discovery_record, place_record, record
 from ..kinds.form import RawObject
 from ..kinds.metadata import parse_metadata
 from ..kinds.resources import ADAPTERS, PERIPHERALS
@@ -134,10 +134,12 @@ class Actor:
 
     async def _update_claim_nodes(self, action: UpdateClaimNodes) -> None:
         claimed, mirrors = action.claimed, action.mirrors
-        given = delivery(mirrors, claimed.parameters, action.device, claimed.folder)
+        folders = claimed.folder, claimed.numbered_folder
+        given = delivery(mirrors, claimed.parameters, action.device, *folders)
         annotations = {
             **record(claimed.address, claimed.parameters, mirrors, claimed.nodes),
             **discovery_record(given, mirrors, claimed.folder, claimed.joysticks),
+            **place_record(claimed.place, claimed.numbered_folder),
         }
 
         def change(device: Prepared) -> Prepared:

@@ -7,12 +7,23 @@ Conflict if the copy was outdated.
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any, assert_never, cast
 
 from bluezclient import Address
-from draplugin.kube import LEASES, SECRETS, AlreadyExists, Api, Conflict, NotFound, Object, Resource
+from draplugin.kube import (
+    LEASES,
+    RESOURCECLAIMS,
+    SECRETS,
+    AlreadyExists,
+    Api,
+    Conflict,
+    NotFound,
+    Object,
+    Resource,
+)
 
 from .. import names
 from ..bonds.encryption import Keyring
@@ -21,6 +32,7 @@ from ..kinds.bond_secret import StoredBond, parse_secret, secret_manifest, secre
 from ..kinds.form import MalformedObject, RawObject, render
 from ..kinds.lease import parse_lease
 from ..kinds.metadata import Metadata, Version, parse_metadata, precondition
+from ..kinds.resource_claim import marks_manifest
 from ..kinds.resources import ADAPTERS, PERIPHERALS
 from ..liken.shape import joined
 from ..plan.actions import (
@@ -30,6 +42,7 @@ from ..plan.actions import (
     Delete,
     FinishUnpairing,
     IfAbandoned,
+    MarkClaim,
     Reading,
     RemoveFinalizer,
     RepairStatus,
@@ -59,6 +72,8 @@ class ApiCalls:
                 await adopt(api, self._namespace, action)
             case WriteStatus():
                 await self._write_status(action)
+            case MarkClaim(claim, devices):
+                await api.apply_status(RESOURCECLAIMS, marks_manifest(claim, devices, time.time()))
             case RepairStatus(resource, known, members):
                 await self._patch(resource, known, {"status": members}, "status")
             case Annotate(resource, known, name, value):

@@ -7,29 +7,38 @@ is derived from these files.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 from bluezclient import Address, AddressError
-from draplugin import Allocation, Claim, ClaimRef, Mount, Prepared, Refused
+from draplugin import Allocation, Claim, ClaimRef, DeviceHealth, Mount, Prepared, Refused
 from draplugin.driver.cdi import DEFAULT_DIRECTORY
 from draplugin.parameters import parameters_for
 
 from .. import names
 from ..claims.classes import input_classes
-from ..claims.delivery import delivery
-from ..claims.parameters import RUMBLE, Parameters
-from ..claims.prepared import discovery_record, record
-from ..claims.requests import folder_of, parameters_of
+from ..claims.delivery import delivery, joysticks
+from ..claims.parameters import CONNECTED, RUMBLE, Parameters
+from ..claims.prepared import discovery_record, place_record, record
+from ..claims.requests import (
+    folder_of,
+    in_order,
+    numbered_folder_of,
+    parameters_of,
+    place_of,
+    sdl_order,
+)
 from ..claims.unmet import unmet
 from ..kinds.reasons import Reason
 from ..plan.blocking import is_untrusted
 from ..plan.descriptions import description_at
 from ..plan.devices import devices
 from ..plan.input_ready import sends_nothing
+from ..plan.preference import preferred
 from ..plan.unpairing import is_being_unpaired
 from ..world import World
+from .health import HealthReports
 from .udev_entries import deliver
 
 REPLACEMENT_TIMEOUT = 5.0  # seconds; it takes a fraction of one
@@ -60,10 +69,16 @@ class ControllerHandler:
         changed: Callable[[], None] = lambda: None,
         cdi: Path = DEFAULT_DIRECTORY,
         warn: Warn | None = None,
+        health: HealthReports | None = None,
     ) -> None:
+        self._health = health or HealthReports("")
         self._observe, self._changed, self._cdi, self._warn = observe, changed, cdi, warn
         self._refused: dict[str, frozenset[str]] = {}
         self._begun: dict[str, _Begun] = {}
+
+    def health(self) -> AsyncIterator[Sequence[DeviceHealth]]:
+        """The reports for the status of pods."""
+        return self._health.reports()
 
     def awaited(self) -> frozenset[str]:
         """The devices of refused claims. After a restart, the kubelet soon asks for them again."""
@@ -82,6 +97,7 @@ class ControllerHandler:
         """
         try:
             world = await self._with_new_mirrors(claim)
+            claim = in_order(claim, _places(world, claim))
             prepared = [_prepare(world, claim, each, self._cdi) for each in claim.allocations]
         except Refused:
             self._refused[claim.uid] = frozenset(each.device for each in claim.allocations)
@@ -141,6 +157,15 @@ class ControllerHandler:
         return is_released or bool(begun - recorded - {claim.uid})
 
 
+def _places(world: World, claim: Claim) -> list[str]:
+    """The devices as they were when the claim was first prepared; the kubelet can ask again."""
+    recorded = (each for each in world.prepared if each.claim.uid == claim.uid)
+    earlier = sorted(recorded, key=lambda each: each.place or 0)
+    return [each.address.dashes for each in earlier] + [
+        each.address.dashes for each in preferred(world)
+    ]
+
+
 def _changes_rumble(world: World, address: Address, rumble: bool) -> bool:
     """Whether the relay is about to replace a mirror. It never replaces those of another claim."""
     mirrors = () if world.claims_on(address) else world.mirrors(address)
@@ -164,14 +189,28 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
     _refuse_unusable(world, claim, allocation)
     address, parameters = _address(allocation), parameters_of(claim, allocation)
     mirrors, folder = world.mirrors(address), folder_of(claim, allocation)
-    given = delivery(mirrors, parameters, description_at(world, address), folder)
+    numbered = numbered_folder_of(claim, allocation)
+    given = delivery(mirrors, parameters, description_at(world, address), folder, numbered)
+    place = place_of(claim, allocation) if parameters.order == CONNECTED else None
     device = Prepared(
         device=allocation.device,
         pool=allocation.pool,
         requests=(allocation.request,),
-        annotations=record(address, parameters, mirrors) | discovery_record(given, mirrors, folder),
+        env=sdl_order(claim, _gamepads(world, claim)) if parameters.order else {},
+        annotations={
+            **record(address, parameters, mirrors),
+            **discovery_record(given, mirrors, folder),
+            **place_record(place, numbered),
+        },
     )
     return deliver(device, given, cdi)
+
+
+def _gamepads(world: World, claim: Claim) -> set[str]:
+    addresses = map(_address, _controllers(claim))
+    return {
+        it.dashes for it in addresses if joysticks(world.mirrors(it), description_at(world, it))
+    }
 
 
 def _refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from draplugin import Device, SlicePublisher
 
+from ..plan.health import Health
 from ..plan.whole import Plan
 from .executor import Executor
 from .le_commands import LeCommands
@@ -30,6 +31,7 @@ class Reconciler:
     events: NodeEvents
     le_commands: LeCommands
     set_receipts: Callable[[frozenset[str] | None], None] = lambda _: None
+    set_health: Callable[[Health | None], None] = lambda _: None
     _publication: Publication = field(default_factory=Publication)
 
     def apply(self, plan: Plan) -> float | None:
@@ -38,6 +40,7 @@ class Reconciler:
         self.le_commands.set_desired(plan.le_devices)
         self.executor.submit(plan.actions)
         self.set_receipts(plan.receipts)
+        self.set_health(plan.health)
         self.events.set_problem(plan.problem)
         if plan.relay is not None:
             self.relay.apply(plan.relay)

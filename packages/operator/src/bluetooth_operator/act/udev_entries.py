@@ -15,7 +15,7 @@ from tempfile import NamedTemporaryFile
 from draplugin import Mount, Prepared
 
 from .. import names
-from ..claims.delivery import Delivery
+from ..claims.delivery import Delivery, for_user_namespace
 
 _READ_ONLY = ("ro", "nosuid", "nodev", "noexec", "bind")
 
@@ -28,7 +28,8 @@ def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
         Mount(str(_file_with(text, folder)), f"/run/udev/data/c{number}", _READ_ONLY)
         for number, text in delivery.entries.items()
     )
-    return replace(device, device_nodes=delivery.device_nodes, mounts=mounts)
+    device = replace(device, device_nodes=delivery.device_nodes, mounts=mounts)
+    return for_user_namespace(device) if delivery.is_mounted else device
 
 
 def _file_with(text: str, folder: Path) -> Path:

@@ -11,9 +11,10 @@ from dataclasses import dataclass, field, replace
 
 import inputid
 from bluezclient import DeviceDescription
-from draplugin import DeviceNode
+from draplugin import DeviceNode, Mount, Prepared
 from uinputrelay import NodeState, main_part
 
+from .. import names
 from .classes import node_classes
 from .parameters import JOYDEV, NAMES, RUMBLE, UDEV, Parameters
 
@@ -21,20 +22,25 @@ from .parameters import JOYDEV, NAMES, RUMBLE, UDEV, Parameters
 NODE_MODE = 0o666
 JOYSTICK_PATH = "/dev/input/js"
 BY_REQUEST = "/dev/input/by-request"
+BY_NUMBER = "/dev/char"
 
 
 @dataclass(frozen=True, slots=True)
 class Delivery:
-    """`entries` has the text of udev's database for each major and minor number."""
+    """`entries` has the text of udev's database for each major and minor number.
+
+    `is_mounted`: the nodes are for a pod with a user namespace.
+    """
 
     device_nodes: tuple[DeviceNode, ...] = ()
     entries: Mapping[str, str] = field(default_factory=dict, hash=False)
+    is_mounted: bool = False
 
 
 def delivery(
-    mirrors: Sequence[NodeState], parameters: Parameters, device: DeviceDescription, folder: str
+    mirrors: Sequence[NodeState], parameters: Parameters, device: DeviceDescription, *folders: str
 ) -> Delivery:
-    """What a claim gets. `folder` is the name of its controller in /dev/input/by-request."""
+    """What a claim gets. `folders` are the names of its controller in /dev/input/by-request."""
     nodes: list[DeviceNode] = []
     entries: dict[str, str] = {}
     named: Counter[str] = Counter()
@@ -51,8 +57,24 @@ def delivery(
             named[name] += 1
             suffix = f"-{named[name]}" if named[name] > 1 else ""
             # CDI has no symbolic links, so this is a second node with the same number.
-            nodes.append(replace(node, path=f"{BY_REQUEST}/{folder}/{name}{suffix}"))
-    return Delivery(tuple(nodes), entries)
+            paths = (f"{BY_REQUEST}/{folder}/{name}{suffix}" for folder in folders if folder)
+            nodes += (replace(node, path=path) for path in paths)
+    return Delivery(tuple(nodes), entries, not parameters.host_users)
+
+
+def for_user_namespace(device: Prepared) -> Prepared:
+    """Mount the relay's openable nodes where the device has its own.
+
+    In a user namespace the runtime mounts the host's node with the same path, which only root may
+    open (runc, issue 2121). So the nodes that open the device cgroup go where udev has a link.
+    """
+    numbered = [(f"{node.major}:{node.minor}", node) for node in device.device_nodes]
+    mounts = (
+        Mount(f"{names.OPENABLE_NODES}/{number}", node.path, ("ro", "nosuid", "bind"))
+        for number, node in numbered
+    )
+    nodes = {number: replace(node, path=f"{BY_NUMBER}/{number}") for number, node in numbered}
+    return replace(device, device_nodes=tuple(nodes.values()), mounts=(*device.mounts, *mounts))
 
 
 def device_nodes(mirrors: Iterable[NodeState]) -> tuple[DeviceNode, ...]:

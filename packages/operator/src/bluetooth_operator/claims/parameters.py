@@ -22,6 +22,7 @@ MAX_AMOUNT = 2**31 - 1
 UDEV, NAMES, JOYDEV, RUMBLE = "udev", "names", "joydev", "rumble"
 DISCOVERY = frozenset({UDEV, NAMES, JOYDEV})
 FEEDBACK = frozenset({RUMBLE})
+CONNECTED = "connected"
 
 # The kernel does not change the number of contacts that a device has reserved, so ABS_MT_SLOT is
 # left out.
@@ -70,6 +71,7 @@ class Parameters:
     """The parameters of one claim for one controller.
 
     `inputs` None means all events, including those of nodes and event types without a class.
+    `order` None numbers the controllers by address too, but does not tell SDL.
     """
 
     inputs: frozenset[str] | None = None
@@ -81,6 +83,8 @@ class Parameters:
     discovery: frozenset[str] = frozenset()
     feedback: frozenset[str] = frozenset()
     lights: Lights = Lights()
+    order: str | None = None
+    host_users: bool = field(default=True, metadata={"json": "hostUsers"})
 
     def __post_init__(self) -> None:
         accepted = f"accepted: {', '.join(sorted(inputid.CLASSES))}"
@@ -102,6 +106,8 @@ class Parameters:
             )
         _check_words("discovery", self.discovery, DISCOVERY)
         _check_words("feedback", self.feedback, FEEDBACK)
+        if self.order not in (None, "address", CONNECTED):
+            raise ValueError("order must be address or connected")
 
     def to_json(self) -> dict[str, object]:
         """The form in which the parameters are recorded with the prepared claim."""
@@ -115,8 +121,10 @@ class Parameters:
             "discovery": sorted(self.discovery),
             "feedback": sorted(self.feedback),
             "lights": self.lights.to_json(),
+            "order": self.order,
         }
-        return {name: value for name, value in members.items() if value}
+        given: dict[str, object] = {name: value for name, value in members.items() if value}
+        return given if self.host_users else given | {"hostUsers": False}
 
 
 def _check_words(parameter: str, words: frozenset[str], accepted: frozenset[str]) -> None:

@@ -22,14 +22,16 @@ from uinputrelay import NodeState
 
 from .. import names
 from ..kinds.formats import FORMAT, format_problem
-from .delivery import JOYSTICK_PATH, Delivery
+from .delivery import BY_NUMBER, JOYSTICK_PATH, Delivery
 from .parameters import Parameters
 
 ADDRESS = "address"
 PARAMETERS = "parameters"
 NODES = "nodes"
 # Only for claims with `discovery`. An earlier release ignores them.
-FOLDER, JOYSTICKS = "folder", "joysticks"
+FOLDER, NUMBERED_FOLDER, JOYSTICKS = "folder", "numbered-folder", "joysticks"
+# Only with `order: connected`.
+PLACE = "place"
 _FORMAT, _DEMAND = "format", "demand"
 
 # linux/kdev_t.h: a device number has 12 bits for the major and 20 for the minor number.
@@ -57,7 +59,8 @@ class PreparedController:
 
     `nodes` are all nodes that its containers may have, since the claim was prepared. `numbers` are
     the device numbers that the next container gets. `problem` says why the record cannot be read.
-    `joysticks` are like `nodes`, for jsN. `folder` is its name in /dev/input/by-request.
+    `joysticks` are like `nodes`, for jsN. `folder` is its name in /dev/input/by-request, where a
+    lone controller can also have `numbered_folder`. `place` is that in its request, if recorded.
     """
 
     claim: ClaimRef
@@ -68,6 +71,8 @@ class PreparedController:
     problem: str = ""
     joysticks: tuple[DeliveredNode, ...] = ()
     folder: str = ""
+    numbered_folder: str = ""
+    place: int | None = None
 
     def moved(self, mirrors: Iterable[NodeState]) -> bool:
         """Whether a container may have a node that is no longer one of the controller's mirrors.
@@ -130,6 +135,12 @@ def discovery_record(
     return {name: text for name, text in members.items() if text}
 
 
+def place_record(place: int | None, numbered_folder: str) -> dict[str, str]:
+    """The annotations by which a controller among several keeps its place."""
+    members = {PLACE: "" if place is None else str(place), NUMBERED_FOLDER: numbered_folder}
+    return {name: text for name, text in members.items() if text}
+
+
 def prepared_controllers(claims: Iterable[PreparedClaim]) -> Iterator[PreparedController]:
     """Every controller in a prepared claim; a media bus is left out."""
     for claim in claims:
@@ -157,17 +168,29 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
     try:
         parameters, nodes = _record(device.annotations)
         joysticks = _nodes(device.annotations.get(JOYSTICKS, "[]"))
+        place = int(device.annotations[PLACE]) if PLACE in device.annotations else None
     except (ValueError, RecursionError, ParameterError) as error:
         nodes, joysticks = _unknown(numbers), _unknown(_numbers(device, joysticks=True))
         return PreparedController(
             claim, address, Parameters(), nodes, numbers, str(error), joysticks
         )
-    folder = device.annotations.get(FOLDER, "")
-    return PreparedController(claim, address, parameters, nodes, numbers, "", joysticks, folder)
+    folder, numbered = (device.annotations.get(name, "") for name in (FOLDER, NUMBERED_FOLDER))
+    return PreparedController(
+        claim, address, parameters, nodes, numbers, "", joysticks, folder, numbered, place
+    )
 
 
 def _numbers(device: Prepared, *, joysticks: bool) -> frozenset[tuple[int, int]]:
-    nodes = (n for n in device.device_nodes if n.path.startswith(JOYSTICK_PATH) == joysticks)
+    """In a user namespace, a mount has the path that the pod sees."""
+    mounted = {
+        f"{BY_NUMBER}/{mount.host_path.rpartition('/')[2]}": mount.container_path
+        for mount in device.mounts
+    }
+    nodes = (
+        node
+        for node in device.device_nodes
+        if mounted.get(node.path, node.path).startswith(JOYSTICK_PATH) == joysticks
+    )
     return frozenset((node.major or 0, node.minor or 0) for node in nodes)
 
 

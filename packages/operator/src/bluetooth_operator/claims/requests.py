@@ -2,13 +2,26 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from draplugin import Allocation, Claim, Refused
 from draplugin.parameters import parameters_for
 from uinputrelay.lights import PLAYERS
 
-from .parameters import NAMES, Lights, Parameters
+from .delivery import BY_REQUEST
+from .parameters import CONNECTED, NAMES, Lights, Parameters
+
+
+def in_order(claim: Claim, devices: Sequence[str]) -> Claim:
+    """The claim with the allocations of each request in this order, for `order: connected`."""
+    requests = [each.request for each in claim.allocations]
+    places = {device: place for place, device in enumerate(dict.fromkeys(devices))}
+
+    def key(allocation: Allocation) -> tuple[int, int]:
+        return requests.index(allocation.request), places.get(allocation.device, len(places))
+
+    return replace(claim, allocations=tuple(sorted(claim.allocations, key=key)))
 
 
 def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:
@@ -22,7 +35,7 @@ def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:
         return replace(parameters, feedback=frozenset(), lights=Lights())
     if parameters.lights.player is None:
         return parameters
-    player = (parameters.lights.player - 1 + _place(claim, allocation)) % PLAYERS + 1
+    player = (parameters.lights.player - 1 + place_of(claim, allocation)) % PLAYERS + 1
     return replace(parameters, lights=replace(parameters.lights, player=player))
 
 
@@ -41,10 +54,45 @@ def folder_of(claim: Claim, allocation: Allocation) -> str:
     return folder
 
 
+def numbered_folder_of(claim: Claim, allocation: Allocation) -> str:
+    """The second name of a lone controller whose request could have had several, or nothing."""
+    name = allocation.request.partition("/")[0]
+    options = claim.resource_claim.spec.devices.options if claim.resource_claim else ()
+    specs = (spec for option, spec in options if option.startswith(f"{name}/"))
+    is_due = any(spec.count > 1 or spec.allocation_mode == "All" for spec in specs)
+    is_free = all(_folder(claim, other) != f"{name}-1" for other in claim.allocations)
+    return f"{name}-1" if is_due and is_free and folder_of(claim, allocation) else ""
+
+
+def sdl_order(claim: Claim, gamepads: Collection[str]) -> dict[str, str]:
+    """The variable with which SDL opens the gamepads in the order of their places.
+
+    Otherwise it takes the order in which the relay has created their mirrors. Its documentation
+    says commas, but src/joystick/linux/SDL_sysjoystick.c splits at colons.
+    """
+    requests = [each.request for each in claim.allocations]
+    ordered = sorted(
+        (requests.index(each.request), place_of(claim, each), folder)
+        for each in claim.allocations
+        if each.device in gamepads
+        and parameters_of(claim, each).order
+        and (folder := folder_of(claim, each))
+    )
+    paths = ":".join(f"{BY_REQUEST}/{folder}/joystick" for *_, folder in ordered)
+    return {"SDL_JOYSTICK_DEVICE": paths} if paths else {}
+
+
+def place_of(claim: Claim, allocation: Allocation) -> int:
+    """The place of a controller among those of its request, from 0."""
+    devices = _devices(claim, allocation)
+    is_given = parameters_for(claim, allocation, Parameters).order == CONNECTED
+    return (devices if is_given else sorted(devices)).index(allocation.device)
+
+
 def _folder(claim: Claim, allocation: Allocation) -> str:
     name = allocation.request.partition("/")[0]
     is_one = len(_devices(claim, allocation)) == 1 and not _takes_all(claim, allocation)
-    return name if is_one else f"{name}-{_place(claim, allocation) + 1}"
+    return name if is_one else f"{name}-{place_of(claim, allocation) + 1}"
 
 
 def _takes_all(claim: Claim, allocation: Allocation) -> bool:
@@ -55,9 +103,4 @@ def _takes_all(claim: Claim, allocation: Allocation) -> bool:
 
 
 def _devices(claim: Claim, allocation: Allocation) -> list[str]:
-    """The devices of the same request, in the order of their addresses."""
-    return sorted(each.device for each in claim.allocations if each.request == allocation.request)
-
-
-def _place(claim: Claim, allocation: Allocation) -> int:
-    return _devices(claim, allocation).index(allocation.device)
+    return [each.device for each in claim.allocations if each.request == allocation.request]

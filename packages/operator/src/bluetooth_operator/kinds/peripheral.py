@@ -36,6 +36,8 @@ class PeripheralStatus:
     battery: int | None = None
     inputs: tuple[str, ...] = ()
     claims: tuple[str, ...] = ()
+    pods: tuple[str, ...] = ()
+    last_connected_at: str = renamed("lastConnectedAt", "")
     secret: str = ""
     paired_at: str = renamed("pairedAt", "")
     request: str = ""

@@ -14,10 +14,10 @@ from bluezclient import readable
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
-from ..plan.devices import is_connected
 from ..plan.keys.ownership import Controller, controllers
 from ..plan.node_problem import node_problem
 from ..plan.peripherals import battery
+from ..plan.preference import is_connected
 from ..world import World
 
 # The values of a metric: those of its labels, and the number.

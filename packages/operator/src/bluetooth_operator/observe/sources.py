@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 
 from bluezclient import Address, Battery, State
 from draplugin.driver.cdi import Store
+from draplugin.kube import Object
 from uinputrelay import Observed
 
 from ..bonds.disk import BondFiles
 from ..claims.prepared import prepared_buses, prepared_controllers
 from ..kinds.ledger import Ledger
+from ..kinds.resource_claim import AllocatedClaim
 from ..settings.lines import Settings
 from ..world import Privacy, Uninstall, WindowState, World
+from .allocations import TaintSupport, published_taints
 from .clock import Clock
 from .le_faults import LeFaultWatch
 from .missing_nodes import MissingNodes
@@ -51,6 +54,9 @@ class Sources:
     clock: Clock = field(default_factory=Clock)
     receipts: Callable[[], frozenset[str]] = frozenset
     plugged: Callable[[], frozenset[Address] | None] = lambda: None
+    allocated: Callable[[], tuple[AllocatedClaim, ...] | None] = lambda: None
+    slices: Callable[[], Iterable[Object]] = tuple
+    taint_support: TaintSupport = field(default_factory=TaintSupport)
     restores: Restores = field(default_factory=Restores)
     missing_nodes: MissingNodes = field(default_factory=MissingNodes)
 
@@ -76,6 +82,7 @@ class Sources:
         # During an uninstallation each operator may be the last one.
         is_whole = operators is not None or uninstall.active
         cluster = self.objects.read(radios, paired, is_whole, ledger.bonds)
+        taints, has_dropped = published_taints(self.slices()), "taints" in self.dropped_fields()
         return World(
             now=now,
             node=self.node,
@@ -100,7 +107,7 @@ class Sources:
             operators=operators,
             batteries=self.batteries(),
             missing_nodes=self.missing_nodes.observe(bluez, relay, now),
-            taints_kept="taints" not in self.dropped_fields(),
+            taints_kept=self.taint_support.observe(has_dropped=has_dropped, has_some=bool(taints)),
             uninstall=uninstall,
             refusal=self.refusal(),
             bond_key=self.bond_key,
@@ -110,4 +117,6 @@ class Sources:
             receipts=self.receipts(),
             restore=self.restores.observe(cluster, now),
             plugged=None if bluez.available else self.plugged(),
+            allocated=self.allocated(),
+            published_taints=taints,
         )

@@ -19,6 +19,7 @@ from ..kinds.bond_secret import StoredBond
 from ..kinds.metadata import Metadata, Version
 from ..kinds.pairing_request import PairingRequestStatus
 from ..kinds.peripheral import PeripheralStatus
+from ..kinds.resource_claim import AllocatedClaim
 from ..kinds.resources import PERIPHERALS
 from ..liken.shape import LikenAdapter, LikenPeripheral
 from ..world import Privacy, World
@@ -113,6 +114,19 @@ class WriteStatus:
     def target(self) -> str:
         """Kind and name."""
         return f"status of {self.resource.kind} {self.metadata.key}"
+
+
+@dataclass(frozen=True, slots=True)
+class MarkClaim:
+    """Give exactly these devices the condition Evicting."""
+
+    claim: AllocatedClaim
+    devices: frozenset[str]
+
+    @property
+    def target(self) -> str:
+        """Kind and name."""
+        return f"status of ResourceClaim {self.claim.ref}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -423,6 +437,7 @@ BluezCall = (
 ApiCall = (
     Adopt
     | WriteStatus
+    | MarkClaim
     | RepairStatus
     | Annotate
     | SaveBond
@@ -450,6 +465,8 @@ def log_keys(action: Action) -> dict[str, str]:
     match action:
         case UpdateClaimNodes(claimed):
             return {"claim": str(claimed.claim), "peripheral": str(claimed.address)}
+        case MarkClaim(claim):
+            return {"claim": str(claim.ref)}
         case SaveBond(bond) | HoldBond(bond):
             return {"adapter": str(bond.adapter), "peripheral": str(bond.device)}
         case _DeviceCall(adapter, device):
@@ -462,9 +479,8 @@ def log_keys(action: Action) -> dict[str, str]:
             return _object_key(PERIPHERALS, metadata.key)
         case WriteStatus() | RepairStatus() | Annotate() | RemoveFinalizer():
             return _object_key(action.resource, action.metadata.key)
-        case Adopt(resource, name):
-            return _object_key(resource, name)
-        case Delete(resource, name, namespace):
+        case Adopt(resource, name) | Delete(resource, name):
+            namespace = action.namespace if isinstance(action, Delete) else ""
             return _object_key(resource, f"{namespace}/{name}" if namespace else name)
         case _:
             return {}

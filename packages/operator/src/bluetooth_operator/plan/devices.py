@@ -16,6 +16,7 @@ from uinputrelay.lights import shown_by
 
 from .. import names
 from ..claims.classes import input_classes
+from ..kinds.alias import as_typed
 from ..kinds.metadata import parse_address
 from ..world import World
 from .blocking import is_untrusted
@@ -23,6 +24,8 @@ from .claim_nodes import reason_to_evict
 from .descriptions import description_of
 from .keys.ownership import Controller, controllers
 from .keys.snapshots import snapshots_of
+from .preference import is_connected, preferred
+from .tolerations import DISCONNECTED, EXPIRED, has_expired
 from .unpairing import is_being_unpaired
 
 # The names of the class of device's service bits 16 to 23, which are published.
@@ -39,7 +42,7 @@ _SERVICES = (
 
 
 def devices(world: World) -> tuple[Device, ...]:
-    """Every device of this node's pool: controllers by address, then media buses.
+    """Every device of this node's pool: controllers in the order of `preferred`, then media buses.
 
     A device that a claim has is listed until the claim is released, also if its radio has moved to
     another node. Only its taints can evict the pod, also one whose claim was never prepared.
@@ -57,7 +60,7 @@ def devices(world: World) -> tuple[Device, ...]:
     claimed = {claimed.address for claimed in world.prepared} | _addresses(world.awaited)
     moved_away = sorted(claimed - listed)
     return (
-        *(_controller(world, controller) for controller in controllers(world)),
+        *(_controller(world, controller) for controller in preferred(world)),
         *(_moved_away(address) for address in moved_away),
         *buses,
     )
@@ -88,17 +91,13 @@ def classes_of(world: World, controller: Controller) -> tuple[str, ...]:
     return input_classes(snapshots_of(world, controller), description_of(controller))
 
 
-def is_connected(world: World, controller: Controller) -> bool:
-    """Whether the controller's link is up."""
-    device = controller.device
-    return controller.adapter in world.radios() and device is not None and device.connected
-
-
 def _controller(world: World, controller: Controller) -> Device:
+    peripheral = world.objects.peripherals.get(controller.address)
+    alias = as_typed(peripheral.spec.alias) if peripheral else ""
     attributes: dict[str, AttributeValue] = {
         "address": controller.address.colons,
         "connected": is_connected(world, controller),
-        **_description_attributes(description_of(controller)),
+        **_description_attributes(description_of(controller), alias),
         **dict.fromkeys(classes_of(world, controller), True),
         **_feedback_attributes(snapshots_of(world, controller)),
     }
@@ -114,9 +113,11 @@ def _feedback_attributes(snapshots: Sequence[Snapshot]) -> dict[str, AttributeVa
     return {name: True for name, is_offered in known.items() if is_offered}
 
 
-def _description_attributes(description: DeviceDescription) -> dict[str, AttributeValue]:
+def _description_attributes(
+    description: DeviceDescription, alias: str
+) -> dict[str, AttributeValue]:
     known = {
-        "name": cut_string(description.name or ""),
+        "name": cut_string(alias or description.name or ""),
         "classOfDevice": description.class_of_device,
         "appearance": description.appearance,
         "modalias": cut_string(description.modalias or ""),
@@ -144,11 +145,14 @@ def _unpacked_class(class_of_device: int) -> dict[str, AttributeValue]:
 
 def _taints(world: World, controller: Controller) -> Iterator[Taint]:
     mirrors = world.mirrors(controller.address)
-    if not is_connected(world, controller):
-        yield Taint(names.TAINT_DISCONNECTED, "NoExecute")
+    is_off = not is_connected(world, controller)
+    if is_off:
+        yield DISCONNECTED
     # A pod may tolerate `disconnected` for ever, so that alone does not end its claim.
     unpairing = is_being_unpaired(world, controller.address)
-    if not mirrors or unpairing or is_untrusted(world, controller.address):
+    if is_off and has_expired(world, controller.address.dashes):
+        yield EXPIRED
+    elif not mirrors or unpairing or is_untrusted(world, controller.address):
         yield Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule")
     if unpairing or reason_to_evict(world, controller.address):
         yield Taint(names.TAINT_NODE_MOVED, "NoExecute")

@@ -13,8 +13,8 @@ from ..kinds.reasons import Reason
 from ..world import World
 from .claim_nodes import reason_to_evict
 from .connections import lacks_input_node
-from .devices import is_connected
 from .keys.ownership import Controller
+from .preference import is_connected
 from .relay import relayed_devices
 
 MAX_DIFFERENCES = 8  # in one message

@@ -9,7 +9,7 @@ from bluezclient import Address
 
 from .. import names
 from ..kinds.adapter import Adapter
-from ..kinds.conditions import condition
+from ..kinds.conditions import condition, rfc3339
 from ..kinds.pairing_request import PairingRequest
 from ..kinds.peripheral import Peripheral
 from ..kinds.resources import ADAPTERS
@@ -81,6 +81,7 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
     if known.connected:
         # Any other reason stays true, and the wake press depends on Asleep.
         changed["Connected"] = condition("Connected", None, *problem)
+        known = replace(known, connected=False, last_connected_at=rfc3339(world.now))
     conditions = [changed.get(old.type, old) for old in known.conditions]
-    for write in peripherals.write(world, peripheral, replace(known, connected=False), conditions):
+    for write in peripherals.write(world, peripheral, known, conditions):
         yield replace(write, marks_block=not peripheral.spec.trusted)

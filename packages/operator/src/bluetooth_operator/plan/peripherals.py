@@ -31,7 +31,7 @@ from .actions import (
 from .adapters import radio_problem
 from .blocking import awaits_restart
 from .claim_nodes import reason_to_evict
-from .devices import classes_of, is_connected
+from .devices import classes_of
 from .events import peripheral_events
 from .input_ready import input_ready
 from .keys.ownership import Controller, controllers
@@ -41,8 +41,12 @@ from .keys.saving import saving_problem
 from .keys.tickets import is_pairing, open_requests, ticket_of
 from .le_repairs import has_failed
 from .links import connected_condition
+from .preference import is_connected, last_connected_at
 from .restarts import waiting_reset, waiting_restart
+from .tolerations import has_expired
 from .unpairing import is_being_unpaired, unpair
+
+MAX_PODS = 256  # as in the CRD
 
 
 def peripherals(world: World) -> Iterator[Action]:
@@ -93,24 +97,25 @@ def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Itera
     if not peripheral.metadata.is_adopted(names.PERIPHERAL_FINALIZER):
         yield from _adopt(world, controller, peripheral)
     if not is_starting(world, controller.adapter):
-        conditions = _conditions(world, peripheral, controller)
+        conditions = conditions_of(world, peripheral, controller)
         yield from write(world, peripheral, _facts(world, peripheral, controller), conditions)
     if not peripheral.problem:
         yield from _spec(world, peripheral, controller)
 
 
 def _unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
-    status = _facts(world, peripheral, controller)
-    claims = ", ".join(status.claims)
-    message = "The device is being unpaired."
-    if claims and world.taints_kept:
-        message = f"The device is in use. The pods that use these claims have to end: {claims}."
-    elif claims:
-        message = f"The device is in use. Delete the pods that use these claims: {claims}."
-    ready = condition("Ready", False, Reason.UNPAIRING, message)
-    _, *others = _conditions(world, peripheral, controller)
-    yield from write(world, peripheral, status, (ready, *others))
+    conditions = conditions_of(world, peripheral, controller)
+    yield from write(world, peripheral, _facts(world, peripheral, controller), conditions)
     yield from unpair(world, peripheral, controller)
+
+
+def _unpairing(world: World, controller: Controller) -> str:
+    claims = ", ".join(sorted(str(each.claim) for each in world.claims_on(controller.address)))
+    if not claims:
+        return "The device is being unpaired."
+    if world.taints_kept:
+        return f"The device is in use. The pods that use these claims have to end: {claims}."
+    return f"The device is in use. Delete the pods that use these claims: {claims}."
 
 
 def _spec(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
@@ -151,7 +156,7 @@ def write(
 def _facts(world: World, peripheral: Peripheral, controller: Controller) -> PeripheralStatus:
     """The status without its conditions."""
     device, known = controller.device, peripheral.status
-    claims = (str(claimed.claim) for claimed in world.claims_on(controller.address))
+    claims = tuple(sorted(str(claimed.claim) for claimed in world.claims_on(controller.address)))
     paired_at, request = _pairing(world, controller)
     return PeripheralStatus(
         address=controller.address.colons,
@@ -162,11 +167,20 @@ def _facts(world: World, peripheral: Peripheral, controller: Controller) -> Peri
         bonded=bool(controller.bonded),
         battery=battery(world, device),
         inputs=classes_of(world, controller),
-        claims=tuple(sorted(claims)),
+        claims=claims,
+        pods=_pods(world, claims, known),
+        last_connected_at=last_connected_at(world, controller),
         secret=secret_name(controller.address) if controller.stored else "",
         paired_at=paired_at or known.paired_at,
         request=request or known.request,
     )
+
+
+def _pods(world: World, claims: tuple[str, ...], known: PeripheralStatus) -> tuple[str, ...]:
+    if world.allocated is None:
+        return known.pods if claims == known.claims else ()
+    pods = {pod for claim in world.allocated if str(claim.ref) in claims for pod in claim.pods}
+    return tuple(sorted(pods)[:MAX_PODS])
 
 
 def battery(world: World, device: Device | None) -> int | None:
@@ -188,9 +202,10 @@ def _pairing(world: World, controller: Controller) -> tuple[str, str]:
     return next(pairings, ("", ""))
 
 
-def _conditions(
+def conditions_of(
     world: World, peripheral: Peripheral, controller: Controller
 ) -> tuple[Condition, ...]:
+    """The conditions of a Peripheral: Ready is the first, and Connected the last."""
     link = world.bluez.links.get((controller.adapter, controller.address))
     needed = (
         _bonded(world, controller, link),
@@ -205,6 +220,8 @@ def _ready(
     world: World, peripheral: Peripheral, controller: Controller, needed: Sequence[Condition]
 ) -> Condition:
     """Whether a pod can claim the device, asleep or awake: the first condition it lacks, if any."""
+    if peripheral.metadata.deleting:
+        return condition("Ready", False, Reason.UNPAIRING, _unpairing(world, controller))
     if not peripheral.spec.trusted:
         message = "The device is blocked, because spec.trusted is false. Set it to true to use it."
         return condition("Ready", False, Reason.NOT_TRUSTED, message)
@@ -225,13 +242,18 @@ def _ready(
         repairing = "A connection has failed. The operator is repairing that; then press a button."
         message = waiting_reset(world, controller.adapter) or repairing
         return condition("Ready", False, Reason.CONNECTION_FAILED, message)
-    if not is_connected(world, controller) and world.taints_kept:
-        message = (
-            "A pod can claim the device when it is connected, or with a claim that tolerates"
-            f" {names.TAINT_DISCONNECTED}."
-        )
-        return condition("Ready", True, Reason.READY, message)
-    return condition("Ready", True, Reason.READY, "A pod can claim the device.")
+    return condition("Ready", True, Reason.READY, _when_claimable(world, controller))
+
+
+def _when_claimable(world: World, controller: Controller) -> str:
+    if is_connected(world, controller) or not world.taints_kept:
+        return "A pod can claim the device."
+    if has_expired(world, controller.address.dashes):
+        return "A pod can claim the device when it is connected. A claim's toleration has run out."
+    return (
+        "A pod can claim the device when it is connected, or with a claim that tolerates"
+        f" {names.TAINT_DISCONNECTED}."
+    )
 
 
 def _bonded(world: World, controller: Controller, link: Link | None) -> Condition:

@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from bluezclient import Reason
 
 from ..world import World
-from .devices import is_connected
 from .keys.ownership import Controller, controllers
 from .links import last_disconnection
+from .preference import is_connected
 
 SHORTEST_SLEEP = 10.0  # seconds
 

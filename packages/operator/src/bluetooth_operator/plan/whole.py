@@ -14,6 +14,7 @@ from . import (
     claim_nodes,
     connections,
     devices,
+    evictions,
     le_devices,
     le_repairs,
     leader,
@@ -24,10 +25,12 @@ from . import (
     relay,
     repairs,
     retention,
+    tolerations,
     uninstall,
     wake_press,
 )
 from .actions import Action, BluezCall, Unpair, UpdateClaimNodes
+from .health import Health, health
 from .keys import records, saving, steps
 from .keys.records import Storage
 from .le_devices import LeDevice
@@ -52,6 +55,7 @@ class Plan:
     problem: tuple[Reason, str] | None = None
     le_devices: frozenset[LeDevice] = frozenset()
     receipts: frozenset[str] | None = None
+    health: Health | None = None
 
 
 def plan(world: World) -> Plan:
@@ -82,10 +86,13 @@ def _plan(world: World) -> Plan:
         *le_repairs.instants(world),
         *pairing_requests.instants(world),
         *retention.instants(world),
+        *tolerations.instants(world),
         *wake_press.instants(world),
     )
+    listed = devices.devices(world)
     return Plan(
         actions=(
+            *evictions.marks(world, listed),
             *uninstall.check(world),
             *repairs.repairs(world),
             *adapters.adapters(world),
@@ -99,11 +106,12 @@ def _plan(world: World) -> Plan:
             *leader.leader(world),
         ),
         windows=tuple(pairing_window.desired_windows(world)),
-        devices=devices.devices(world),
+        devices=listed,
         relay=relay.desired_state(world),
         storage=records.storage(world) if world.bluez.available else None,
         receipts=records.receipts(world),
         next_instant=min((at for at in instants if at > world.now), default=None),
         problem=node_problem.node_problem(world),
         le_devices=frozenset(le_devices.le_devices(world)),
+        health=health(world),
     )

@@ -1,0 +1,121 @@
+"""Several pads in one request, pods with a user namespace, and the health of controllers."""
+
+import asyncio
+from dataclasses import replace
+
+import pytest
+from bluetooth_operator.act.health import HealthReports
+from bluetooth_operator.act.kubelet import ControllerHandler
+from bluetooth_operator.claims.prepared import prepared_controllers
+from bluetooth_operator.plan.health import health
+from bluezclient import Address, Reason
+from draplugin import Allocation, Claim, ClaimRef, OpaqueConfig, PreparedClaim
+from draplugin.api import ResourceClaim, codec
+from uinputrelay import Observed, PeripheralState
+
+from .conftest import mirror
+
+DRIVER, REF = "bluetooth.liken.sh", ClaimRef("games", "pad", "c1")
+LOW, HIGH = Address("A0:AB:51:33:B7:12"), Address("A0:AB:51:33:B7:13")
+NAMED = {"discovery": ["names"], "lights": {"player": 1}}
+
+
+def home(build, on, **more):
+    """Two pads, of which one is on."""
+    pads = [
+        build.pad(address=it, path=f"/org/bluez/hci0/{it}", connected=it == on)
+        for it in (LOW, HIGH)
+    ]
+    bonds = [replace(build.stored(), device=address) for address in (LOW, HIGH)]
+    mirrors = {LOW: mirror(number=7, joystick=1), HIGH: mirror(number=8, joystick=2)}
+    relay = Observed(tuple(PeripheralState(it.colons, (node,)) for it, node in mirrors.items()))
+    world = build.world(cluster=build.cluster(bonds=bonds), relay=relay, **more)
+    return replace(world, bluez=replace(world.bluez, devices={pad.path: pad for pad in pads}))
+
+
+async def prepare(world, parameters, *addresses, counts=(4, 3, 2, 1)):
+    alternatives = [{"name": f"n{n}", "deviceClassName": "c", "count": n} for n in counts]
+    spec = {"devices": {"requests": [{"name": "pad", "firstAvailable": alternatives}]}}
+    request = f"pad/n{len(addresses)}"
+    claim = Claim(
+        *("games", "pad", "c1"),
+        tuple(Allocation(request, DRIVER, "node-1", address.dashes) for address in addresses),
+        (OpaqueConfig("FromClaim", DRIVER, parameters),),
+        resource_claim=codec.decode(ResourceClaim, {"spec": spec})[0],
+    )
+    devices = tuple(await ControllerHandler(lambda: world).prepare(claim))
+    return devices, tuple(prepared_controllers([PreparedClaim(REF, devices)]))
+
+
+def players(records):
+    return {each.address: (each.folder, each.parameters.lights.player) for each in records}
+
+
+@pytest.mark.parametrize(("order", "first"), [(None, LOW), ("address", LOW), ("connected", HIGH)])
+async def test_only_with_the_parameter_the_pad_that_is_on_is_player_1(build, order, first):
+    parameters = NAMED | ({"order": order} if order else {})
+    devices, records = await prepare(home(build, on=HIGH), parameters, LOW, HIGH)
+    assert players(records) == {first: ("pad-1", 1), ({LOW, HIGH} - {first}).pop(): ("pad-2", 2)}
+    paths = "/dev/input/by-request/pad-1/joystick:/dev/input/by-request/pad-2/joystick"
+    assert [device.env for device in devices] == [
+        {"SDL_JOYSTICK_DEVICE": paths} if order else {}
+    ] * 2
+
+
+async def test_the_places_stay_when_the_kubelet_asks_again(build):
+    parameters = NAMED | {"order": "connected"}
+    _, records = await prepare(home(build, on=HIGH), parameters, LOW, HIGH)
+    by_address = tuple(sorted(records, key=lambda each: each.address))
+    _, again = await prepare(home(build, on=LOW, prepared=by_address), parameters, LOW, HIGH)
+    assert players(again) == players(records)
+
+
+@pytest.mark.parametrize(("counts", "folders"), [((4, 1), ["pad", "pad-1"]), ((1,), ["pad"])])
+async def test_a_lone_pad_has_both_names_if_there_could_have_been_more(build, counts, folders):
+    (device,), (record,) = await prepare(home(build, on=LOW), NAMED, LOW, counts=counts)
+    assert [node.path.split("/")[4] for node in device.device_nodes[1:]] == folders
+    assert [*filter(None, (record.folder, record.numbered_folder))] == folders
+
+
+async def test_in_a_user_namespace_each_path_is_a_mount_and_the_record_is_the_same(build):
+    asked = {"discovery": ["names", "joydev"]}
+    (plain,), (usual,) = await prepare(home(build, on=LOW), asked, LOW)
+    (device,), (record,) = await prepare(home(build, on=LOW), asked | {"hostUsers": False}, LOW)
+    assert {mount.container_path: mount.host_path for mount in device.mounts} == {
+        node.path: f"/dev/.udev/bluetooth.liken.sh/13:{node.minor}" for node in plain.device_nodes
+    }
+    assert [node.path for node in device.device_nodes] == ["/dev/char/13:71", "/dev/char/13:1"]
+    assert record == replace(usual, parameters=replace(usual.parameters, host_users=False))
+
+
+@pytest.mark.parametrize(
+    ("device", "spec", "expected"),
+    [
+        ({}, {}, (True, "The device is connected.")),
+        ({"connected": False}, {}, (True, "The device is asleep. Press a button to wake it.")),
+        ({}, {"trusted": False}, (False, "The device is blocked")),
+        ({}, {"deleting": True}, (False, "The device is in use.")),
+    ],
+)
+def test_a_claimed_controller_is_healthy_while_it_is_ready(build, device, spec, expected):
+    known = build.cluster(peripherals=[build.peripheral_object(**spec)], bonds=[build.stored()])
+    world = build.world(device=build.pad(**device), reason=Reason.ASLEEP, cluster=known)
+    assert health(world) == {}
+    ((is_healthy, message),) = health(replace(world, prepared=(build.claim(),))).values()
+    assert (is_healthy, message[: len(expected[1])]) == expected
+
+
+@pytest.mark.looptime
+async def test_health_is_reported_when_it_changes_and_never_again():
+    feed, received = HealthReports("node-1"), []
+
+    async def receive():
+        async for (report,) in feed.reports():
+            received.append((report.pool, report.device, report.healthy, report.message))
+
+    task = asyncio.create_task(receive())
+    for message in ("on", "on", "asleep"):
+        feed.set_desired({"pad": (True, message)})
+        await asyncio.sleep(24 * 3600)
+    task.cancel()
+    assert received == [("node-1", "pad", True, "on"), ("node-1", "pad", True, "asleep")]

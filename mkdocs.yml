@@ -39,6 +39,7 @@ nav:
       - Pair from a phone: docs/web.md
       - Share a controller, or decide who gets it: docs/sharing.md
       - Which controllers work: docs/controllers.md
+      - Give controllers to your program: docs/workloads.md
       - Games, media players and browsers: docs/programs.md
       - Keyboards and remotes: docs/keyboards.md
       - Speakers and headphones: docs/media-bus.md

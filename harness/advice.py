@@ -17,10 +17,15 @@ _QUOTED = re.compile(r'(?:[Rr]un \\?"|"(?=kubectl ))([^"\\]+)\\?"')
 _FINDINGS = {"_problem": 1, "Finding": 2}
 
 
-def suggested_commands(values: Mapping[str, str]) -> set[str]:
-    """Return each command. `values` replace the expressions in it; an unknown one stays in braces."""
+def suggested_commands(values: Mapping[str, str], without: str = "") -> set[str]:
+    """Return each command. `values` replace the expressions in it; an unknown one stays in braces.
+
+    Folders with the name `without` are left out.
+    """
     commands = set(_QUOTED.findall(_SCRIPT.read_text()))
     for path in (path for folder in _SOURCES for path in (_ROOT / folder).rglob("*.py")):
+        if path.parent.name == without:
+            continue
         module = ast.parse(path.read_text())
         for scope in module.body:
             commands.update(

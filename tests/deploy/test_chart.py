@@ -167,11 +167,22 @@ def test_the_values_of_the_page_arrive_and_restart_it(deployed):
     assert re.search("checksum/settings: .*", text)[0] not in rendered({"web": web})
 
 
+@pytest.mark.parametrize("is_served", [True, False])
+@pytest.mark.parametrize("values", [{}, {"claimByAnnotation": False}], ids=str)
+def test_the_policy_for_the_annotation_is_added_where_the_server_has_its_kind(values, is_served):
+    kind = "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy"
+    options = ("--kube-version=1.36.0", *[f"--api-versions={kind}"] * is_served)
+    objects = comparable(helm("template", CHART, *options, values=values).stdout)
+    policy = comparable((DEPLOY / "components/claim-by-annotation/policy.yaml").read_text())
+    found = {key: objects[key] for key in policy.keys() & objects.keys()}
+    assert found == (policy if is_served and not values else {})
+
+
 def test_every_value_is_tested_and_documented():
     defaults = yaml.safe_load((CHART / "values.yaml").read_text())
     names = {*defaults, *(f"images.{name}" for name in defaults["images"])} - {"images"}
     compared = {*EVERYTHING, "liken", "labeledNodes", "kubeletRoot", "crds", "deviceClass", "web"}
-    assert names == compared | set(OWN_VALUES)
+    assert names == compared | {*OWN_VALUES, "claimByAnnotation"}
     assert [name for name in names if f"`{name}`" not in PAGE] == []
 
 

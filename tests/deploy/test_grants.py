@@ -31,6 +31,7 @@ VERBS = {
     "patch": "patch",
     "delete": "delete",
     "apply": "create patch",
+    "apply_status": "patch",
     "Reflector": "list watch",
     "Selection": "list watch",
     "_get": "get",
@@ -123,4 +124,6 @@ def test_every_permission_that_the_code_needs_is_granted() -> None:
 
 
 def test_every_granted_permission_is_used() -> None:
-    assert granted() - used() == set()
+    # The API server asks for it when a driver writes the status of its devices (kubernetes #138149).
+    for_status = "resource.k8s.io", "resourceclaims/driver", "associated-node:patch"
+    assert granted() - used() == {for_status}

@@ -49,7 +49,7 @@ def attributes() -> set[str]:
         name="x", class_of_device=0xFF0508, appearance=1, modalias="x", icon="x",
         address_type="public", uuids=uuids,
     )  # fmt: skip
-    found = devices._description_attributes(description)
+    found = devices._description_attributes(description, alias="")
     return {"address", "connected", *found, *inputid.CLASSES, "rumble", "lights"}
 
 

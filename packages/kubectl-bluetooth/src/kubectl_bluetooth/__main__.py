@@ -7,6 +7,7 @@ import io
 import re
 import sys
 from collections.abc import Sequence
+from dataclasses import fields
 from pathlib import Path
 from typing import Any
 
@@ -21,12 +22,13 @@ exit status:
   0    done
   1    kubectl or the API server reported an error
   2    the arguments are wrong
-  3    nothing was paired, unpaired, saved or changed, or doctor has found a problem
+  3    nothing was paired, unpaired, saved or changed, the pod of use has not started,
+       or doctor has found a problem
   130  Ctrl-C
 """
 DISCOVERY = ("udev", "names", "joydev")
 SHOWN = {
-    "--namespace": "the namespace of the request and the claim, or of the keys",
+    "--namespace": "the namespace of the request, the claim, the workload or the keys",
     "--context": "the cluster and user, from the kubeconfig",
 }
 # The other options of kubectl that select a cluster and a user; see `kubectl options`.
@@ -68,6 +70,7 @@ def parser() -> argparse.ArgumentParser:
         return command
 
     _add_pair_options(add("pair", "Pair a device, and print a claim for it"))
+    _add_use_options(add("use", "Give controllers to a Deployment or a StatefulSet", ("yaml",)))
     add("list", "List the paired devices, and the pods that use them", (*FORMATS, "wide"))
     add("watch", "Show the paired devices and their changes until Ctrl-C")
     unpair = add("unpair", "Unpair a device", formats=())
@@ -109,6 +112,52 @@ def parser() -> argparse.ArgumentParser:
         "--backup", type=Path, default=".", metavar="FOLDER", help="where to save the backup"
     )
     return top
+
+
+def _add_use_options(command: argparse.ArgumentParser) -> None:
+    add = command.add_argument
+    add("workload", metavar="WORKLOAD", help="deployment/NAME or statefulset/NAME")
+    add("devices", metavar="DEVICE", nargs="*", help="certain controllers, by address or name")
+    # A request has at most eight alternatives.
+    add(
+        "--players",
+        type=int,
+        choices=range(1, 9),
+        default=0,
+        metavar="N",
+        help="any gamepads, up to this many; at most 8",
+    )
+    add(
+        "--preset",
+        choices=("game", "kiosk", "reader"),
+        default="",
+        help="what the program is; by default a game for gamepads, and a kiosk for others",
+    )
+    add("--container", default="", metavar="NAME", help="by default the first")
+    add(
+        "--class",
+        dest="device_class",
+        default="bluetooth-input",
+        metavar="NAME",
+        help="the DeviceClass; the default is %(default)s",
+    )
+    add("--undo", action="store_true", help="take the controllers away again")
+    add("--dry-run", action="store_true", help="only print the plan")
+    add("--force", action="store_true", help="also if no such controller is free now")
+    add(
+        "--timeout",
+        type=_duration,
+        default=120,
+        metavar="SECONDS",
+        help="how long to wait for the pod; the default is 120, and 0 does not wait",
+    )
+
+
+def _duration(text: str) -> int:
+    """Also as kubectl takes it."""
+    if not (found := re.fullmatch("([0-9]{1,6})([smh]?)", text)):
+        raise argparse.ArgumentTypeError(f"{text} is no time such as 90 or 5m")
+    return int(found[1]) * {"m": 60, "h": 3600}.get(found[2], 1)
 
 
 def _add_key_options(*commands: argparse.ArgumentParser) -> None:
@@ -238,6 +287,30 @@ def run(options: argparse.Namespace) -> int:
             return pair(
                 kubectl, terminal, Options(**{name: getattr(options, name) for name in names})
             )
+        case "use":
+            from .workloads import use
+
+            given = {field.name: getattr(options, field.name) for field in fields(use.Options)}
+            return use.use(kubectl, terminal, use.Options(**given))
+        case "list" | "watch" | "unpair" | "block" | "unblock" | "rename" | "claim":
+            return _run_for_devices(options, kubectl, terminal)
+        case "invite" | "logins" | "revoke":
+            return _run_for_logins(options, kubectl, terminal)
+        case "backup" | "restore" | "adopt":
+            return _run_for_keys(options, kubectl, terminal)
+        case "migrate":
+            from .migrate.command import migrate
+
+            how = {name: getattr(options, name) for name in ("dry_run", "yes", "backup")}
+            return migrate(kubectl, terminal, **how)
+        case _:
+            from .doctor import doctor
+
+            return doctor(kubectl, terminal, options.output)
+
+
+def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
+    match options.command:
         case "list":
             from .devices.listing import list_peripherals
 
@@ -258,24 +331,11 @@ def run(options: argparse.Namespace) -> int:
             from .devices.rename import rename
 
             return rename(kubectl, terminal, options.device, options.name)
-        case "claim":
+        case _:
             from .devices.claims import print_claim
 
             wanted = (options.device, options.name, options.template, options.output)
             return print_claim(kubectl, terminal, *wanted, _parameters(options))
-        case "invite" | "logins" | "revoke":
-            return _run_for_logins(options, kubectl, terminal)
-        case "backup" | "restore" | "adopt":
-            return _run_for_keys(options, kubectl, terminal)
-        case "migrate":
-            from .migrate.command import migrate
-
-            how = {name: getattr(options, name) for name in ("dry_run", "yes", "backup")}
-            return migrate(kubectl, terminal, **how)
-        case _:
-            from .doctor import doctor
-
-            return doctor(kubectl, terminal, options.output)
 
 
 def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:

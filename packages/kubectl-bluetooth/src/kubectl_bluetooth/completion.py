@@ -16,7 +16,7 @@ from .shared.objects import ADAPTERS, PERIPHERALS
 
 NO_FILES = ":4"  # Cobra's ShellCompDirectiveNoFileComp
 # The objects whose names complete the value of an option or argument.
-_KINDS = {"adapter": ADAPTERS, "device": PERIPHERALS}
+_KINDS = {"adapter": ADAPTERS, "device": PERIPHERALS, "devices": PERIPHERALS}
 
 
 def main() -> int:

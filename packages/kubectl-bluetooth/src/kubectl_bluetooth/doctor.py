@@ -12,9 +12,9 @@ from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
 from functools import partial
-from typing import Literal
 
 from .devices.claims import CLASSES, DEVICE_CLASS
+from .finding import Finding
 from .keys.findings import elsewhere
 from .kubectl import Kubectl, KubectlError, Object
 from .migrate import go_operator
@@ -23,9 +23,10 @@ from .shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition
 from .shared.text import readable
 from .terminal import Terminal
 from .terminal.output import write
+from .workloads import cluster
+from .workloads.findings import findings as of_workloads
 
-Status = Literal["ok", "problem", "not visible here"]
-_STYLES: dict[Status, str] = {"ok": "green", "problem": "bold red", "not visible here": "dim"}
+_STYLES = {"ok": "green", "problem": "bold red", "warning": "yellow", "not visible here": "dim"}
 
 # These commands need a copy of the operator's repository.
 INSTALL_KINDS = "kubectl apply --server-side -f deploy/crds.yaml"
@@ -40,15 +41,6 @@ OLDEST = (1, 34)  # the first Kubernetes with resource.k8s.io/v1
 KINDS = ("adapters", "pairingrequests", "peripherals")
 DAEMONSETS = ("bluetooth-operator", "uinputrelay")
 POLICIES = tuple(f"{name}.{GROUP}" for name in ("bond-secrets", "own-slices", "parameters"))
-
-
-@dataclass(frozen=True)
-class Finding:
-    """One result, and the command that solves the problem or shows more about it."""
-
-    status: Status
-    text: str
-    command: str = ""
 
 
 @dataclass(frozen=True)
@@ -75,6 +67,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
         for found in pool.map(lambda check: _run(kubectl, check), _checks(served, left)):
             findings += found
         findings += about_keys
+        findings += _workloads(kubectl)
         for found in pool.map(lambda pod: _on_node(kubectl, pod), pods or ()):
             findings += found
     if output:
@@ -93,6 +86,13 @@ def _run(kubectl: Kubectl, check: Check) -> list[Finding]:
             return [Finding("not visible here", f"{check.topic}: {error}")]
         answer = "{}"
     return list(check.decide(answer))
+
+
+def _workloads(kubectl: Kubectl) -> list[Finding]:
+    try:
+        return of_workloads(cluster.read(kubectl, kubectl.namespace))
+    except KubectlError as error:
+        return [Finding("not visible here", f"Pods and their claims: {error}")]
 
 
 def _left_keys(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:

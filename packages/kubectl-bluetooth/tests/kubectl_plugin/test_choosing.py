@@ -34,7 +34,7 @@ from .test_peripherals import NAME, PAD, READY, changed
     ],
 )
 def test_only_a_name_that_tells_devices_apart_names_the_claim_alone(label, has_alias, name):
-    device = replace(Peripheral.parse(READY), label=label, has_alias=has_alias)
+    device = replace(Peripheral.parse(READY), label=label, alias=label * has_alias)
     assert claim(device)["metadata"]["name"] == name
 
 

@@ -109,7 +109,7 @@ def test_names_cannot_control_the_terminal() -> None:
     recorded = objects("PairingRequest")["Open WindowOpen"]
     seen = [{"address": PAD.address, "name": "Pad\x1b[2J\u202e"}]
     request = Request.parse({**recorded, "status": {"phase": "Open", "seen": seen}})
-    assert request.seen[0].name == "Pad\ufffd[2J\ufffd"
+    assert request.seen[0].name == "Pad [2J"
 
 
 def test_digits_are_drawn_five_lines_high() -> None:

@@ -1,5 +1,6 @@
 """`invite`, `logins` and `revoke`."""
 
+import base64
 import hashlib
 
 import pytest
@@ -20,7 +21,8 @@ def test_the_qr_code_has_the_link_and_the_cluster_only_its_hash(terminal, capsys
     page, code = link.strip().split("#")
     assert page == "https://pads.home/login"
     assert code not in kubectl.calls[-1]
-    assert hashlib.sha256(code.encode()).hexdigest() in kubectl.calls[-1]
+    digest = hashlib.sha256(code.encode()).hexdigest()
+    assert base64.b64encode(digest.encode()).decode() in kubectl.calls[-1]
     lines = shown.splitlines()[:-1]
     dark = [[int(it not in light) for it in line[2:-2]] for line in lines for light in ("▀█", "▄█")]
     expected = [list(row) for row in segno.make_qr(link.strip()).matrix]

@@ -61,7 +61,7 @@ def test_every_state_is_reported_in_the_words_of_the_operator(
         status = problem.OK if phase == "Paired" else problem.UNFINISHED
         assert pair(cluster, terminal, options) == status
     words = recorded["status"]["message"]
-    if phase == "Failed" and "spec.confirm" in words:
+    if phase == "Failed" and recorded["status"]["conditions"][0]["reason"] == "PinRequired":
         words = "The device needs the PIN in its manual. Pair it again, and type the PIN."
     assert words in lines(capsys)
 

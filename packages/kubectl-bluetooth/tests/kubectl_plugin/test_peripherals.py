@@ -51,7 +51,8 @@ def test_the_list_says_in_words_why_a_device_cannot_be_used(
     assert list_peripherals(cluster, terminal, "") == problem.OK
     output = capsys.readouterr()
     ready = next(item for item in recorded["status"]["conditions"] if item["type"] == "Ready")
-    assert (ready["message"] in output.err) is (ready["status"] != "True")
+    words = "until it is unblocked" if ready["reason"] == "NotTrusted" else ready["message"]
+    assert (words in output.err) is (ready["status"] != "True")
     assert PAD in output.out
 
 

@@ -17,6 +17,7 @@ from .finding import find
 API_VERSION = "resource.k8s.io/v1"
 CLASSES = "deviceclasses.resource.k8s.io"
 DEVICE_CLASS = "bluetooth-input"
+TOLERATES_SLEEP = {"key": f"{GROUP}/disconnected", "operator": "Exists", "effect": "NoExecute"}
 _REQUEST = "controller"
 
 
@@ -41,7 +42,7 @@ def claim(
     if parameters and not is_speaker:
         devices["config"] = [config]
     spec: Object = {"devices": devices}
-    metadata = {"name": name or _name(peripheral)}
+    metadata = {"name": name or request_name(peripheral)}
     return {
         "apiVersion": API_VERSION,
         "kind": "ResourceClaimTemplate" if template else "ResourceClaim",
@@ -52,15 +53,14 @@ def claim(
 
 def _exactly(peripheral: Peripheral) -> Object:
     address = f'device.attributes["{GROUP}"].address == "{peripheral.address}"'
-    tolerated = {"key": f"{GROUP}/disconnected", "operator": "Exists", "effect": "NoExecute"}
     return {
         "deviceClassName": DEVICE_CLASS,
         "selectors": [{"cel": {"expression": address}}],
-        "tolerations": [tolerated],
+        "tolerations": [TOLERATES_SLEEP],
     }
 
 
-def _name(peripheral: Peripheral) -> str:
+def request_name(peripheral: Peripheral) -> str:
     """Return the name of the device as the name of an object (RFC 1123 label).
 
     All devices of a model report the same name, so only a user's own name can stand alone.
@@ -126,14 +126,14 @@ def print_yaml(kubectl: Kubectl, terminal: Terminal, manifest: Object) -> None:
     """Print a claim, and before it the DeviceClass that it needs if the cluster has none."""
     (request,) = manifest["spec"].get("spec", manifest["spec"])["devices"]["requests"]
     name = request["exactly"]["deviceClassName"]
-    missing = _is_missing(kubectl, name)
+    missing = is_missing(kubectl, name)
     terminal.ready()
     if missing:
         print(f"{to_yaml(device_class(name))}\n---")
     print(to_text(manifest))
 
 
-def _is_missing(kubectl: Kubectl, name: str) -> bool:
+def is_missing(kubectl: Kubectl, name: str) -> bool:
     """Whether the cluster has no such DeviceClass. Some users may not read it."""
     try:
         kubectl.get(CLASSES, name)

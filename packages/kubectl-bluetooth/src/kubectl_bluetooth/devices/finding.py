@@ -16,10 +16,8 @@ def find(kubectl: Kubectl, text: str) -> Peripheral:
 
     A user who may not read Peripherals gets one with the address only.
     """
-    # As the commands print it: `Pad (ADDRESS)`, or `peripheral.bluetooth.liken.sh/NAME`.
-    printed = re.fullmatch(r"(?s).* \((.{17})\)|peripherals?[\w.]*/(.{17})", text.strip())
-    address = (printed[1] or printed[2]) if printed else text.strip()
-    if is_address(address):
+    address = address_in(text)
+    if address:
         try:
             return Peripheral.parse(kubectl.get(PERIPHERALS, name_of(address)))
         except KubectlError as error:
@@ -35,8 +33,16 @@ def find(kubectl: Kubectl, text: str) -> Peripheral:
     listed = ", ".join(f"{each.label} ({each.address})" for each in found or peripherals) or "none"
     if found:
         raise Problem(f"Several paired devices have the name {text}. Use the address: {listed}.")
-    what = "address" if is_address(address) else "name"
+    what = "address" if address else "name"
     raise Problem(f"No paired device has the {what} {text}. Paired devices: {listed}.")
+
+
+def address_in(text: str) -> str:
+    """Return the address that a text is, or an empty one if it is a name."""
+    # As the commands print it: `Pad (ADDRESS)`, or `peripheral.bluetooth.liken.sh/NAME`.
+    printed = re.fullmatch(r"(?s).* \((.{17})\)|peripherals?[\w.]*/(.{17})", text.strip())
+    address = (printed[1] or printed[2]) if printed else text.strip()
+    return address if is_address(address) else ""
 
 
 def is_part_of_name(text: str, peripheral: Peripheral) -> bool:

@@ -132,7 +132,7 @@ def _with_spec(item: Object, spec: Object) -> Object:
 
 def _listed(spec: Object, before: str) -> str:
     shown = (f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in spec.items())
-    return readable(before + ", ".join(shown)) if spec else ""
+    return before + readable(", ".join(shown)) if spec else ""
 
 
 def _spec_secret(item: Object) -> Object:

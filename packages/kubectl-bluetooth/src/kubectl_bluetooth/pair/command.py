@@ -86,9 +86,14 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     claims.print_yaml(kubectl, terminal, manifest)
     namespace = f" -n {kubectl.namespace}" if kubectl.namespace else ""
-    terminal.say(f"\n{paired.label} is paired. To create the claim, run:")
     place = "".join(f" {shlex.quote(option)}" for option in kubectl.place)
     program = _typed_kubectl(os.environ.get("SUDO_COMMAND", ""))
+    terminal.say(f"\n{paired.label} is paired.")
+    if not is_speaker:
+        wish = "--players 4" if "joystick" in paired.inputs else paired.address
+        terminal.say("To give it to a Deployment, run this with its name:")
+        terminal.say(f"{program} bluetooth use deployment/NAME {wish}{namespace}{place}")
+    terminal.say("To create the claim for a single pod, run:")
     printing = f"{program} bluetooth claim {paired.address}{namespace}{place}"
     terminal.say(f"{printing} | {program} apply{place} -f -")
     return OK

@@ -65,7 +65,7 @@ class Adapter:
 class Peripheral:
     """A paired device. `claims` and `pods` use it, each as namespace/name.
 
-    `is_answered`: the operator has seen the present spec.
+    `is_answered`: the operator has seen the present spec. `is_shared`: the node uses it too.
     """
 
     name: str
@@ -84,6 +84,7 @@ class Peripheral:
     is_blocked: bool = False
     is_deleted: bool = False
     is_answered: bool = False
+    is_shared: bool = False
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -111,6 +112,7 @@ class Peripheral:
             spec.get("trusted") is False,
             "deletionTimestamp" in item["metadata"],
             _is_answered(item),
+            spec.get("sharedWithNode", False),
         )
 
     @property

@@ -1,0 +1,1 @@
+"""Controllers in programs: `kubectl bluetooth use`, and why a program lacks its controller."""

@@ -1,0 +1,50 @@
+"""Finds mistakes in the annotation with which a pod names its template."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from difflib import SequenceMatcher
+
+from ..finding import Finding
+from ..kubectl import Object
+from ..shared.objects import GROUP
+from .cluster import (
+    CLAIM_ANNOTATION,
+    CONTAINER_ANNOTATION,
+    OWN_CLAIM,
+    Workload,
+    annotations_of,
+    claims_of,
+)
+
+
+def mistakes(pod: Object) -> Iterator[Finding]:
+    """Yield what is wrong with the annotations of a pod."""
+    annotations, edit = annotations_of(pod), f"kubectl edit {Workload.of(pod).arguments}"
+    if CLAIM_ANNOTATION not in annotations:
+        for key in filter(_is_misspelt, annotations):
+            yield Finding("problem", f"Its annotation {key} has to be {CLAIM_ANNOTATION}.", edit)
+        if CLAIM_ANNOTATION in pod["metadata"].get("labels", {}):
+            yield Finding(
+                "problem", f"{CLAIM_ANNOTATION} has to be an annotation, not a label.", edit
+            )
+    elif all(entry["name"] != OWN_CLAIM for entry, _ in claims_of(pod)):
+        text = (
+            f"The annotation {CLAIM_ANNOTATION} has had no effect. It needs the name of a template,"
+            " Kubernetes 1.36, and the component claim-by-annotation from before the pod's start."
+            " Add that and restart it, or run kubectl bluetooth use again as before."
+        )
+        yield Finding("problem", text)
+    elif (name := annotations.get(CONTAINER_ANNOTATION)) not in (
+        None,
+        *(container["name"] for container in pod["spec"]["containers"]),
+    ):
+        yield Finding("problem", f"{CONTAINER_ANNOTATION}: it has no container {name}.", edit)
+
+
+def _is_misspelt(key: str) -> bool:
+    def is_like(text: str, meant: str) -> bool:
+        return SequenceMatcher(None, text, meant).ratio() > 0.6
+
+    domain, _, name = key.lower().rpartition("/")
+    return is_like(domain, GROUP) and (is_like(name, "claim") or "claim" in name)

@@ -1,0 +1,57 @@
+"""Finds a running pod that would get a better controller at its next start."""
+
+from __future__ import annotations
+
+from ..finding import Finding
+from ..kubectl import Object
+from .cluster import Cluster, Controller, Workload, devices_of, key_of, options, requests, results
+from .shortage import matching, untolerated
+
+
+def better_controller(
+    cluster: Cluster, pod: Object, entry: Object, claim: Object
+) -> Finding | None:
+    """Name a controller that is on and free, if the claim has too few or one that is off.
+
+    `entry` is that of the claim in the pod's resourceClaims.
+    """
+    users = cluster.users(key_of(claim))
+    pods = [it for it in users if Workload.of(it) == Workload.of(pod)] or [pod]
+    for request in requests(devices_of(claim)):
+        own = {
+            it["device"] for it in results(claim) if it["request"].split("/")[0] == request["name"]
+        }
+        has, first = [it for it in cluster.controllers if it.name in own], options(request)[0]
+        free = [it for it in matching(cluster, first) if _is_waiting(cluster, it, first)]
+        off = [controller for controller in has if not controller.is_on]
+        here = [controller for controller in free if has and controller.node == has[0].node]
+        if here and (len(has) < first.get("count", 1) or first.get("allocationMode") == "All"):
+            return _restart(pods, entry, f"{here[0]} is on and free, and it has room for it.")
+        if here and off:
+            return _restart(
+                pods, entry, f"It has {off[0]}, which is off, while {here[0]} is on and free."
+            )
+        if free and off and off == has:
+            text = (
+                f"It has {off[0]}, which is off. {free[0]} is on and free on node {free[0].node}."
+            )
+            return Finding("warning", f"{text} A nodeSelector makes it run there.")
+    return None
+
+
+def _is_waiting(cluster: Cluster, controller: Controller, option: Object) -> bool:
+    is_taken = controller.claim or cluster.paired(controller.name).is_shared
+    return controller.is_on and not (is_taken or untolerated(controller, option))
+
+
+def _restart(pods: list[Object], entry: Object, why: str) -> Finding:
+    workload, text = Workload.of(pods[0]), f"{why} A pod gets its controllers when it starts"
+    if not workload.use:
+        return Finding("problem", f"{text}, so delete it and create it again.")
+    if "resourceClaimTemplateName" in entry:
+        return Finding("problem", f"{text}:", f"kubectl rollout restart {workload.arguments}")
+    # A standing claim keeps its devices for as long as any pod uses it.
+    scale = f"kubectl scale {workload.arguments} --replicas="
+    names = " ".join(f"pod/{pod['metadata']['name']}" for pod in pods)
+    gone = f"kubectl wait --for=delete {names} -n {workload.namespace} --timeout=5m"
+    return Finding("problem", f"{text}:", f"{scale}0 && {gone}; {scale}{len(pods)}")

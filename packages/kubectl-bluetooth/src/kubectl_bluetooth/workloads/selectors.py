@@ -1,0 +1,83 @@
+"""Evaluates the usual selectors of claims and classes, to explain what the scheduler has decided.
+
+Their part of CEL is like Python, except for the operators. `draplugin explain` knows all of CEL.
+"""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Mapping
+from functools import cache
+from typing import Any
+
+from ..shared.objects import GROUP
+
+_TOKEN = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|&&|\|\||!(?!=)|\.\?|//[^\n]*""")
+_IN_PYTHON = {"&&": " and ", "||": " or ", "!": " not ", ".?": "."}
+
+
+def may_match(expression: str, attributes: Mapping[str, Any]) -> bool:
+    """Whether a selector takes a device of this driver; true if that is not understood."""
+    device = {"driver": GROUP, "attributes": {GROUP: attributes}}
+    return (
+        _value(_parsed(expression), {"device": device, "true": True, "false": False}) is not False
+    )
+
+
+@cache
+def _parsed(expression: str) -> ast.expr:
+    text = _TOKEN.sub(
+        lambda it: "" if it[0][0] == "/" else _IN_PYTHON.get(it[0], it[0]), expression
+    )
+    try:
+        return ast.parse(f"({text})", mode="eval").body
+    except (SyntaxError, ValueError, RecursionError):
+        return ast.Constant(None)
+
+
+_MISSING = object()  # an attribute that the device lacks; None is what is not understood
+
+
+def _value(node: ast.expr, names: Mapping[str, Any]) -> Any:
+    def of(inner: ast.expr) -> Any:
+        return _value(inner, names)
+
+    match node:
+        case ast.Constant(value):
+            return value
+        case ast.Name(name):
+            return names.get(name)
+        case ast.List(items):
+            return [*map(of, items)]
+        case ast.Attribute(inner, name) | ast.Subscript(inner, ast.Constant(str(name))):
+            owner = of(inner)
+            return owner.get(name, _MISSING) if isinstance(owner, Mapping) else None
+        case ast.Call(ast.Name("has"), [inner]):
+            return None if of(inner) is None else of(inner) is not _MISSING
+        case ast.Call(ast.Attribute(inner, "orValue"), [default]):
+            return of(default) if of(inner) is _MISSING else of(inner)
+        case _:
+            return _operation(node, [*map(of, _operands(node))])
+
+
+def _operands(node: ast.expr) -> list[ast.expr]:
+    return [child for child in ast.iter_child_nodes(node) if isinstance(child, ast.expr)]
+
+
+def _operation(node: ast.expr, values: list[Any]) -> bool | None:
+    is_known = None not in values
+    match node:
+        case ast.BoolOp(operator):
+            decisive = isinstance(operator, ast.Or)
+            if any(value is decisive for value in values):
+                return decisive
+            return (not decisive) if is_known else None
+        case ast.UnaryOp(ast.Not()) if is_known:
+            return not values[0]
+        case ast.Compare(_, [ast.Eq() | ast.NotEq() as operator]) if is_known:
+            return bool(values[0] == values[1]) == isinstance(operator, ast.Eq)
+        case ast.Compare(_, [ast.In()]) if is_known and isinstance(values[1], list):
+            return values[0] in values[1]
+        case _:
+            return None

@@ -1,0 +1,128 @@
+"""Which controllers a request can get, and why it gets too few."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection
+
+from ..finding import Finding
+from ..kubectl import Object
+from ..shared.objects import GROUP, address_of
+from .cluster import Cluster, Controller, Workload, options, requests
+from .selectors import may_match
+
+RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
+
+
+def matching(cluster: Cluster, option: Object) -> list[Controller]:
+    """Return the controllers that the class and the selectors of a request take."""
+    of_class = cluster.classes.get(option["deviceClassName"], {}).get("spec", {})
+    selectors = (*of_class.get("selectors", ()), *option.get("selectors", ()))
+    return [
+        controller
+        for controller in cluster.controllers
+        if all(may_match(it["cel"]["expression"], controller.attributes) for it in selectors)
+    ]
+
+
+def untolerated(controller: Controller, option: Object) -> list[Object]:
+    """Return the taints that keep a controller from a request."""
+
+    def tolerates(toleration: Object, taint: Object) -> bool:
+        is_same = toleration.get("value", "") == taint.get("value", "")
+        is_for = all(toleration.get(it) in (None, "", taint[it]) for it in ("key", "effect"))
+        return is_for and (is_same or toleration.get("operator") == "Exists")
+
+    tolerations = option.get("tolerations", ())
+    return [
+        taint
+        for taint in controller.taints
+        if taint["effect"] != "None" and not any(tolerates(it, taint) for it in tolerations)
+    ]
+
+
+def shortage(
+    cluster: Cluster, workload: Workload, devices: Object, ending: Collection[str] = ()
+) -> Finding | None:
+    """Return why a claim cannot be allocated, if it can tell. Those in `ending` do not count."""
+    for request in filter(lambda it: _may_be_ours(cluster, it), requests(devices)):
+        found = [_shortage(cluster, workload, option, ending) for option in options(request)]
+        if found and all(found):
+            return found[-1]  # the last alternative asks for the least
+    return None
+
+
+def _may_be_ours(cluster: Cluster, request: Object) -> bool:
+    """A claim can also ask for the devices of other drivers."""
+    is_known = all(option["deviceClassName"] in cluster.classes for option in options(request))
+    return not is_known or cluster.is_ours({"requests": [request]})
+
+
+def _shortage(
+    cluster: Cluster, workload: Workload, option: Object, ending: Collection[str]
+) -> Finding | None:
+    if (name := option["deviceClassName"]) not in cluster.classes:
+        return Finding("problem", f"There is no DeviceClass {name}.", "kubectl get deviceclasses")
+    candidates = matching(cluster, option)
+    obstacles = {it.name: _obstacle(cluster, workload, it, option, ending) for it in candidates}
+    free = Counter(it.node for it in candidates if not obstacles[it.name])
+    most, first = max(free.values(), default=0), next(filter(None, obstacles.values()), None)
+    if option.get("allocationMode") == "All" and candidates:
+        return first
+    if most >= (needed := option.get("count", 1)):
+        return None
+    too_few = f"It needs {needed} controllers on one node, and can get {most}. " * (needed > 1)
+    if first is not None:
+        return Finding("problem", too_few + first.text, first.command)
+    text = (
+        f"{too_few}Pair another one:" if candidates else "No paired controller matches. Pair one:"
+    )
+    return Finding("problem", text, "kubectl bluetooth pair")
+
+
+def _obstacle(
+    cluster: Cluster, workload: Workload, it: Controller, option: Object, ending: Collection[str]
+) -> Finding | None:
+    if it.claim and it.claim not in ending and not option.get("adminAccess"):
+        return _in_use(cluster, workload, it)
+    taints, known = untolerated(it, option), cluster.paired(it.name)
+    if not taints:
+        return None
+    if known.is_blocked:
+        text, command = "is blocked.", f"kubectl bluetooth unblock {address_of(it.name)}"
+        return Finding("problem", f"{it} {text}", command)
+    if known.ready.status == "False":
+        text, command = f"{it}: {known.ready.message}", f"kubectl describe peripheral {it.name}"
+        return Finding("problem", text, command)
+    is_expired = any(taint.get("value") == "toleration-expired" for taint in taints)
+    why = f"the claim does not tolerate {taints[0]['key']}"
+    why = "a claim's tolerationSeconds have run out" if is_expired else why
+    if taints[0]["key"].startswith(GROUP) and not it.is_on:
+        return Finding("problem", f"{it} is off, and {why}. Press a button on it.")
+    return Finding("problem", f"{it} is tainted, and {why}.", "kubectl describe resourceslices")
+
+
+def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Finding:
+    pods = cluster.users(controller.claim)
+    if not pods:
+        names = ", ".join(cluster.paired(controller.name).users) or f"claim {controller.claim}"
+        return Finding("problem", f"{controller} is in use by {names}.", "kubectl bluetooth list")
+    holder, pod = Workload.of(pods[0]), pods[0]["metadata"]
+    if "deletionTimestamp" in pod:
+        return Finding("warning", f"{controller} is in use until pod {pod['name']} has ended.")
+    spec = cluster.deployments.get(f"{holder.namespace}/{holder.name}", {}).get("spec", {})
+    if holder == workload and spec.get("replicas") == 1 and is_rolling(spec):
+        text = f"Its old pod has {controller}, and a rolling update waits for the new one."
+        return Finding("problem", text, f"kubectl patch {workload.arguments} {RECREATE}")
+    if holder == workload:
+        text = f"Its pod {pod['name']} has {controller} in the claim {controller.claim}."
+        return Finding("problem", text, f"kubectl describe {workload.arguments}")
+    text = f"{controller} is in use by {holder}. Pair another controller, or stop that."
+    return Finding("problem", text, holder.use and f"kubectl scale {holder.arguments} --replicas=0")
+
+
+def is_rolling(spec: Object) -> bool:
+    """Whether a Deployment starts a new pod before it ends the old one."""
+    strategy = spec.get("strategy", {})
+    surge = strategy.get("rollingUpdate", {}).get("maxSurge")
+    return strategy.get("type") != "Recreate" and surge not in (0, "0", "0%")

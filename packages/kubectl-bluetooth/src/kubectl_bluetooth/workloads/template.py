@@ -1,0 +1,138 @@
+"""The ResourceClaimTemplate for what a user has asked of `kubectl bluetooth use`."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from ..devices.claims import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, request_name
+from ..kubectl import Object
+from ..shared.objects import GROUP, Peripheral
+from .cluster import Workload
+
+LABEL = f"{GROUP}/workload"
+_HAS = f'device.attributes["{GROUP}"]'
+_ICON = f'{_HAS}.?icon.orValue("")'
+# Like those of the classes game and kiosk in deploy/samples, which say why.
+GAMEPAD = f'has({_HAS}.joystick) && {_ICON} != "input-keyboard"'
+REMOTE = (
+    f'has({_HAS}.key) && !has({_HAS}.audioSink) && {_ICON} != "input-mouse" && '
+    f'(!has({_HAS}.joystick) || {_ICON} == "input-keyboard")'
+)
+PRESETS: dict[str, Object] = {
+    "game": {
+        "inputs": ["joystick"],
+        "discovery": ["udev", "names", "joydev"],
+        "feedback": ["rumble"],
+    },
+    "kiosk": {"discovery": ["udev", "names"]},
+    "reader": {"discovery": ["names"]},
+}
+_LIGHTS = 4  # the most that a gamepad shows
+_MAX_NAME = 64  # bytes of an attribute
+
+
+@dataclass(frozen=True)
+class Wishes:
+    """`named` are controllers, each with whether the user gave its name and not its address."""
+
+    named: Sequence[tuple[Peripheral, bool]] = ()
+    players: int = 0
+    preset: str = ""
+    device_class: str = DEVICE_CLASS
+    host_users: bool = True
+
+
+def template(workload: Workload, wishes: Wishes) -> Object:
+    """Return the template. It cannot be changed, so its name has a hash of its content."""
+    parts = list(_parts(wishes))
+    more = {} if wishes.host_users else {"hostUsers": False}
+    config = [
+        {"requests": [request["name"]], "opaque": {"driver": GROUP, "parameters": given | more}}
+        for request, given in parts
+    ]
+    spec = {"spec": {"devices": {"requests": [request for request, _ in parts], "config": config}}}
+    name = _prefix(workload) + _digest([workload.kind, workload.name, spec])
+    metadata = {"name": name, "namespace": workload.namespace, "labels": {LABEL: label(workload)}}
+    kind = {"apiVersion": API_VERSION, "kind": "ResourceClaimTemplate"}
+    return {**kind, "metadata": metadata, "spec": spec}
+
+
+def is_made_for(workload: Workload, name: str) -> bool:
+    """Whether `template` gives such names."""
+    return re.fullmatch(f"{re.escape(_prefix(workload))}[0-9a-f]{{8}}", name) is not None
+
+
+def _prefix(workload: Workload) -> str:
+    return f"{workload.name[:200].rstrip('.-')}-"
+
+
+def label(workload: Workload) -> str:
+    """Return the value by which `use --undo` finds the templates of a workload."""
+    whole = f"{workload.kind}.{workload.name}"
+    return whole if len(whole) <= 63 else f"{whole[:54]}.{_digest(whole)}"
+
+
+def _digest(value: object) -> str:
+    return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:8]
+
+
+def _parts(wishes: Wishes) -> Iterator[tuple[Object, Object]]:
+    """Yield each request with its parameters."""
+    player, taken = 0, {"pad", *(f"pad-{n}" for n in range(1, 9))} if wishes.players else set()
+    for known, by_name in wishes.named:
+        name = request_name(known)
+        name = f"controller-{known.name}" if name in taken else name
+        taken.add(name)
+        is_player = "joystick" in known.inputs and wishes.preset in ("", "game")
+        preset = "game" if is_player else "reader" if wishes.preset == "reader" else "kiosk"
+        parameters = _parameters(preset, player)
+        if "keyboard" in known.inputs:  # it can be a keyboard with axes, which needs its keys
+            parameters.pop("inputs", None)
+        yield _one(wishes, name, _selector(known, by_name)), parameters
+        player += is_player
+    if not wishes.named and wishes.preset == "kiosk":
+        yield _one(wishes, "remote", REMOTE), PRESETS["kiosk"]
+    if wishes.players or not (wishes.named or wishes.preset in ("kiosk", "reader")):
+        preset = "reader" if wishes.preset == "reader" else "game"
+        yield _gamepads(wishes), _parameters(preset, player) | {"order": "connected"}
+    elif not wishes.named and wishes.preset == "reader":
+        yield _one(wishes, "controller"), PRESETS["reader"]
+
+
+def _parameters(preset: str, earlier_players: int) -> Object:
+    numbered = {"lights": {"player": earlier_players % _LIGHTS + 1}, "order": "connected"}
+    return PRESETS[preset] | (numbered if preset == "game" else {})
+
+
+def _selector(known: Peripheral, by_name: bool) -> str:
+    """By a name that the user has given, a new controller can take the place of a broken one."""
+    if by_name and known.alias and len(known.alias.encode()) <= _MAX_NAME:
+        return f"has({_HAS}.name) && {_HAS}.name == {json.dumps(known.alias, ensure_ascii=False)}"
+    return f'{_HAS}.address == "{known.address}"'
+
+
+def _option(wishes: Wishes, *expressions: str) -> Object:
+    selectors = {"selectors": [{"cel": {"expression": text}} for text in expressions]}
+    option = {"deviceClassName": wishes.device_class, **(selectors if expressions else {})}
+    return {**option, "tolerations": [TOLERATES_SLEEP]}
+
+
+def _one(wishes: Wishes, name: str, *expressions: str) -> Object:
+    return {"name": name, "exactly": _option(wishes, *expressions)}
+
+
+def _gamepads(wishes: Wishes) -> Object:
+    """The scheduler prefers the node that has an earlier alternative, since Kubernetes 1.35."""
+    if wishes.players <= 1:
+        connected = {"name": "connected", **_option(wishes, GAMEPAD, f"{_HAS}.connected")}
+        return {
+            "name": "pad",
+            "firstAvailable": [connected, {"name": "any", **_option(wishes, GAMEPAD)}],
+        }
+    counts = range(wishes.players, 0, -1)
+    alternatives = [{"name": f"count-{n}", "count": n, **_option(wishes, GAMEPAD)} for n in counts]
+    return {"name": "pad", "firstAvailable": alternatives}

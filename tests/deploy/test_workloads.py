@@ -1,0 +1,465 @@
+"""`kubectl bluetooth use` and doctor in a home with two nodes, with the real scheduler and Helm."""
+
+import json
+import os
+import re
+import subprocess
+from functools import partial
+from pathlib import Path
+
+import pytest
+import yaml
+from draplugin.explain.lint import Context, lint
+
+from harness.cluster import standin
+from harness.cluster.client import DRY_RUN
+from harness.cluster.plugin import new_namespace
+from harness.cluster.scheduling import (
+    DISCONNECTED,
+    NO_INPUT_NODE,
+    NODES,
+    SLICES,
+    device,
+    resource_slice,
+)
+from harness.pages import block
+from harness.waiting import wait_until
+from tools.manifests import DEPLOY, SAMPLES
+
+from .conftest import APPLY
+from .test_chart import helm
+
+pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
+
+DRIVER, ANYWHERE = "bluetooth.liken.sh", [{"operator": "Exists"}]
+GAMEPAD, KEYS = {"input": True, "joystick": True}, {"input": True, "key": True}
+# What each has, in the order of the addresses.
+DEVICES = {
+    "drawer": GAMEPAD,
+    "hand": GAMEPAD,
+    "friend": GAMEPAD,
+    "elite": {**GAMEPAD, **KEYS, "keyboard": True, "icon": "input-gaming"},
+    "mouse": {**KEYS, "mouse": True, "icon": "input-mouse"},
+    "headphones": {**KEYS, "audioSink": True},
+    "keyboard": {**GAMEPAD, **KEYS, "icon": "input-keyboard"},
+    "remote": {**KEYS, "mouse": True},
+}
+NAMES = {name: f"a0-00-00-00-00-{number:02x}" for number, name in enumerate(DEVICES)}
+
+
+class Home:
+    """The users' namespace. `publish` does what an operator would."""
+
+    def __init__(self, client, kubectl, namespace, plugin):
+        self.client, self.namespace, self._kubectl, self._plugin = (
+            client,
+            namespace,
+            kubectl,
+            plugin,
+        )
+
+    def kubectl(self, *arguments, **options):
+        return self._kubectl("-n", self.namespace, *arguments, **options)
+
+    def plugin(self, *arguments, **options):
+        return self._plugin(*arguments, "-n", self.namespace, **options)
+
+    def apply(self, *objects, dry_run="none"):
+        """Return the warnings."""
+        body = json.dumps({"apiVersion": "v1", "kind": "List", "items": objects})
+        command = [self._kubectl.program, f"--kubeconfig={self._kubectl.kubeconfig}", "apply"]
+        return subprocess.run(
+            [*command, "-n", self.namespace, f"--dry-run={dry_run}", "-f", "-"],
+            input=body,
+            text=True,
+            capture_output=True,
+            check=True,
+        ).stderr
+
+    def publish(self, on="", off="", node="den", taints=()):
+        """`on` and `off` are names of DEVICES; `taints` are further ones of those that are off."""
+        listed = [
+            device(
+                NAMES[name],
+                *([] if name in on.split() else [DISCONNECTED, *taints]),
+                address=NAMES[name].upper().replace("-", ":"),
+                connected=name in on.split(),
+                name=name,
+                **DEVICES[name],
+            )
+            for name in f"{on} {off}".split()
+        ]
+        found = resource_slice(DRIVER, listed)
+        found["metadata"]["name"] = found["spec"]["nodeName"] = found["spec"]["pool"]["name"] = node
+        self.apply(found)
+
+    def items(self, kind):
+        return json.loads(self.kubectl("get", kind, "-o=json"))["items"]
+
+    def held(self):
+        """The devices of all claims."""
+        names = {name: word for word, name in NAMES.items()}
+        allocations = (it["status"].get("allocation") for it in self.items("resourceclaims"))
+        return sorted(
+            names[it["device"]] for a in allocations if a for it in a["devices"]["results"]
+        )
+
+    def wait_for(self, *expected):
+        wait_until(self.held, f"claims with {expected}", accept=sorted(expected).__eq__, seconds=90)
+
+    def doctor(self, words):
+        """Wait for this finding about a workload, and return it."""
+
+        def look():
+            report = self._plugin("doctor", "-o=json", status=3)
+            found = json.JSONDecoder().raw_decode(report)[0]["findings"]
+            return [it for it in found if self.namespace in it["text"] or "extended" in it["text"]]
+
+        def named(found):
+            return [it for it in found if words in it["text"]]
+
+        return named(wait_until(look, words, accept=named, seconds=90))[0]
+
+    def follow(self, finding):
+        """Run its command as it is printed."""
+        path = f"{Path(self._kubectl.program).parent}:{os.environ['PATH']}"
+        environment = {"PATH": path, "KUBECONFIG": str(self._kubectl.kubeconfig), "HOME": "/tmp"}
+        assert finding["command"]
+        subprocess.run(["sh", "-ec", finding["command"]], env=environment, check=True)
+
+
+@pytest.fixture(scope="module")
+def nodes(client, deployed):
+    kubectl = deployed.kubectl
+    component = str(DEPLOY / "components/claim-by-annotation")
+    kubectl(*APPLY, "-k", component)
+    for name in ("attic", "den"):
+        client.create(NODES, {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}})
+        standin.ready_node(client, name)
+    probe = pod_with({f"{DRIVER}/claim": "t"})
+    path = f"/api/v1/namespaces/default/pods{DRY_RUN}"
+    wait_until(
+        lambda: client.call("POST", path, probe).body["spec"].get("resourceClaims"), "the policy"
+    )
+    yield
+    kubectl("delete", "-k", component)
+    kubectl("delete", "node", "attic", "den")
+    kubectl("delete", "deviceclass", "bluetooth-input", "--ignore-not-found")
+
+
+@pytest.fixture
+def home(nodes, client, kubectl, plugin):
+    with new_namespace(kubectl.kubeconfig) as name, standin.kubelets(client, name):
+        home = Home(client, kubectl, name, plugin)
+        yield home
+        home.kubectl("delete", "deployments,statefulsets,pods", "--all")
+        home.wait_for()
+    for node in ("attic", "den"):
+        client.delete(f"{SLICES}/{node}")
+
+
+def pod_with(annotations, **spec):
+    containers = [{"name": name, "image": "x"} for name in ("main", "helper")]
+    metadata = {"name": "game", "labels": {"app": "game"}, "annotations": annotations}
+    spec = {"containers": containers, "tolerations": ANYWHERE, **spec}
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
+
+
+def workload(name="game", kind="Deployment", annotations=None, **spec):
+    pod = pod_with(annotations or {}, **spec)
+    template = {
+        "metadata": {"labels": {"app": name}, "annotations": annotations},
+        "spec": pod["spec"],
+    }
+    spec = {"selector": {"matchLabels": {"app": name}}, "template": template}
+    return {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}, "spec": spec}
+
+
+def sample(path):
+    (found,) = yaml.safe_load_all((SAMPLES / path).read_text())
+    found["metadata"].pop("namespace", None)
+    return found
+
+
+def with_claim(name, field="resourceClaimTemplateName"):
+    container = {"name": "main", "image": "x", "resources": {"claims": [{"name": "own"}]}}
+    return {"containers": [container], "resourceClaims": [{"name": "own", field: name}]}
+
+
+@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
+def test_use_gives_the_pads_changes_its_wishes_and_is_undone(home, kind):
+    home.publish(on="hand remote", off="drawer")
+    home.apply(workload(kind=kind))
+    before, name = home.items(kind)[0], f"{kind.lower()}/game"
+    assert "1. " in home.plugin("use", name, "--players=4", "--dry-run")
+    assert (home.items(kind)[0]["spec"], home.items("resourceclaimtemplates")) == (
+        before["spec"],
+        [],
+    )
+
+    said = home.plugin("use", name, "--players=4")
+    assert "It has hand (A0:00:00:00:00:01), drawer (A0:00:00:00:00:00), which is off." in said
+    assert "Nothing has to be changed." in home.plugin("use", name, "--players=4")
+    home.plugin("use", name, "--preset=kiosk", "--container=helper")
+    home.wait_for("remote")
+    (pod,) = home.items("pods")
+    assert ["claims" in it["resources"] for it in pod["spec"]["containers"]] == [False, True]
+
+    home.plugin("use", name, "--undo")
+    home.wait_for()
+    (after,) = home.items(kind)
+    assert (after["spec"], home.items("resourceclaimtemplates")) == (before["spec"], [])
+    assert DRIVER not in json.dumps(after["metadata"]["annotations"])
+
+
+def test_use_stops_no_program_in_vain_and_replaces_the_waiting_pod_of_a_statefulset(home):
+    home.publish(on="remote")
+    home.apply(workload(kind="StatefulSet"))
+    assert "No paired controller matches" in home.plugin("use", "sts/game", status=3)
+    assert home.items("resourceclaimtemplates") == []
+    said = home.plugin("use", "sts/game", "--force", "--timeout=15s", status=3)
+    assert "kubectl bluetooth pair" in said
+    home.doctor("Pending")
+    home.plugin("use", "sts/game", "--preset=reader")
+    assert home.held() == ["remote"]
+
+
+def test_the_yaml_for_gitops_works_and_the_command_changes_nothing(home, tmp_path):
+    home.publish(on="hand")
+    home.apply(workload(hostUsers=False))
+    printed = home.plugin("use", "game", "--players=2", "-o=yaml")
+    assert (
+        home.items("deployment")[0]["metadata"]["generation"],
+        "hostUsers: false" in printed,
+    ) == (1, True)
+    home.apply(*yaml.safe_load_all(printed))
+    home.kubectl("patch", "deployment/game", "-p", "\n".join(re.findall("(?m)^#   (.*)", printed)))
+    assert home.doctor("It has hand")["status"] == "ok"
+    assert home.plugin("use", "game", "--players=2", "-o=yaml").count("#   ") == printed.count(
+        "#   "
+    )
+    home.plugin("use", "game", "--undo")
+    assert "resourceClaims" not in home.items("deployment")[0]["spec"]["template"]["spec"]
+
+
+@pytest.mark.parametrize("program", ["helm", "helm 3"])
+def test_the_annotation_and_the_strategy_outlast_an_upgrade_of_a_new_chart(
+    home, kubectl, tmp_path, program
+):
+    home.publish(on="hand", off="drawer")
+    place = ("-n", home.namespace, f"--kubeconfig={kubectl.kubeconfig}")
+    helm("create", tmp_path / "game", program=program)
+    helm(
+        "install",
+        "game",
+        tmp_path / "game",
+        *place,
+        values={"tolerations": ANYWHERE},
+        program=program,
+    )
+    assert "annotation" in home.plugin("use", "deployment/game", "--players=4")
+    values = {"tolerations": ANYWHERE, "image": {"tag": "2"}, "podAnnotations": {"a": "b"}}
+    helm("upgrade", "game", tmp_path / "game", *place, values=values, program=program)
+    home.kubectl("rollout", "status", "deployment/game", "--timeout=90s", timeout=100)
+    (deployment,), (pod,) = home.items("deployments"), home.items("pods")
+    assert (deployment["spec"]["strategy"], pod["spec"]["containers"][0]["image"]) == (
+        {"type": "Recreate"},
+        "nginx:2",
+    )
+    home.wait_for("drawer", "hand")
+
+
+@pytest.mark.parametrize(("players", "expected"), [("1", ["hand"]), ("4", ["drawer", "friend"])])
+def test_of_two_nodes_use_takes_that_with_the_pad_that_is_on_or_with_most(home, players, expected):
+    home.publish(off="drawer friend", node="attic")
+    home.publish(on="hand")
+    home.apply(workload())
+    said = home.plugin("use", "game", f"--players={players}")
+    assert (home.held(), "on node den" in said) == (expected, players == "4")
+
+
+def readme_claim():
+    claim, _ = yaml.safe_load_all(block("README.md", "Use it in a pod", "yaml"))
+    return claim
+
+
+@pytest.mark.parametrize(
+    ("path", "expected"),
+    [
+        ("README", ["hand"]),
+        ("game/claim.yaml", ["drawer", "elite", "hand"]),
+        ("two-players/claim.yaml", ["elite", "hand"]),
+        ("axes/claim.yaml", ["hand"]),
+        ("kiosk/claim.yaml", ["remote"]),
+        ("deployment/claimtemplate.yaml", ["remote"]),
+    ],
+)
+def test_each_sample_gets_what_its_name_promises(home, kubectl, path, expected):
+    classes = [
+        sample(f"{it}/deviceclass.yaml") for it in ("bluetooth-input", "game", "gamepad", "kiosk")
+    ]
+    claim = readme_claim() if path == "README" else sample(path)
+    keyboard = "" if expected == ["remote"] else "keyboard"  # which a kiosk takes too
+    home.publish(on=f"{keyboard} mouse headphones hand elite", off="drawer remote")
+    own = with_claim(claim["metadata"]["name"], f"r{claim['kind'][1:]}Name")
+    home.apply(*classes, claim, pod_with({}, **own))
+    home.wait_for(*expected)
+    kubectl("delete", "deviceclass", "game", "gamepad", "kiosk")
+
+
+def test_doctor_names_the_pad_in_the_hand_and_the_command_that_gets_it(home):
+    home.publish(off="drawer")
+    home.apply(workload())
+    home.plugin("use", "game")
+    home.publish(on="hand", off="drawer")
+    home.follow(home.doctor("which is off, while hand (A0:00:00:00:00:01) is on and free"))
+    home.wait_for("hand")
+    home.plugin("use", "game", "--players=4")
+    home.publish(on="hand friend", off="drawer")
+    home.follow(home.doctor("has room for it"))
+    home.wait_for("drawer", "friend", "hand")
+
+
+def test_doctor_frees_a_standing_claim_and_a_pad_that_another_workload_has(home):
+    home.publish(off="drawer")
+    own = with_claim("pad", "resourceClaimName")
+    home.apply(sample("bluetooth-input/deviceclass.yaml"), readme_claim(), workload("kodi", **own))
+    home.wait_for("drawer")
+    home.publish(on="hand", off="drawer")
+    home.follow(home.doctor("is on and free"))
+    home.wait_for("hand")
+    home.publish(on="hand")
+    home.apply(workload())
+    home.plugin("use", "game", "--force", "--timeout=0")
+    home.follow(home.doctor(f"is in use by deployment {home.namespace}/kodi"))
+    home.doctor("/game: It has hand")
+
+
+def test_apply_lint_and_doctor_warn_of_a_rolling_update_and_the_command_ends_it(home):
+    home.publish(on="remote")
+    template = sample("deployment/claimtemplate.yaml")
+    request = {"name": "gpu", "exactly": {"deviceClassName": "gpu"}}
+    gpu = template | {
+        "metadata": {"name": "gpu"},
+        "spec": {"spec": {"devices": {"requests": [request]}}},
+    }
+    home.apply(sample("bluetooth-input/deviceclass.yaml"), template, gpu)
+    for ours in (
+        workload(annotations={f"{DRIVER}/claim": "remote"}),
+        workload(**with_claim("remote")),
+    ):
+        wait_until(
+            partial(home.apply, ours, dry_run="server"),
+            "a warning",
+            accept=lambda it: "rolling update" in it,
+        )
+        assert [it.reason for it in lint(ours, Context.of([template])).warnings] == [
+            "RollingUpdate"
+        ]
+    assert home.apply(workload("training", **with_claim("gpu"))) == ""
+    home.apply(ours)
+    home.wait_for("remote")
+    assert home.doctor("A rolling update starts")["status"] == "warning"
+    home.kubectl("rollout", "restart", "deployment/game")
+    home.follow(home.doctor("Its old pod has remote"))
+    home.kubectl("rollout", "status", "deployment/game", "--timeout=90s", timeout=100)
+
+
+def test_doctor_names_each_other_cause(home, kubectl):
+    home.publish(on="hand", off="remote", taints=[NO_INPUT_NODE | {"value": "toleration-expired"}])
+    limited = sample("gamepad/deviceclass.yaml")
+    limited["spec"]["extendedResourceName"] = "example.com/pad"
+    assert [it.reason for it in lint(limited).warnings] == ["ExtendedResource"]
+    home.apply(*map(sample, ("bluetooth-input/deviceclass.yaml", "deployment/claimtemplate.yaml")))
+    home.apply(
+        *map(sample, ("kiosk/claim.yaml", "two-players/claim.yaml", "game/deviceclass.yaml"))
+    )
+    causes = {
+        "Its annotation bluetooth.liken.sh/claims has to be": {
+            "annotations": {f"{DRIVER}/claims": "remote"}
+        },
+        "remot, which does not exist. Did you mean remote?": {
+            "annotations": {f"{DRIVER}/claim": "remot"}
+        },
+        "is off, and a claim's tolerationSeconds have run out": with_claim("remote"),
+        "There is no DeviceClass kiosk": with_claim("kiosk-remote"),
+        "It needs 2 controllers on one node": with_claim("two-players"),
+        "With hostUsers: false it cannot open": with_claim("pad", "resourceClaimName")
+        | {"hostUsers": False},
+    }
+    workloads = [workload(f"w{number}", **spec) for number, spec in enumerate(causes.values())]
+    home.apply(limited, readme_claim(), *workloads)
+    for number, words in enumerate(causes):
+        finding = home.doctor(words)
+        assert (finding["status"], f"/w{number}:" in finding["text"]) == ("problem", True)
+        if finding["command"].startswith("kubectl get"):
+            home.follow(finding)
+    home.follow(home.doctor("has an extendedResourceName"))
+    kubectl("delete", "deviceclass", "game", "gamepad")
+
+
+@pytest.mark.parametrize(
+    ("annotations", "spec", "container"),
+    [
+        ({}, {}, None),
+        ({"claim": ""}, {}, None),
+        ({"claim": "t"}, {}, 0),
+        ({"claim": "t", "container": "helper"}, {}, 1),
+        ({"claim": "t", "container": "none"}, {}, 0),
+        ({"claim": "t"}, with_claim("gpu"), 0),
+        (
+            {"claim": "t"},
+            {"containers": [{"name": "a", "image": "x", "env": [{"name": "A"}] * 2}]},
+            0,
+        ),
+    ],
+    ids=str,
+)
+def test_the_annotation_adds_one_claim_to_one_container(
+    nodes, client, annotations, spec, container
+):
+    pod = pod_with({f"{DRIVER}/{key}": value for key, value in annotations.items()}, **spec)
+    path = f"/api/v1/namespaces/default/pods{DRY_RUN}"
+    made = client.call("POST", path, pod).body["spec"]
+    added = [] if container is None else [{"name": "bluetooth", "resourceClaimTemplateName": "t"}]
+    assert made.get("resourceClaims", []) == [*spec.get("resourceClaims", []), *added]
+    claims = [it["resources"].get("claims", []) for it in made["containers"]]
+    assert [{"name": "bluetooth"} in it for it in claims] == [
+        n == container for n in range(len(claims))
+    ]
+    assert client.call("POST", path, pod | {"spec": made}).body["spec"] == made
+
+
+def test_the_operator_can_only_mark_its_own_devices_and_nobody_joins_then(operator, client):
+    path = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims"
+    request = {"name": "r", "exactly": {"deviceClassName": "c", "count": 3}}
+    claim = {
+        "apiVersion": "resource.k8s.io/v1",
+        "kind": "ResourceClaim",
+        "metadata": {"name": "own"},
+    }
+    client.create(path, claim | {"spec": {"devices": {"requests": [request]}}})
+    places = ((DRIVER, "here"), (DRIVER, "there"), ("gpu.example.com", "here"))
+    own, *others = entries = [{"driver": it, "pool": pool, "device": "d"} for it, pool in places]
+    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["here"]}]}
+    results = [{"request": "r", **entry} for entry in entries]
+    allocation = {"devices": {"results": results}, "nodeSelector": {"nodeSelectorTerms": [term]}}
+    user = {"apiGroup": "example.com", "resource": "things", "name": "a", "uid": "a"}
+    status = {"allocation": allocation, "reservedFor": [user]}
+    assert client.patch(f"{path}/own/status", {"status": status}).error is None
+    for refused in (*({"devices": [it]} for it in others), {"reservedFor": None}):
+        assert operator.patch(f"{path}/own/status", {"status": refused}).error
+    mark = {
+        "type": "Evicting",
+        "status": "True",
+        "reason": "Why",
+        "message": "",
+        "lastTransitionTime": "2026-01-01T00:00:00Z",
+    }
+    joined = {"status": {"reservedFor": [user, user | {"name": "b", "uid": "b"}]}}
+    assert client.patch(f"{path}/own/status{DRY_RUN}", joined).error is None
+    marked = {"status": {"devices": [own | {"conditions": [mark]}]}}
+    assert operator.patch(f"{path}/own/status", marked).error is None
+    assert "being evicted" in str(client.patch(f"{path}/own/status", joined).error)
+    assert client.patch(f"{path}/own/status", {"status": {"reservedFor": None}}).error is None
+    client.delete(f"{path}/own")

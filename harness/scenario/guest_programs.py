@@ -20,7 +20,7 @@ def pytest_lab_prepare(
 ) -> GuestPreparation | None:
     """Host: share Helm, the images and the Go reader, and publish for the fixture `published`."""
     fixtures = {name for item in items for name in getattr(item, "fixturenames", ())}
-    if fixtures.isdisjoint(("clone", "go_reader")):
+    if fixtures.isdisjoint(("clone", "go_reader", "helm_in_guest")):
         return None
     # Not at the top, because every guest imports this module.
     from harness.cluster import registry

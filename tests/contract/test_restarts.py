@@ -245,6 +245,8 @@ RARE = {
     ("bluetooth.liken.sh", "adapters", "get"): "the leader acts for a node that is gone",
     ("bluetooth.liken.sh", "pairingrequests", "delete"): "ttlSecondsAfterFinished has passed",
     ("resource.k8s.io", "deviceclasses", "get"): "a claim has the parameters of several classes",
+    ("resource.k8s.io", "resourceclaims/status", "patch"): "the pods of a claim are evicted",
+    ("resource.k8s.io", "resourceclaims/driver", "associated-node:patch"): "the same",
     ("resource.k8s.io", "resourceslices", "get"): "another program has created its slice",
     ("resource.k8s.io", "resourceslices", "delete"): "the node has lost its last radio",
 }

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ctypes
 import itertools
+import signal
 import sys
 import time
 from pathlib import Path
@@ -23,6 +24,7 @@ _NAMES = {
 
 def main() -> None:
     """Play until the pod ends."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit())  # the first process ignores it otherwise
     sdl = ctypes.CDLL(str(next(Path("/usr/lib").glob(_FILES[_VERSION]))))
     open_pad, update, button = (getattr(sdl, f"SDL_{name}") for name in _NAMES[_VERSION])
     rumble = sdl.SDL_GameControllerRumble if _VERSION == "2" else sdl.SDL_RumbleGamepad

@@ -26,8 +26,11 @@ CLASSES = (
     "touchpad, touchscreen"
 )
 UNKNOWN_FIELD = (
-    "unknown field; accepted: apiVersion, axes, discovery, feedback, inputs, kind, lights"
+    "unknown field; accepted: apiVersion, axes, discovery, feedback, hostUsers, inputs, kind, lights,"
+    " order"
 )
+ORDER = "order must be address or connected"
+HOST_USERS = "hostUsers must be true or false, without quotes"
 API_VERSION = "apiVersion must be bluetooth.liken.sh/v1alpha1"
 KIND = "kind must be ControllerParameters"
 EMPTY = "inputs must list at least one class; remove inputs to receive all events; "
@@ -122,6 +125,10 @@ CASES: dict[str, tuple[Object, str | None]] = {
     "a colour that YAML took for a comment": ({"lights": {"color": None}}, COLOR),
     "a colour with three digits": ({"lights": {"color": "#f04"}}, COLOR),
     "a colour with a line break": ({"lights": {"color": "#ff0040\n"}}, COLOR),
+    "an order and a user namespace": ({"order": "connected", "hostUsers": False}, None),
+    "an unknown order": ({"order": "Connected"}, ORDER),
+    "an order that is null": ({"order": None}, ORDER),
+    "a user namespace in quotes": ({"hostUsers": "false"}, HOST_USERS),
 }
 
 

@@ -378,6 +378,16 @@ def test_device_taint_rule_adds_taint(rule: dict[str, Any], expected: str | None
     assert chosen == ([f"{DRIVER}/n1/{expected}"] if expected else [])
 
 
+@pytest.mark.parametrize("exists", [False, True])
+@pytest.mark.parametrize("is_tainted", [False, True])
+def test_a_change_to_a_claim_that_exists_needs_a_new_one(exists, is_tainted) -> None:
+    taints = [{"key": f"{DRIVER}/off", "effect": "NoSchedule"}] * is_tainted
+    asked = claim()
+    asked["metadata"] |= {"uid": "u"} if exists else {}
+    explanation = explain_claim(asked, CLASS, slice_of("n1", device("a", taints=taints)))
+    assert ("create them again" in "".join(explanation.notes)) == (exists and is_tainted)
+
+
 def pod_of(*claims: str, **spec: Any) -> dict[str, Any]:
     names = [{"name": name, "resourceClaimName": name} for name in claims]
     metadata = {"name": "p", "namespace": "play"}

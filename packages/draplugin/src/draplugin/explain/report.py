@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import Any
@@ -27,6 +28,11 @@ __all__ = [
     "explain",
     "explain_on",
 ]
+
+_IMMUTABLE = (
+    "the API server refuses changes to a claim or its template; delete it and its pods, and create"
+    " them again"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,6 +103,8 @@ def explain_on(
             explanation, verdict="waiting", summary=summary, change=obstacle.change, node=""
         )
     notes = (*explanation.notes, *placement.notes(cluster, claim, pod))
+    if claim.metadata.uid and re.search(r"\b(request|constraint) ", explanation.change):
+        notes += (_IMMUTABLE,)
     requests = [
         RequestSummary(name, spec.device_class_name, spec.allocation_mode, spec.count)
         for name, spec in claim.spec.devices.options

@@ -86,6 +86,6 @@ async def test_a_household_pairs_renames_and_unpairs(url, node, stage, the_gamep
             await post(f"{path}/name", alias="Mine")
             await sees(path, "(?s)Mine.*Connected")
             await device.controller.sleep()
-            await sees(path, "Asleep")
+            await sees(path, ">Disconnected<")
             await post(f"{path}/unpair")
             await device.wait_until_gone("it is unpaired", PERIPHERALS, path.rpartition("/")[2])

@@ -152,7 +152,7 @@ async def test_a_household_from_the_invitation_to_its_end(system, phone, api, lo
         await phone.press("Player 1")
         await phone.page.get_by_label("Name").fill(ATTACK)
         system.bluez.disconnect_device(DEVICE)
-        await phone.screen("controller", "Asleep")
+        await phone.screen("controller", "Disconnected")
         await phone.press("Rename")
         await phone.press(ATTACK)
         assert (await system.api.get(PERIPHERALS, PAD.dashes))["spec"]["alias"] == ATTACK

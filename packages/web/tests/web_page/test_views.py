@@ -65,7 +65,7 @@ def test_a_controller_has_its_battery_its_users_and_the_words_of_its_condition(b
     [
         ({}, {}, "Connected", "Connected", False),
         ({}, {"trusted": True}, "Asleep", "Asleep", False),
-        ({}, {}, "DisconnectedByDevice", "Switched off", False),
+        ({}, {}, "DisconnectedByDevice", "Disconnected", False),
         ({}, {}, "LinkLost", "Link lost", True),
         ({}, {}, "AuthenticationFailed", "Key refused", True),
         ({}, {}, "NeverConnected", "Never connected", True),

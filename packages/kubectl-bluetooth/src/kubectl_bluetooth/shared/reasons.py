@@ -18,7 +18,8 @@ _DISCONNECTED = Words("disconnected", is_normal=True)
 _WORDS = {
     "Connected": Words(is_normal=True),
     "Asleep": Words(is_normal=True),
-    "DisconnectedByDevice": Words("switched off", is_normal=True),
+    # It may have been switched off, or wait for a key.
+    "DisconnectedByDevice": _DISCONNECTED,
     **dict.fromkeys(
         ("DisconnectedByRequest", "DisconnectedByHost", "HostSuspended", "Unspecified"),
         _DISCONNECTED,

@@ -46,7 +46,7 @@ def state(s):
         ([], (ASLEEP, True), (ASLEEP, True)),
         ([{**FOR_EVER, "effect": ""}], (EXPIRED, True), (EXPIRED, True)),
     ],
-    ids=str,
+    ids=["for ever", "both", "limited", "two limits", "zero", "none", "without an effect"],
 )
 async def test_the_taints_and_the_mark_follow_the_toleration_and_end_when_the_pad_returns(
     story, tolerations, at_once, later

@@ -112,8 +112,9 @@ ROWS: list[tuple[str, str, str, str | None]] = [
     (NODE, "delete", "controller", FORBIDDEN),
     (NODE, "list delete status", "other pairing request", None),
     (NODE, "create change", "other pairing request", FORBIDDEN),
-    (NODE, "read", "other claim", None),
-    (NODE, "list create change delete status", "other claim", FORBIDDEN),
+    # A policy limits the status to its own devices: test_workloads.py.
+    (NODE, "read list status", "other claim", None),
+    (NODE, "create change delete", "other claim", FORBIDDEN),
     (NODE, "create change delete", "device class", FORBIDDEN),
     *((HOLDER, ALL, name, FORBIDDEN) for name in OBJECTS),
 ]

@@ -26,7 +26,9 @@ Permission = tuple[str, str, str, str, str]
 
 ALLOWED: list[Permission] = [
     ("get list watch create update delete", DRA, "resourceslices", "*", ALL),
-    ("get", DRA, "resourceclaims", "*", ALL),
+    ("get list watch", DRA, "resourceclaims", "*", ALL),
+    ("patch", DRA, "resourceclaims/status", "*", ALL),
+    ("associated-node:patch", DRA, "resourceclaims/driver", "bluetooth.liken.sh", ALL),
     ("get", DRA, "deviceclasses", "*", ALL),
     ("get", "", "nodes", "*", ALL),
     ("get list watch create patch", BLUETOOTH, "adapters", "*", ALL),
@@ -44,9 +46,15 @@ ALLOWED: list[Permission] = [
 ]
 DENIED: list[Permission] = [
     ("deletecollection", DRA, "resourceslices", "*", ALL),
-    ("list watch create update patch delete", DRA, "resourceclaims", "*", "default"),
-    ("associated-node:update", DRA, "resourceclaims/driver", "bluetooth.liken.sh", ALL),
-    ("update patch", DRA, "resourceclaims/status", "*", "default"),
+    ("create update patch delete", DRA, "resourceclaims", "*", "default"),
+    (
+        "associated-node:update arbitrary-node:patch",
+        DRA,
+        "resourceclaims/driver",
+        "bluetooth.liken.sh",
+        ALL,
+    ),
+    ("update", DRA, "resourceclaims/status", "*", "default"),
     ("update patch", DRA, "resourceclaims/binding", "*", "default"),
     ("list watch create update patch delete", DRA, "deviceclasses", "*", ALL),
     ("get list create", DRA, "resourceclaimtemplates", "*", "default"),

@@ -40,6 +40,7 @@ if TYPE_CHECKING:
 
 _Handler = Callable[[int, FrameType | None], Any] | signal.Handlers
 
+_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP")
 TICK = 0.2  # seconds between two looks at the keyboard
 # Another attempt would end in the same way.
 _FINAL = ("DeviceNotOwned", "InvalidSpec")
@@ -128,22 +129,31 @@ def _manifest(name: str, adapter: str, options: Options) -> Object:
 @contextmanager
 def _closing(kubectl: Kubectl, terminal: Terminal, name: str) -> Iterator[None]:
     """Delete the request, and so close its window, if the context ends with any exception."""
-    try:
-        # `kill` and closing the terminal end the program like Ctrl-C.
-        with _handling(signal.default_int_handler, "SIGTERM", "SIGHUP"):
+    is_ending = False
+
+    def interrupt(*_: object) -> None:
+        # Only once: a second exception would interrupt the cleanup, and can leave a lock held.
+        nonlocal is_ending
+        if not is_ending:
+            is_ending = True
+            raise KeyboardInterrupt
+
+    # `kill` and closing the terminal end the program like Ctrl-C.
+    with _handling(interrupt, *_SIGNALS):
+        try:
             yield
-    except KubectlError:
-        # The same problem can prevent the deletion. The user has to see the first error.
-        with suppress(KubectlError):
-            kubectl.delete(REQUESTS, name)
-        raise
-    except BaseException:
-        # A second Ctrl-C must not end kubectl, which inherits this.
-        with _handling(signal.SIG_IGN, "SIGINT", "SIGTERM", "SIGHUP"):
-            terminal.say("Closing the pairing window ...")
-            kubectl.delete(REQUESTS, name)
-            terminal.say("The pairing window is closed.")
-        raise
+        except KubectlError:
+            # The same problem can prevent the deletion. The user has to see the first error.
+            with suppress(KubectlError):
+                kubectl.delete(REQUESTS, name)
+            raise
+        except BaseException:
+            # A second Ctrl-C must not end kubectl, which inherits this.
+            with _handling(signal.SIG_IGN, *_SIGNALS):
+                terminal.say("Closing the pairing window ...")
+                kubectl.delete(REQUESTS, name)
+                terminal.say("The pairing window is closed.")
+            raise
 
 
 @contextmanager

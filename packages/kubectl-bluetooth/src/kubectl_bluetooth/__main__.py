@@ -143,7 +143,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     )
     add("--undo", action="store_true", help="take the controllers away again")
     add("--dry-run", action="store_true", help="only print the plan")
-    add("--force", action="store_true", help="also if no such controller is free now")
+    add("--force", action="store_true", help="even if no such controller is free now")
     add(
         "--timeout",
         type=_duration,

@@ -13,7 +13,7 @@ Health = Mapping[str, tuple[bool, str]]
 
 
 def health(world: World) -> Health:
-    """A controller is healthy while it is Ready, also if it is asleep."""
+    """A controller is healthy while it is Ready, even while it is asleep."""
     claimed = {each.address for each in world.prepared}
     gone = False, f"The device is no longer paired with a radio of node {world.node}."
     found = dict.fromkeys((address.dashes for address in claimed), gone)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from bluezclient.storage import Bond, richer_bond, same_pairing
+from bluezclient.storage import Bond, reason_to_refuse, richer_bond, same_pairing
 from bluezclient.storage.richer_bond import same_keys
 from hypothesis import given
 from hypothesis import strategies as st
@@ -86,3 +86,12 @@ def test_same_keys() -> None:
     assert same_keys(COMPLETE, WITHOUT_CACHE)
     assert not same_keys(COMPLETE, NEW_PAIRING)
     assert not same_keys(COMPLETE, WITHOUT_KEY)
+
+
+def test_the_group_of_bluez_5_55_has_the_same_key_as_its_successor():
+    old, new = (
+        bond(f"[General]\n{SECOND_KEY}".replace("[LongTerm", f"[{name}LongTerm"))
+        for name in ("Slave", "Peripheral")
+    )
+    assert (old.usable, reason_to_refuse(old, old.adapter)) == (True, None)
+    assert same_pairing(old, new)

@@ -23,6 +23,7 @@ from types import MappingProxyType
 
 from bluezclient.address import Address, AddressError
 from bluezclient.classify import is_input_device
+from bluezclient.storage._old_groups import with_new_names
 from bluezclient.storage.keyfile import KeyFileError, Sections, items, number, parse
 
 INFO, CACHE = "info", "cache"
@@ -83,7 +84,7 @@ class Bond:
         return not self.missing
 
     def _info(self) -> Sections:
-        return self._sections(INFO)
+        return with_new_names(self._sections(INFO))
 
     def _sections(self, name: str) -> Sections:
         try:

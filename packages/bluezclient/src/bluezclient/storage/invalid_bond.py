@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterator
 
 from bluezclient.address import Address
+from bluezclient.storage._old_groups import with_new_names
 from bluezclient.storage.bond import (
     INFO,
     KEY,
@@ -61,7 +62,7 @@ def _reasons(bond: Bond, adapter: Address) -> Iterator[str]:
 
 def _defects(bond: Bond) -> Iterator[str]:
     try:
-        info = parse(bond.files.get(INFO, b""))
+        info = with_new_names(parse(bond.files.get(INFO, b"")))
     except KeyFileError as error:
         yield f"info is {error}"
         return

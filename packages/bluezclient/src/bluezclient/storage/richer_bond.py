@@ -9,6 +9,7 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Mapping
 
+from bluezclient.storage._old_groups import with_new_names
 from bluezclient.storage.bond import CACHE, INFO, Bond
 from bluezclient.storage.keyfile import KeyFileError, parse, with_lost_sections
 
@@ -63,7 +64,7 @@ def same_keys(a: Bond, b: Bond) -> bool:
 def _keys(bond: Bond) -> dict[str, str]:
     """Return the keys in `info` by group, or {} if it cannot be parsed."""
     try:
-        info = parse(bond.files.get(INFO, b""))
+        info = with_new_names(parse(bond.files.get(INFO, b"")))
     except KeyFileError:
         return {}
     return {name: group["Key"] for name, group in info.items() if "Key" in group}

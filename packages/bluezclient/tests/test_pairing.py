@@ -209,6 +209,22 @@ async def test_an_old_bond_is_kept_if_the_device_is_not_in_range(
     assert client.state.require_device(PAD).bonded
 
 
+async def test_a_device_that_only_another_clients_scan_has_heard_keeps_its_old_bond(
+    client, fake_bluez, hci0
+):
+    path, peer = fake_bluez.add_device(hci0, PAD), replace(PEER)
+    fake_bluez.peers.append(peer)
+    async with client.discovering(ADAPTER):
+        await client.until(lambda state: state.devices[path].rssi is not None, 5)
+        peer.in_range = False
+        async with client.pairing_window(ADAPTER) as window:
+            with pytest.raises(DeviceUnknown):
+                await window.pair(PAD, deadline=30)
+            assert (window.seen, calls(fake_bluez, "RemoveDevice")) == ((), 0)
+            peer.in_range, peer.rssi = True, -41
+            assert (await window.pair(PAD)).bonded
+
+
 async def test_a_connected_device_keeps_its_old_bond(
     client: Client, fake_bluez: FakeBluez, hci0: str
 ) -> None:

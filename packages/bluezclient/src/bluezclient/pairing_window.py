@@ -75,6 +75,7 @@ class PairingWindow(Resumable[tuple[str, str]]):
         self._path = ""  # of the device that is being paired
         self._chosen: ChosenDevice | None = None
         self._seen = SeenDevices()
+        self._stale = _stale_signals(bluez.state, adapter)
         self._discovery: Discovery | None = None
         self._discovering = True
         self._pairable = False
@@ -135,7 +136,10 @@ class PairingWindow(Resumable[tuple[str, str]]):
             return
         if self._chosen is not None:
             self._chosen.note(device)
-        self._seen.note(device, self._chosen.path if self._chosen else "")
+        if self._stale.get(device.path) != device.rssi:
+            self._stale.pop(device.path, None)
+        if device.path not in self._stale:
+            self._seen.note(device, self._chosen.path if self._chosen else "")
 
     async def run(self) -> None:
         """Keep the window open until this task is cancelled."""
@@ -250,8 +254,10 @@ class PairingWindow(Resumable[tuple[str, str]]):
                 return False
             if device.connected:
                 await self._until_left(chosen, deadline)
-            elif device.rssi is None:
-                await chosen.until(lambda device: device is None or _is_present(device), deadline)
+            elif not self._is_heard(device):
+                await chosen.until(
+                    lambda it: not it or it.connected or self._is_heard(it), deadline
+                )
             else:
                 # An LE device also advertises to reconnect. It is then connected after the pause.
                 await self._pause_discovery()
@@ -259,6 +265,9 @@ class PairingWindow(Resumable[tuple[str, str]]):
                     chosen.identity_key = self._identity_key(self.adapter, chosen.device.address)
                     await remove_device(self._bluez, chosen.device)
                     return True
+
+    def _is_heard(self, device: Device) -> bool:
+        return device.rssi is not None and device.path not in self._stale
 
     async def _until_left(self, chosen: ChosenDevice, deadline: Deadline) -> None:
         """Wait until the device has disconnected, and forget that it was discovered before.
@@ -362,6 +371,17 @@ class PairingWindow(Resumable[tuple[str, str]]):
     async def _clear_pairable(self) -> None:
         with suppress(BluezError):
             await self._set_pairable(False)
+
+
+def _stale_signals(state: State, adapter: Address) -> dict[str, int]:
+    """The RSSI of each bonded device, by its path, if another client's discovery is running.
+
+    The value can be hours old then, so only another one shows that the device is in range.
+    bluetoothd forgets a silent device without a bond by itself.
+    """
+    radio = state.adapter(adapter)
+    devices = state.devices_of(adapter) if radio is not None and radio.discovering else ()
+    return {it.path: it.rssi for it in devices if it.bonded and it.rssi is not None}
 
 
 def _is_present(device: Device | None) -> bool:

@@ -195,7 +195,11 @@ class _Window:
         device = self._client.state.device(address, self._adapter) if address else None
         if device is None or device.rssi is None:
             return False
-        return not (device.bonded and device.connected)
+        if not device.bonded:
+            return True
+        # The window does not list one that only another program's scan has heard, perhaps long ago.
+        listed = self._window.seen if self._window else ()
+        return not device.connected and any(seen.address == address for seen in listed)
 
     async def _pair(self, window: PairingWindow, request: DesiredWindow) -> None:
         device = request.device

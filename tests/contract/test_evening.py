@@ -253,8 +253,7 @@ async def test_retroarch_with_sdl_has_the_pad_that_is_on_as_player_1(
     for pad in both.values():
         await stage.paired(pad)
     await stage.connected(both[first])
-    # The driver udev is only shown: its order is that of the mirrors in sysfs.
-    script = "sh /start/retroarch udev 2>&1 | grep -m2 'Pad #' & sh /start/retroarch sdl2 2>&1"
+    script = "sh /start/retroarch sdl2 2>&1"
     container = {"name": "game", "image": programs_image, "imagePullPolicy": "Never"}
     container |= {"command": ["sh", "-c", script], "env": [{"name": "HOME", "value": "/tmp"}]}
     await deploy(game, pads[0], containers=[container], resourceClaims=[])

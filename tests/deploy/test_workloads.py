@@ -128,21 +128,34 @@ class Home:
         subprocess.run(["sh", "-ec", finding["command"]], env=environment, check=True)
 
 
-@pytest.fixture(scope="module")
-def nodes(client, deployed):
-    kubectl = deployed.kubectl
-    component = str(DEPLOY / "components/claim-by-annotation")
-    kubectl(*APPLY, "-k", component)
-    for name in ("attic", "den"):
-        client.create(NODES, {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}})
-        standin.ready_node(client, name)
+COMPONENT = str(DEPLOY / "components/claim-by-annotation")
+
+
+def add_component(client, kubectl):
+    kubectl(*APPLY, "-k", COMPONENT)
     probe = pod_with({f"{DRIVER}/claim": "t"})
     path = f"/api/v1/namespaces/default/pods{DRY_RUN}"
     wait_until(
         lambda: client.call("POST", path, probe).body["spec"].get("resourceClaims"), "the policy"
     )
+
+
+@pytest.fixture
+def without_component(nodes, client, kubectl):
+    kubectl("delete", "-k", COMPONENT)
     yield
-    kubectl("delete", "-k", component)
+    add_component(client, kubectl)
+
+
+@pytest.fixture(scope="module")
+def nodes(client, deployed):
+    kubectl = deployed.kubectl
+    add_component(client, kubectl)
+    for name in ("attic", "den"):
+        client.create(NODES, {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}})
+        standin.ready_node(client, name)
+    yield
+    kubectl("delete", "-k", COMPONENT)
     kubectl("delete", "node", "attic", "den")
     kubectl("delete", "deviceclass", "bluetooth-input", "--ignore-not-found")
 
@@ -242,24 +255,43 @@ def test_the_yaml_for_gitops_works_and_the_command_changes_nothing(home, tmp_pat
     assert "resourceClaims" not in home.items("deployment")[0]["spec"]["template"]["spec"]
 
 
-@pytest.mark.parametrize("program", ["helm", "helm 3"])
-def test_the_annotation_and_the_strategy_outlast_an_upgrade_of_a_new_chart(
-    home, kubectl, tmp_path, program
-):
-    home.publish(on="hand", off="drawer")
-    place = ("-n", home.namespace, f"--kubeconfig={kubectl.kubeconfig}")
-    helm("create", tmp_path / "game", program=program)
-    helm(
-        "install",
-        "game",
-        tmp_path / "game",
-        *place,
-        values={"tolerations": ANYWHERE},
-        program=program,
-    )
-    assert "annotation" in home.plugin("use", "deployment/game", "--players=4")
+def new_chart(home, kubectl, folder, program, lines=""):
+    """Install a chart from `helm create`, with further lines in the spec. Returns its upgrade."""
+    place = (folder / "game", "-n", home.namespace, f"--kubeconfig={kubectl.kubeconfig}")
+    helm("create", folder / "game", program=program)
+    file = folder / "game/templates/deployment.yaml"
+    file.write_text(file.read_text().replace("\nspec:\n", f"\nspec:\n{lines}"))
+    helm("install", "game", *place, values={"tolerations": ANYWHERE}, program=program)
     values = {"tolerations": ANYWHERE, "image": {"tag": "2"}, "podAnnotations": {"a": "b"}}
-    helm("upgrade", "game", tmp_path / "game", *place, values=values, program=program)
+    return partial(helm, "upgrade", "game", *place, values=values, program=program)
+
+
+@pytest.mark.parametrize(("program", "result"), [("helm", "conflict"), ("helm 3", "RollingUpdate")])
+def test_a_strategy_that_the_chart_sets_does_not_outlast_an_upgrade(
+    home, kubectl, tmp_path, program, result
+):
+    home.publish(on="hand")
+    upgrade = new_chart(home, kubectl, tmp_path, program, "  strategy: {type: RollingUpdate}\n")
+    home.plugin("use", "deployment/game")
+    assert (
+        result
+        in upgrade(check=False).stderr + home.items("deployments")[0]["spec"]["strategy"]["type"]
+    )
+
+
+@pytest.mark.parametrize("way", ["annotation", "own fields"])
+@pytest.mark.parametrize("program", ["helm", "helm 3"])
+def test_the_claim_and_the_strategy_outlast_an_upgrade_of_a_new_chart(
+    home, kubectl, tmp_path, request, program, way
+):
+    if way != "annotation":
+        request.getfixturevalue("without_component")
+    home.publish(on="hand", off="drawer")
+    upgrade = new_chart(home, kubectl, tmp_path, program)
+    home.plugin("use", "deployment/game", "--players=4")
+    template = home.items("deployments")[0]["spec"]["template"]
+    assert ("resourceClaims" in template["spec"]) == (way != "annotation")
+    upgrade()
     home.kubectl("rollout", "status", "deployment/game", "--timeout=90s", timeout=100)
     (deployment,), (pod,) = home.items("deployments"), home.items("pods")
     assert (deployment["spec"]["strategy"], pod["spec"]["containers"][0]["image"]) == (
@@ -276,6 +308,21 @@ def test_of_two_nodes_use_takes_that_with_the_pad_that_is_on_or_with_most(home, 
     home.apply(workload())
     said = home.plugin("use", "game", f"--players={players}")
     assert (home.held(), "on node den" in said) == (expected, players == "4")
+
+
+def test_a_template_is_changed_in_the_way_that_the_manual_says(home, kubectl, tmp_path):
+    home.publish(on="hand remote")
+    template = sample("deployment/claimtemplate.yaml")
+    game = workload(**with_claim(template["metadata"]["name"]))
+    game["spec"]["strategy"] = {"type": "Recreate"}
+    home.apply(sample("bluetooth-input/deviceclass.yaml"), template, game)
+    home.wait_for("remote")
+    template["spec"]["spec"]["devices"] = readme_claim()["spec"]["devices"]
+    template["spec"]["spec"]["devices"].pop("config")
+    (tmp_path / "template.json").write_text(json.dumps(template))
+    home.kubectl("replace", "--force", "-f", str(tmp_path / "template.json"))
+    home.kubectl("rollout", "restart", "deployment/game")
+    home.wait_for("hand")
 
 
 def readme_claim():

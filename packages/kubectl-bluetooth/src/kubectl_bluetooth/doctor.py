@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Collection, Iterator
+import shlex
+from collections.abc import Callable, Collection, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from functools import partial
 
 from .devices.claims import CLASSES, DEVICE_CLASS
@@ -41,6 +42,8 @@ OLDEST = (1, 34)  # the first Kubernetes with resource.k8s.io/v1
 KINDS = ("adapters", "pairingrequests", "peripherals")
 DAEMONSETS = ("bluetooth-operator", "uinputrelay")
 POLICIES = tuple(f"{name}.{GROUP}" for name in ("bond-secrets", "own-slices", "parameters"))
+# Only a later operator than 0.2.0 marks claims, and the plugin may be newer than the operator.
+OF_CLAIMS = tuple(f"{name}.{GROUP}" for name in ("evictions", "own-claims"))
 
 
 @dataclass(frozen=True)
@@ -70,12 +73,24 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
         findings += _workloads(kubectl)
         for found in pool.map(lambda pod: _on_node(kubectl, pod), pods or ()):
             findings += found
+    findings = [replace(it, command=at_place(it.command, kubectl.place)) for it in findings]
     if output:
         terminal.ready()
         write({"findings": [asdict(finding) for finding in findings]}, output)
     else:
         _print(terminal, findings)
     return UNFINISHED if any(finding.status == "problem" for finding in findings) else OK
+
+
+def at_place(command: str, place: Sequence[str]) -> str:
+    """Give each kubectl in a command the options that select the cluster, such as --context.
+
+    kubectl finds a plugin only if its name comes first.
+    """
+    options = "".join(f" {shlex.quote(option)}" for option in place)
+    return re.sub(
+        r"(?:^|(?<=[|;&] ))kubectl(?: bluetooth)?(?= )", lambda it: it[0] + options, command
+    )
 
 
 def _run(kubectl: Kubectl, check: Check) -> list[Finding]:
@@ -286,7 +301,8 @@ def predecessor(answer: str) -> Iterator[Finding]:
 def policies(answer: str) -> Iterator[Finding]:
     """Check the bindings of the operator's admission policies."""
     bound = {item["spec"]["policyName"] for item in _items(answer)}
-    if missing := ", ".join(policy for policy in POLICIES if policy not in bound):
+    needed = (*POLICIES, *(OF_CLAIMS if bound & {*OF_CLAIMS, f"updates.{GROUP}"} else ()))
+    if missing := ", ".join(policy for policy in needed if policy not in bound):
         text = f"These admission policies are missing: {missing}. {_AGAIN}"
         yield Finding("problem", text, INSTALL)
     else:

@@ -119,3 +119,8 @@ async def test_health_is_reported_when_it_changes_and_never_again():
         await asyncio.sleep(24 * 3600)
     task.cancel()
     assert received == [("node-1", "pad", True, "on"), ("node-1", "pad", True, "asleep")]
+
+
+def test_a_claimed_controller_whose_peripheral_is_being_created_has_no_health_yet(build):
+    known = build.cluster(peripherals=[], bonds=[build.stored()])
+    assert health(build.world(device=build.pad(), cluster=known, prepared=(build.claim(),))) == {}

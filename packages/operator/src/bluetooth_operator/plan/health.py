@@ -19,7 +19,9 @@ def health(world: World) -> Health:
     found = dict.fromkeys((address.dashes for address in claimed), gone)
     for controller in controllers(world):
         peripheral = world.objects.peripherals.get(controller.address)
-        if controller.address in claimed and peripheral is not None:
+        if controller.address in claimed and peripheral is None:
+            del found[controller.address.dashes]  # not known until its Peripheral exists
+        elif controller.address in claimed and peripheral is not None:
             ready, *_, connected = conditions_of(world, peripheral, controller)
             shown = connected if ready.holds else ready
             found[controller.address.dashes] = ready.holds, shown.message

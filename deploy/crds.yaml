@@ -747,12 +747,12 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               conditions:
-                description: Ready is True if a pod can use the device. Connected
-                  is True while the device is connected; the reason Asleep is normal,
-                  while LinkLost indicates a problem with the radio connection. Bonded
-                  is True if bluetoothd has the keys of the device, and BondStored
-                  if the Secret has them. InputReady is True if there are input nodes
-                  for a pod.
+                description: Ready is True if a pod can use the device, or if it is
+                  paired and has no input, like a sensor. Connected is True while
+                  the device is connected; the reason Asleep is normal, while LinkLost
+                  indicates a problem with the radio connection. Bonded is True if
+                  bluetoothd has the keys of the device, and BondStored if the Secret
+                  has them. InputReady is True if there are input nodes for a pod.
                 items:
                   description: One aspect of the state of the object.
                   properties:

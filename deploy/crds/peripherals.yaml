@@ -286,7 +286,8 @@ spec:
                 conditions:
                   type: array
                   description: >-
-                    Ready is True if a pod can use the device. Connected is True while the device is
+                    Ready is True if a pod can use the device, or if it is paired and has no input,
+                    like a sensor. Connected is True while the device is
                     connected; the reason Asleep is normal, while LinkLost indicates a problem with
                     the radio connection. Bonded is True if bluetoothd has the keys of the device, and
                     BondStored if the Secret has them. InputReady is True if there are input nodes for

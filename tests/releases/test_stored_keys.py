@@ -9,6 +9,7 @@ import pytest
 from bluetooth_operator import names
 from bluetooth_operator.act.adoption import adopt
 from bluetooth_operator.bonds.encryption import Keyring
+from bluetooth_operator.bonds.found import found_bonds
 from bluetooth_operator.kinds.bond_secret import parse_secret
 from bluetooth_operator.kinds.lease import parse_lease
 from bluetooth_operator.kinds.ledger import digests, receipt
@@ -57,3 +58,7 @@ def test_a_backup_has_the_keys_the_settings_and_the_block(stored) -> None:
     assert found.peripherals[PAD.dashes]["spec"] == {"alias": "Sofa Pad", "trusted": False}
     bonds = [parse_secret(secret) for secret in found.secrets.values()]
     assert bonds == [replace(BOND, is_blocked=True), replace(BOND, held=OF_HELD)]
+
+
+def test_the_bonds_that_an_earlier_operator_has_found_are_still_left_alone(stored) -> None:
+    assert found_bonds(stored.folder) == {(RADIO, PAD)}

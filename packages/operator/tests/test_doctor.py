@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import subprocess
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from datetime import date
@@ -272,3 +273,18 @@ def test_a_problem_changes_the_exit_status(
     assert (PROBLEM in {finding["status"] for finding in found}) is bool(status)
     assert main(["doctor", "--node=desk"]) == status
     assert capsys.readouterr().out.startswith("not visible here: The kernel modules")
+
+
+@pytest.mark.parametrize(
+    ("command", "said"),
+    [
+        ("true", []),
+        ("touch shared", ["every local user"]),
+        ("echo The node has no system bus. >private", ["has no system bus. Then run"]),
+    ],
+)
+def test_doctor_says_which_bus_the_component_host_bus_has_got(tmp_path, command, said):
+    (tmp_path / "run/dbus").mkdir(parents=True)
+    subprocess.run(["sh", "-c", command], cwd=tmp_path / "run/dbus", check=True)
+    found = checks.host_bus(Facts(node="desk", files=read_files(Config(node="desk"), tmp_path)))
+    assert all(part in it.text for part, it in zip(said, found, strict=True))

@@ -420,3 +420,27 @@ def test_ready_promises_no_claim_that_a_taint_prevents(build, device, changes, t
     ready = status_of(world).conditions[0]
     assert {taint.key.partition("/")[2] for taint in devices(world)[0].taints} == taints
     assert f"{ready.status} {ready.message}".startswith(text)
+
+
+BATTERY, HOGP = (f"0000{short}-0000-1000-8000-00805f9b34fb" for short in ("180f", "1812"))
+
+
+@pytest.mark.parametrize(
+    ("stored_lines", "advertised", "ready"),
+    [
+        (f"Services={BATTERY};", BATTERY, (True, "NotAnInputDevice")),
+        ("Name=Its services are not known yet", BATTERY, (False, "NoInputNode")),
+        (f"Services={BATTERY};", HOGP, (False, "NoInputNode")),
+        (f"Services={BATTERY};{HOGP};", BATTERY, (False, "NoInputNode")),
+        (f"Services={BATTERY};\nAppearance=0x03c1", BATTERY, (False, "NoInputNode")),
+    ],
+)
+def test_only_a_device_that_is_known_to_have_no_input_is_ready_without_it(
+    build, stored_lines, advertised, ready
+):
+    bond = build.stored(files={"info": f"[General]\n{stored_lines}\n".encode()})
+    sensor = build.pad(class_of_device=None, icon=None, uuids=frozenset({advertised}))
+    world = build.world(device=sensor, cluster=build.cluster(bonds=[bond]), relay=Observed(()))
+    found, *_ = status_of(world).conditions
+    assert (found.holds, found.reason) == ready
+    assert [taint.effect for taint in devices(world)[0].taints] == ["NoSchedule"]

@@ -10,6 +10,7 @@ from unittest import mock
 
 from bluetooth_operator.act.presence import Presence
 from bluetooth_operator.bonds.encryption import Keyring
+from bluetooth_operator.bonds.found import found_bonds
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.lease import lease_manifest
 from bluetooth_operator.kinds.ledger import digests, receipt
@@ -40,6 +41,7 @@ def write(folder: Path) -> None:
     (step,) = Restore(saved, stored.Objects(), has_kinds=False).plan()
     assert isinstance(step, Step)
     write_json(folder, "secret-spec", step.body)
+    found_bonds(folder, [(RADIO, PAD)])
 
 
 def _secret(bond: StoredBond) -> dict[str, Any]:

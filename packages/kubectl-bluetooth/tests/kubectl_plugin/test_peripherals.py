@@ -182,3 +182,10 @@ def test_invalid_parameters_are_refused_before_the_cluster_is_asked(option: str)
     with pytest.raises(SystemExit) as caught:
         __main__.main(["claim", "pad", option])
     assert caught.value.code == problem.USAGE
+
+
+def test_a_sensor_that_no_program_reads_is_paired_and_needs_no_advice(terminal, capsys):
+    (sensor,) = (item for name, item in PERIPHERALS.items() if "NotAnInputDevice" in name)
+    list_peripherals(RecordedKubectl({"get peripherals": {"items": [sensor]}}), terminal, "")
+    output = capsys.readouterr()
+    assert (f"{PAD}  paired" in output.out, output.err) == (True, "")

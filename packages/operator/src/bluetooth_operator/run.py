@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import uuid
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, AsyncExitStack, nullcontext, suppress
@@ -40,11 +41,14 @@ from .act.tickets import Tickets
 from .act.windows import Windows
 from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
+from .bonds.found import found_bonds
 from .bonds.restore import plugged_in
 from .config import Config
+from .kinds.ledger import BondKey
 from .liken.status import shaped_plan
 from .loop import Loop
 from .metrics import Measurements
+from .observe.adverts import without_adverts
 from .observe.allocations import Allocations
 from .observe.batteries import Batteries
 from .observe.kernel_links import KernelLinks
@@ -55,6 +59,8 @@ from .observe.rfkill import with_blocks
 from .observe.sources import Sources
 from .plan.whole import Plan
 from .world import World
+
+_log = logging.getLogger(__name__)
 
 
 class Wakeup:
@@ -198,6 +204,7 @@ async def run(config: Config) -> None:
             bonds=BondFiles(config.bluetooth, lambda: bluez.state, wakeup),
             claims=store,
             bond_key=keyring.current,
+            found_bonds=_found(config, bluez.state),
             privacy=lambda: storage.privacy,
             settings=storage.settings,
             le_faults=LeFaultWatch(KernelLinks(wakeup).read),
@@ -209,7 +216,8 @@ async def run(config: Config) -> None:
         )
         stack.push_async_callback(sources.stop)
         stack.push_async_callback(reconciler.stop)
-        for subscriber in (wakeup, presence.follow, batteries.follow):
+        follow = without_adverts(wakeup, reconciler.windows.states)
+        for subscriber in (follow, presence.follow, batteries.follow):
             stack.callback(bluez.subscribe(subscriber))
         loop = Loop(
             measurements.observing(observe),
@@ -229,6 +237,14 @@ def _measurements(config: Config) -> AbstractContextManager[Measurements]:
     from .metrics.exporter import serving
 
     return serving(config.metrics_address, config.bluetooth, liken=config.liken_status)
+
+
+def _found(config: Config, state: State) -> frozenset[BondKey]:
+    found = found_bonds(config.bluetooth, (d.key for d in state.devices.values() if d.bonded))
+    if listed := ", ".join(str(device) for _, device in sorted(found)):
+        message = "bonds from before the operator are left alone, unless the cluster has them: %s"
+        _log.warning(message, listed)
+    return found
 
 
 def _radios(state: State) -> list[Address]:

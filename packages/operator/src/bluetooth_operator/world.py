@@ -175,6 +175,7 @@ class World:
     `receipts`: those in this node's Lease. `restore`: the last one of the datastore, if recent.
     `plugged`: the radios that the kernel has; only known while bluetoothd is unavailable.
     `allocated`: the claims with devices of this node, None if they are not known.
+    `found_bonds`: those that bluetoothd had before the operator first started.
     `published_taints`: those that the API server has, by the name of their device.
     """
 
@@ -213,6 +214,7 @@ class World:
     plugged: frozenset[Address] | None = None
     allocated: tuple[AllocatedClaim, ...] | None = None
     published_taints: Mapping[str, Sequence[Taint]] = field(default_factory=dict)
+    found_bonds: frozenset[BondKey] = frozenset()
     _derived: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @property

@@ -18,6 +18,10 @@ API_VERSION = "resource.k8s.io/v1"
 CLASSES = "deviceclasses.resource.k8s.io"
 DEVICE_CLASS = "bluetooth-input"
 TOLERATES_SLEEP = {"key": f"{GROUP}/disconnected", "operator": "Exists", "effect": "NoExecute"}
+NO_INPUT = (
+    "It is no input device, so no pod can claim it. Programs of the node can use it with the"
+    " component host-bus: docs/host-bus.md."
+)
 _REQUEST = "controller"
 
 
@@ -113,6 +117,8 @@ def print_claim(
     found = find(kubectl, device)
     if is_speaker := speakers.is_speaker(kubectl, found):
         terminal.say(speakers.ADVICE)
+    elif not found.has_input:
+        terminal.say(NO_INPUT)
     manifest = claim(found, name, template, kubectl.namespace, more, is_speaker)
     if output and output != "yaml":
         terminal.ready()

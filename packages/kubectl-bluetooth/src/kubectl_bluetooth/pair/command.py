@@ -83,6 +83,9 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if terminal.interactive and not (options.device or options.pattern or paired.alias):
         paired = ask_for_name(kubectl, terminal, paired)
     is_speaker = speakers.is_speaker(kubectl, paired)
+    if not (is_speaker or paired.has_input):
+        terminal.say(f"{paired.label} is paired. {claims.NO_INPUT}")
+        return OK
     manifest = claims.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     claims.print_yaml(kubectl, terminal, manifest)

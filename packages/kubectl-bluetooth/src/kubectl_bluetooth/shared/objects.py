@@ -124,7 +124,15 @@ class Peripheral:
         wished = "Unpairing" if self.is_deleted else "NotTrusted" if self.is_blocked else ""
         if wished and self.ready.reason != wished:
             return Condition("False", wished)
-        return self.connected if self.ready.status == "True" else self.ready
+        is_usable = self.ready.status == "True"
+        # A sensor is connected only while a program reads it.
+        is_idle = not self.has_input and self.connected.status != "True"
+        return self.connected if is_usable and not is_idle else self.ready
+
+    @property
+    def has_input(self) -> bool:
+        """False for a device such as a sensor or a speaker."""
+        return self.ready.reason != "NotAnInputDevice"
 
     @property
     def state(self) -> str:

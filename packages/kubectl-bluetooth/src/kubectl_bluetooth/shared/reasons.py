@@ -24,6 +24,7 @@ _WORDS = {
         ("DisconnectedByRequest", "DisconnectedByHost", "HostSuspended", "Unspecified"),
         _DISCONNECTED,
     ),
+    "NotAnInputDevice": Words("paired", is_normal=True),
     "AuthenticationFailed": Words("key refused"),
     "KeyMissing": Words("key refused"),
     "NotTrusted": Words("blocked", "It cannot connect until it is unblocked."),

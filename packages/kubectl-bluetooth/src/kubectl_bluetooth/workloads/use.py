@@ -116,6 +116,8 @@ def _named(kubectl: Kubectl, devices: Sequence[str]) -> list[tuple[Peripheral, b
         known = find(kubectl, text)
         if speakers.is_speaker(kubectl, known):
             raise Problem(f"{known.label} is an audio device. See deploy/samples/speaker.", USAGE)
+        if not known.has_input:
+            raise Problem(f"{known.label}: {claims.NO_INPUT}", USAGE)
         found[known.name] = known, not address_in(text)
     if len({known.node for known, _ in found.values()} - {""}) > 1:
         listed = ", ".join(f"{known.label} on {known.node}" for known, _ in found.values())

@@ -15,7 +15,7 @@ from draplugin.driver.cdi import DEFAULT_DIRECTORY
 from draplugin.kube import CRDS, NAMESPACES, Api, NotFound
 
 from ..bonds.encryption import NO_KEYS, Keyring
-from ..bonds.identity import stored_identity
+from ..bonds.identity import encrypt_identity, stored_identity
 from ..claims.delivery import delivery
 from ..claims.prepared import ADDRESS, discovery_record, place_record, record
 from ..kinds.form import RawObject
@@ -104,6 +104,8 @@ class Actor:
             for reading in action.readings:
                 await self._calls.confirm(reading)
             await self._storage.load(action.bonds)
+            for radio in {bond.adapter for bond in action.bonds}:
+                await encrypt_identity(self._api, self._namespace, self._keyring, radio)
             return
         await self._calls.confirm(action.reading)
         match action:

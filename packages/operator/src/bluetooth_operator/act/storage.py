@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
@@ -12,7 +13,7 @@ from pathlib import Path
 from bluezclient import Address, Client, DeadlineExceeded, State
 from bluezclient.storage import restore
 
-from ..bonds import bluetoothd
+from ..bonds import bluetoothd, cache
 from ..bonds.identity import read_privacy, write_privacy
 from ..bonds.ledger_file import LedgerFile
 from ..bonds.restore import write_bonds
@@ -47,6 +48,7 @@ class BondStorage:
 
     def apply(self, storage: Storage) -> None:
         """A failure is logged once. The next plan has the same."""
+        cache.prune(self._root, time.time())
         try:
             for key in sorted(storage.removed):
                 self.remove(key)

@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from bluezclient import Address
-from draplugin.kube import SECRETS, Api, NotFound, Object
+from draplugin.kube import SECRETS, Api, ApiError, NotFound, Object
 
 from .. import names
 from ..kinds.bond_secret import StoredBond
@@ -38,7 +38,25 @@ async def stored_identity(api: Api, namespace: str, keyring: Keyring, radio: Add
         new = b"[General]\nIdentityResolvingKey=%s\n" % os.urandom(16).hex().encode()
         await api.create(SECRETS, _manifest(name, namespace, keyring, radio, new))
         return new
+    return await _with_current_key(api, namespace, keyring, radio, secret)
+
+
+async def encrypt_identity(api: Api, namespace: str, keyring: Keyring, radio: Address) -> None:
+    """Give the radio's Secret the current key even while privacy is off, such as after an import.
+
+    `stored_identity` reports what is wrong with it, when it is needed.
+    """
+    if keyring.keys:
+        with suppress(ApiError, ValueError):
+            secret = await api.get(SECRETS, f"{names.IDENTITY_PREFIX}{radio.dashes}", namespace)
+            await _with_current_key(api, namespace, keyring, radio, secret)
+
+
+async def _with_current_key(
+    api: Api, namespace: str, keyring: Keyring, radio: Address, secret: Object
+) -> bytes:
     metadata = secret["metadata"]
+    name = metadata["name"]
     key = (metadata.get("labels") or {}).get(names.KEY_LABEL, "")
     try:
         content = _content(secret, keyring, StoredBond(radio, Address.ZERO, {}, key=key))

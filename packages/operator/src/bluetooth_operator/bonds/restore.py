@@ -26,6 +26,8 @@ from ..kinds.resources import ADAPTERS
 from ..liken.takeover import is_unmigrated, unmigrated_message
 from ..settings import files as settings
 from .encryption import Keyring
+from .found import found_bonds
+from .identity import encrypt_identity
 from .ledger_file import LedgerFile
 
 _log = logging.getLogger(__name__)
@@ -51,13 +53,16 @@ async def restore_in_pod(config: Config) -> None:
         bonds = await _read(config, _secrets_of_node, Health(config.health).report)
         # First, because the bonds can fill the volume, and bluetoothd does not start without these.
         settings.begin(config.bluetooth, config.settings)
+        found_bonds(config.bluetooth)
         write_bonds(config.bluetooth, bonds, LedgerFile(config.bluetooth))
         restored.touch()
 
 
 async def restore_all(config: Config) -> None:
     """Restore the bonds of all radios, for a bluetoothd that the operator cannot restart."""
-    write_bonds(config.bluetooth, await _read(config, _all_secrets, lambda _: None), None)
+    bonds = await _read(config, _all_secrets, lambda _: None)
+    found_bonds(config.bluetooth)
+    write_bonds(config.bluetooth, bonds, None)
 
 
 async def _read(
@@ -76,7 +81,10 @@ async def _read(
         _log.info("reading the bonds from the Secrets in namespace %s", config.namespace)
         while True:
             try:
-                return list(stored_bonds(await secrets(api, config), keyring))
+                bonds = list(stored_bonds(await secrets(api, config), keyring))
+                for radio in {bond.adapter for bond in bonds}:
+                    await encrypt_identity(api, config.namespace, keyring, radio)
+                return bonds
             except UnmigratedError as error:
                 wait = RETRY_EVERY
                 report(str(error))

@@ -197,6 +197,20 @@ def bluetoothd(facts: Facts) -> Iterator[Finding]:
         yield _ok("bluetoothd runs.")
 
 
+def host_bus(facts: Facts) -> Iterator[Finding]:
+    """With the component host-bus: whether the programs of the node reach bluetoothd."""
+    if facts.files.host_bus:
+        # No problem, because most nodes of a cluster have no such program.
+        text = (
+            "The node's own programs have no Bluetooth, which matters only if one needs it."
+            f" {facts.files.host_bus} Then run:"
+        )
+        restart = "kubectl rollout restart daemonset/bluetooth-operator"
+        yield Finding("ok", text, f"{restart} --namespace={facts.namespace}")
+    elif facts.files.host_bus is not None:
+        yield _ok("bluetoothd is on the node's system bus, where every local user can call it.")
+
+
 def settings(facts: Facts) -> Iterator[Finding]:
     """The lines of the ConfigMap bluetoothd that are left out."""
     if facts.files.settings is None:
@@ -374,6 +388,7 @@ CHECKS = (
         autosuspend,
         rfkill,
         bluetoothd,
+        host_bus,
         settings,
         image,
         switch_controllers,

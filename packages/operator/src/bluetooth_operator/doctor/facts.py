@@ -40,6 +40,7 @@ class NodeFiles:
     `cdi`: the option enable_cdi of containerd, which can be absent. `containerd`: its service.
     `bluez_package`, `packages_date`: the BlueZ in the image, and when its packages were current.
     `udev_rule`: whether the rule of the relay exists.
+    `host_bus`: empty if bluetoothd is on the node's bus, else why not; None without the component.
     `settings`: the faults of the ConfigMap bluetoothd, as the pod has got it.
     `readiness`: why the operator is not ready, empty if it is.
     `read_only`: folders that the operator cannot write.
@@ -59,6 +60,7 @@ class NodeFiles:
     packages_date: date | None = None
     udev_rule: bool | None = None
     refusal: str = ""
+    host_bus: str | None = None
     settings: tuple[str, ...] | None = None
     readiness: str | None = None
     read_only: tuple[str, ...] = ()
@@ -164,10 +166,16 @@ def read_files(config: Config, root: Path) -> NodeFiles:
         packages_date=day,
         udev_rule=(root / UDEV_RULE).exists() if has_udev else None,
         refusal=_text(_below(root, config.refused)) or "",
+        host_bus=_host_bus(_below(root, config.refused).parent),
         settings=_settings(_below(root, config.bluetooth)),
         readiness=_readiness(_below(root, config.health)),
         read_only=() if on_node else tuple(_read_only(config, root)),
     )
+
+
+def _host_bus(folder: Path) -> str | None:
+    """See the script start-bus in the image of bluetoothd."""
+    return "" if (folder / "shared").exists() else _text(folder / "private")
 
 
 def _below(root: Path, path: Path) -> Path:

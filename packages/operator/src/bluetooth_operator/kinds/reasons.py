@@ -48,6 +48,7 @@ class Reason(StrEnum):
     SECRET_UNREADABLE = "SecretUnreadable"  # noqa: S105 - a reason
     MIRRORS_READY = "MirrorsReady"
     NO_INPUT_NODE = "NoInputNode"
+    NOT_AN_INPUT_DEVICE = "NotAnInputDevice"
     INPUT_NODE_MISSING = "InputNodeMissing"
     NO_EVENTS = "NoEvents"
     RELAY_UNAVAILABLE = "RelayUnavailable"

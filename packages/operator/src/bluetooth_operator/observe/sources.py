@@ -12,7 +12,7 @@ from uinputrelay import Observed
 
 from ..bonds.disk import BondFiles
 from ..claims.prepared import prepared_buses, prepared_controllers
-from ..kinds.ledger import Ledger
+from ..kinds.ledger import BondKey, Ledger
 from ..kinds.resource_claim import AllocatedClaim
 from ..settings.lines import Settings
 from ..world import Privacy, Uninstall, WindowState, World
@@ -47,6 +47,7 @@ class Sources:
     bonds: BondFiles
     claims: Store
     bond_key: str = ""
+    found_bonds: frozenset[BondKey] = frozenset()
     awaiting_rumble: Callable[[], frozenset[Address]] = frozenset
     privacy: Callable[[], Privacy] = Privacy
     settings: Settings = field(default_factory=Settings)
@@ -111,6 +112,7 @@ class Sources:
             uninstall=uninstall,
             refusal=self.refusal(),
             bond_key=self.bond_key,
+            found_bonds=self.found_bonds,
             privacy=self.privacy(),
             settings=self.settings,
             le_faults=self.le_faults.observe(bluez, now),

@@ -29,7 +29,7 @@ from .actions import (
 from .blocking import unwanted
 from .events import adapter_events
 from .keys.radios import RadioState, is_starting, loading_problem, radio_states
-from .keys.reports import key_conditions
+from .keys.reports import key_conditions, left_alone
 
 MAX_LISTED = 8  # devices in one message
 MAX_FAULTS = 4  # of the ConfigMap, in one message
@@ -169,7 +169,8 @@ def _ready(world: World, adapter: Adapter) -> Condition:
     if adapter.problem:
         message = f"{adapter.problem}. Correct this field."
         return condition("Ready", False, Reason.INVALID_SPEC, message)
-    return condition("Ready", True, Reason.POWERED, "The radio is on.")
+    message = f"The radio is on.{left_alone(world, adapter.address)}"
+    return condition("Ready", True, Reason.POWERED, message)
 
 
 def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:

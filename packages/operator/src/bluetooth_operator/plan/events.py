@@ -43,6 +43,7 @@ _ONLY_IN_READY = (
 _EXPECTED = (
     Reason.SAVING_BOND,
     Reason.NO_INPUT_NODE,
+    Reason.NOT_AN_INPUT_DEVICE,
     Reason.UNPAIRING,
     Reason.NOT_TRUSTED,
     bluezclient.Reason.DISCONNECTED_BY_HOST,  # ends the connection of each pairing

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bluezclient import DeviceDescription, classify
 from inputid.codes import EV_SYN
 from uinputrelay import NodeState
 from uinputrelay.model import MAX_PERIPHERALS
@@ -13,6 +14,7 @@ from ..kinds.reasons import Reason
 from ..world import World
 from .claim_nodes import reason_to_evict
 from .connections import lacks_input_node
+from .descriptions import description_of
 from .keys.ownership import Controller
 from .preference import is_connected
 from .relay import relayed_devices
@@ -22,6 +24,9 @@ MAX_DIFFERENCES = 8  # in one message
 
 def input_ready(world: World, controller: Controller) -> Condition:
     """The condition of one controller."""
+    if _is_no_input_device(world, controller):
+        message = "The device is paired. It has no keys or buttons that a pod could claim."
+        return condition("InputReady", False, Reason.NOT_AN_INPUT_DEVICE, message)
     if controller.address not in relayed_devices(world):
         message = (
             f"Node {world.node} has more than {MAX_PERIPHERALS} devices, which is the most that a"
@@ -67,6 +72,18 @@ def input_ready(world: World, controller: Controller) -> Condition:
     if is_connected(world, controller):
         message = "The device has no input nodes yet. They appear a few seconds after the pairing."
     return condition("InputReady", False, Reason.NO_INPUT_NODE, message)
+
+
+def _is_no_input_device(world: World, controller: Controller) -> bool:
+    """Such as a sensor or a speaker. An advertisement lists only some services, a bond all."""
+    stored = controller.stored
+    if stored is None or stored.snapshots or world.relay_state(controller.address).nodes:
+        return False
+    bond = DeviceDescription.from_bond(stored.files.get("info", b""))
+    return bool(bond.uuids) and not any(
+        classify.is_input_device(known.class_of_device, known.appearance, known.uuids)
+        for known in (bond, description_of(controller))
+    )
 
 
 def sends_nothing(mirrors: Sequence[NodeState]) -> bool:

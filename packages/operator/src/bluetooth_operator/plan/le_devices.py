@@ -17,6 +17,7 @@ from ..names import HID_OVER_GATT
 from ..settings.values import GAMEPAD, Timing, resolves_addresses, timing
 from ..world import World
 from .devices import classes_of
+from .keys.host_bonds import host_bonds
 from .keys.ownership import controllers
 from .unpairing import is_being_unpaired
 
@@ -51,7 +52,8 @@ def le_devices(world: World) -> Iterator[LeDevice]:
     """Those of the radios that this operator serves."""
     for device in world.bluez.devices.values():
         radio = world.radios().get(device.adapter_address)
-        if radio is not None and device.bonded and HID_OVER_GATT in device.uuids:
+        is_input = device.bonded and HID_OVER_GATT in device.uuids
+        if radio is not None and is_input and device.key not in host_bonds(world):
             yield LeDevice(
                 radio.path.rpartition("/")[2],
                 device.address,

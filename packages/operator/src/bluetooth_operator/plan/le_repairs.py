@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from ..names import HID_OVER_GATT
 from ..world import World
 from .actions import Disconnect, Reset
+from .keys.host_bonds import host_bonds
 from .keys.ownership import Controller
 from .keys.players import players_of
 from .keys.tickets import is_pairing
@@ -18,9 +19,11 @@ from .keys.tickets import is_pairing
 
 def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
     """End the links that only bluetoothd has, and reset the deaf radios that nobody uses."""
-    faults = world.le_faults
-    yield from (Disconnect(*key) for key in sorted(faults.dead) if key[0] in world.radios())
-    for radio in sorted(faults.deaf & world.radios().keys()):
+    faults, of_host = world.le_faults, host_bonds(world)
+    dead = sorted(faults.dead - of_host.keys())
+    yield from (Disconnect(*key) for key in dead if key[0] in world.radios())
+    used_by_host = {radio for (radio, _), device in of_host.items() if device.connected}
+    for radio in sorted((faults.deaf - used_by_host) & world.radios().keys()):
         if not (players_of(world, radio) or is_pairing(world)):
             yield Reset(radio)
 

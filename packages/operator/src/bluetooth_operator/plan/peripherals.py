@@ -230,12 +230,14 @@ def _ready(
     if controller.device is not None and controller.device.blocked:
         return condition("Ready", False, Reason.NOT_TRUSTED, "The device is being unblocked.")
     missing = next((needs for needs in needed if not needs.holds), None)
-    if missing is not None:
+    if missing is not None and missing.reason != Reason.NOT_AN_INPUT_DEVICE:
         return condition("Ready", False, missing.reason, missing.message)
     if peripheral.problem:
         return condition(
             "Ready", False, Reason.INVALID_SPEC, f"{peripheral.problem}. Correct this field."
         )
+    if missing is not None:
+        return condition("Ready", True, Reason.NOT_AN_INPUT_DEVICE, missing.message)
     if why := reason_to_evict(world, controller.address):
         return condition("Ready", False, Reason.NODE_MOVED, why)
     if has_failed(world, controller):

@@ -1,9 +1,9 @@
 """Decides which bonds belong to the operator, and which controllers it therefore serves.
 
 A bond belongs to the operator if a Secret or a Peripheral names it, or if it was just made.
-bluetoothd can have other, foreign bonds: those made before the operator was installed, and those of
-devices that paired without approval. Kernels older than autumn 2024 accept a Just Works pairing
-without asking the agent.
+bluetoothd can have other, foreign bonds: those that another client has made, and those of devices
+that paired without approval. Kernels older than autumn 2024 accept a Just Works pairing without
+asking the agent.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import BondKey
 from ...kinds.pairing_request import PairingRequest
 from ...world import World, derived
+from .host_bonds import host_bonds
 from .states import BondState, bond_states
 from .tickets import candidate, loaded_keys, ticket_of
 
@@ -102,7 +103,7 @@ def is_first_to_approve(world: World, request: PairingRequest) -> bool:
 
 
 def foreign_bonds(world: World, adapter: Address) -> tuple[Device, ...]:
-    """The devices on a radio whose bonds do not belong to the operator, by address."""
+    """The devices on a radio whose bonds are neither the operator's nor the host's, by address."""
     if world.cluster is None:
         return ()
     owned = owned_bonds(world)
@@ -111,6 +112,7 @@ def foreign_bonds(world: World, adapter: Address) -> tuple[Device, ...]:
         for device in world.bluez.devices.values()
         if device.bonded
         and device.adapter_address == adapter
+        and device.key not in host_bonds(world)
         and owned.get(device.address, Address.ZERO) not in (None, adapter)
     )
     return tuple(sorted(foreign, key=lambda device: device.address))

@@ -9,6 +9,7 @@ from bluezclient import Address
 from ...kinds.conditions import Condition, condition, rfc3339
 from ...kinds.reasons import Reason
 from ...world import World
+from .host_bonds import host_bonds
 from .ownership import foreign_bonds
 from .states import BondState, bond_states
 
@@ -42,6 +43,19 @@ def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
                 f" again: {_listed(revived)}. Unpair or block those that must not."
             )
         yield condition("DatastoreRestored", True, Reason.SERVER_WENT_BACK, message)
+
+
+def left_alone(world: World, radio: Address) -> str:
+    """A sentence about the bonds of the host on a radio, or nothing."""
+    found = [
+        f"{it.address} ({it.alias})" for key, it in host_bonds(world).items() if key[0] == radio
+    ]
+    if not found:
+        return ""
+    return (
+        f" These devices were paired before the operator, and are left alone: {_listed(found)}."
+        ' To give one to pods, run "kubectl bluetooth import".'
+    )
 
 
 def _listed(devices: Sequence[str]) -> str:

@@ -1,0 +1,59 @@
+"""Records the bonds that bluetoothd's storage directory had before the operator first started.
+
+In the operator's pod there are none. On a computer with its own bluetoothd they are its keyboard
+and its headphones. A bond that appears later can be that of a device that nobody has approved.
+"""
+
+from __future__ import annotations
+
+import json
+import logging
+from collections.abc import Iterable
+from pathlib import Path
+
+from bluezclient import Address
+
+from ..kinds.formats import FORMAT, format_problem
+from ..kinds.ledger import BondKey
+
+_log = logging.getLogger(__name__)
+
+FILE = "found-bonds.json"
+_ADDRESS = ":".join(["[0-9A-F][0-9A-F]"] * 6)
+
+
+def found_bonds(root: Path, loaded: Iterable[BondKey] = ()) -> frozenset[BondKey]:
+    """The recorded bonds. The first call records those on the disk, and the `loaded` ones."""
+    path = root / FILE
+    try:
+        return _parse(path.read_bytes())
+    except FileNotFoundError:
+        found = frozenset((*_on_disk(root), *loaded))
+        _write(path, found)
+        return found
+    except (OSError, ValueError, LookupError, TypeError, RecursionError) as error:
+        # To block the computer's keyboard would be worse, and no pod gets any of these devices.
+        _log.error("%s cannot be read, so all present bonds count as found: %r", path, error)
+        return frozenset((*_on_disk(root), *loaded))
+
+
+def _on_disk(root: Path) -> Iterable[BondKey]:
+    """Also those of unplugged radios, and of radios with a static address."""
+    for info in root.glob(f"*{_ADDRESS}/{_ADDRESS}/info"):
+        yield Address(info.parts[-3][-17:]), Address(info.parts[-2])
+
+
+def _parse(content: bytes) -> frozenset[BondKey]:
+    form = json.loads(content)
+    if problem := format_problem(form["format"]):
+        raise ValueError(problem)
+    return frozenset((Address(radio), Address(device)) for radio, device in form["bonds"])
+
+
+def _write(path: Path, found: frozenset[BondKey]) -> None:
+    bonds = [[str(radio), str(device)] for radio, device in sorted(found)]
+    try:
+        path.with_suffix(".new").write_text(json.dumps({"format": FORMAT, "bonds": bonds}))
+        path.with_suffix(".new").replace(path)
+    except OSError as error:
+        _log.warning("%s cannot be written: %s", path, error.strerror)

@@ -105,11 +105,11 @@ def parser() -> argparse.ArgumentParser:
         add("restore", "Write the keys and the settings of a backup to the cluster", formats=()),
         add("adopt", "Use or delete a key that the operator holds in doubt", formats=()),
     )
-    migrate = add("migrate", "Take the pairings of liken's Go operator over", formats=())
-    migrate.add_argument("--dry-run", action="store_true", help="only print the plan")
-    migrate.add_argument("--yes", action="store_true", help="do not ask")
-    migrate.add_argument(
-        "--backup", type=Path, default=".", metavar="FOLDER", help="where to save the backup"
+    _add_import_options(
+        add("import", "Take over the pairings of a node's own Bluetooth", formats=())
+    )
+    _add_migrate_options(
+        add("migrate", "Take the pairings of liken's Go operator over", formats=())
     )
     return top
 
@@ -180,6 +180,38 @@ def _add_key_options(*commands: argparse.ArgumentParser) -> None:
     adopt.add_argument("--discard", action="store_true", help="delete the key instead")
     for command in (restore, adopt):
         command.add_argument("--yes", action="store_true", help="do not ask")
+
+
+def _add_migrate_options(command: argparse.ArgumentParser) -> None:
+    command.add_argument("--dry-run", action="store_true", help="only print the plan")
+    command.add_argument("--yes", action="store_true", help="do not ask")
+    command.add_argument(
+        "--backup", type=Path, default=".", metavar="FOLDER", help="where to save the backup"
+    )
+
+
+def _add_import_options(command: argparse.ArgumentParser) -> None:
+    add = command.add_argument
+    addresses: dict[str, Any] = {"action": "append", "default": [], "metavar": "ADDRESS"}
+    add(
+        "folder",
+        type=Path,
+        nargs="?",
+        default="/var/lib/bluetooth",
+        metavar="FOLDER",
+        help="that of bluetoothd, or a copy; the default is %(default)s",
+    )
+    add("--device", dest="chosen", type=_address, help="only this device", **addresses)
+    add("--adapter", type=_address, default="", metavar="ADDRESS", help="only those of this radio")
+    add(
+        "--share",
+        type=lambda text: text if text == "none" else _address(text),
+        help="the node goes on using this device, or none; by default keyboards and mice",
+        **addresses,
+    )
+    add("--config", type=Path, metavar="FILE", help="the main.conf that belongs to a copy")
+    add("--dry-run", action="store_true", help="only print the plan")
+    add("--yes", action="store_true", help="do not ask")
 
 
 def _address(text: str) -> str:
@@ -296,7 +328,7 @@ def run(options: argparse.Namespace) -> int:
             return _run_for_devices(options, kubectl, terminal)
         case "invite" | "logins" | "revoke":
             return _run_for_logins(options, kubectl, terminal)
-        case "backup" | "restore" | "adopt":
+        case "backup" | "restore" | "adopt" | "import":
             return _run_for_keys(options, kubectl, terminal)
         case "migrate":
             from .migrate.command import migrate
@@ -339,8 +371,11 @@ def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Te
 
 
 def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
-    from .keys import adopt, backup, restore
+    from .keys import adopt, backup, importing, restore
 
+    if options.command == "import":
+        given = {field.name: getattr(options, field.name) for field in fields(importing.Options)}
+        return importing.import_bonds(kubectl, terminal, importing.Options(**given))
     if options.command == "backup":
         return backup.backup(kubectl, terminal, options.file, options.force)
     if options.command == "adopt":

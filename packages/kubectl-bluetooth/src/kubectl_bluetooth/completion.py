@@ -22,7 +22,7 @@ _KINDS = {"adapter": ADAPTERS, "device": PERIPHERALS, "devices": PERIPHERALS}
 def main() -> int:
     """Print the completions for the arguments of this process."""
     *words, last = sys.argv[1:] or [""]
-    has_files = words[:1] in (["backup"], ["restore"]) and not last.startswith("-")
+    has_files = words[:1] in (["backup"], ["restore"], ["import"]) and not last.startswith("-")
     print(*completions(words, last), ":0" if has_files else NO_FILES, sep="\n")
     return 0
 

@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 
-from ..kubectl import Kubectl, KubectlError
-from ..problem import OK, UNFINISHED, USAGE, Problem
-from ..shared.objects import ADAPTERS, PERIPHERALS, name_of
+from ..kubectl import Kubectl
+from ..problem import USAGE, Problem
+from ..shared.objects import name_of
 from ..terminal import Terminal
 from . import backup_files, stored
-from .restore_plan import Restore, Step
-
-_KINDS = {"Adapter": ADAPTERS, "Peripheral": PERIPHERALS, "Secret": "secrets"}
+from .restore_plan import Restore
+from .target import Target
 
 
 def restore(
@@ -30,37 +28,10 @@ def restore(
     replaced = {name_of(address) for address in replace}
     if unknown := ", ".join(sorted(replaced - set(map(stored.address, backup.secrets)))):
         raise Problem(f"The backup has no key of {unknown}.", USAGE)
-    namespace = stored.operator_namespace(kubectl)
-    everywhere = kubectl.without_namespace()
-    kubectl, kinds = everywhere.with_namespace(namespace), stored.served_kinds(everywhere)
-    work = Restore(backup, stored.read(kubectl, kinds), {ADAPTERS, PERIPHERALS} <= kinds, replaced)
-    plan = [*_namespace(everywhere, namespace), *work.plan()]
-    steps = [it for it in plan if isinstance(it, Step)]
-    for number, step in enumerate(steps, 1):
-        terminal.result(f"{number:2}. {step.text}.")
-    for note in (*(it for it in plan if isinstance(it, str)), *_notes(work, others)):
-        terminal.result(note, "bold")
-    if not steps or dry_run:
-        why = "because of --dry-run" if steps else "because nothing is left to restore"
-        terminal.say(f"Nothing was changed in {namespace}, {why}.")
-        return OK
-    if not (yes or terminal.confirm(f"Restore into {namespace}?", "To restore, add --yes.")):
-        terminal.say("Nothing was changed.")
-        return UNFINISHED
-    for step in steps:
-        try:
-            _run(kubectl, step)
-        except KubectlError as error:
-            raise Problem(f"{step.text}: {error}\nNo key is lost. Run the command again.") from None
-    then = "Press a button on each device" if work.has_kinds else "Now install the operator there"
-    terminal.say(f"Restored into {namespace}. {then}.")
-    return OK
-
-
-def _namespace(kubectl: Kubectl, name: str) -> list[Step]:
-    body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
-    exists = kubectl.run("get", "namespace", name, "--ignore-not-found")
-    return [] if exists else [Step(f"Create the namespace {name}", "create", body)]
+    target = Target.read(kubectl)
+    work = Restore(backup, target.objects, target.has_kinds, replaced)
+    plan = [*work.plan(), *_notes(work, others)]
+    return target.write(terminal, plan, "Restore", dry_run=dry_run, yes=yes)
 
 
 def _notes(work: Restore, others: Sequence[str]) -> list[str]:
@@ -74,24 +45,3 @@ def _notes(work: Restore, others: Sequence[str]) -> list[str]:
     if any(stored.role(n) == "identity" and stored.address(n) in work.replaced for n in secrets):
         notes.append("A replaced identity key is used after a restart of the operator's pod.")
     return notes
-
-
-def _run(kubectl: Kubectl, step: Step) -> None:
-    body = step.body
-    kind, name = _KINDS.get(body["kind"], ""), body["metadata"]["name"]
-    match step.verb:
-        case "create":
-            try:
-                kubectl.create(body)
-            except KubectlError as error:
-                if error.reason != "AlreadyExists" or kind not in (ADAPTERS, PERIPHERALS):
-                    raise
-                # The operator has just created it. No restore unblocks a device.
-                spec = {k: v for k, v in body["spec"].items() if (k, v) != ("trusted", True)}
-                kubectl.patch(kind, name, spec)
-        case "patch":
-            kubectl.run("patch", kind, name, "--type=merge", f"--patch={json.dumps(body)}")
-        case "replace":
-            stored.put(kubectl, body, step.over)
-        case "delete":
-            kubectl.delete(kind, name)

@@ -15,7 +15,7 @@ from typing import Literal
 from ..kubectl import Object
 from ..shared.text import readable
 from . import stored
-from .stored import BLOCKED, FORMAT, SECRET_TYPE, Objects
+from .stored import BLOCKED, Objects
 
 _WHAT = {
     "bond": "the key of {}",
@@ -43,6 +43,7 @@ class Restore:
     cluster: Objects
     has_kinds: bool = True
     replaced: Collection[str] = ()
+    verb: str = "Restore"
 
     def plan(self) -> list[Step | str]:
         """The steps, and sentences about what stays as it is."""
@@ -70,6 +71,7 @@ class Restore:
                     yield Step(f"Delete the waiting settings of {name}", "delete", left)
             elif left is None or left["data"] != waiting["data"]:
                 text = f"Leave the settings of {name} for the operator, which is not installed yet"
+                text += _listed(item["spec"], ": ")
                 yield Step(text, "patch" if left else "create", waiting)
 
     def _secrets(self, *roles: str) -> Iterator[Step | str]:
@@ -92,7 +94,7 @@ class Restore:
             if known is not None and saved is None and not stored.is_blocked(known, None):
                 yield Step(f"Block {address}", "patch", _with_spec(known, {"trusted": False}))
         if present is None:
-            yield Step(f"Restore {what}", "create", secret)
+            yield Step(f"{self.verb} {what}", "create", secret)
         elif role in ("held", "spec") or stored.has_same_key(secret, present):
             return
         elif address in self.replaced:
@@ -139,10 +141,5 @@ def _spec_secret(item: Object) -> Object:
     """The operator creates the object from it. Helm would refuse CRDs that the plugin has made."""
     prefix = "identity" if item["kind"] == "Adapter" else "bond"
     name = f"bluetooth-{prefix}-{item['metadata']['name']}-spec"
-    return {
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "metadata": {"name": name, "annotations": {FORMAT: "2"}},
-        "type": SECRET_TYPE,
-        "data": {"object": base64.b64encode(json.dumps(item, sort_keys=True).encode()).decode()},
-    }
+    content = base64.b64encode(json.dumps(item, sort_keys=True).encode()).decode()
+    return stored.new_secret(name, {}, {"object": content})

@@ -15,7 +15,7 @@ from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS
 NAMESPACE = "bluetooth-system"
 SECRET_TYPE = f"{GROUP}/bond"
 OF_OUR_TYPE = f"--field-selector=type={SECRET_TYPE}"
-RADIO, HELD, KEY = (f"{GROUP}/{label}" for label in ("adapter", "held", "key"))
+RADIO, IDENTITY, HELD, KEY = (f"{GROUP}/{it}" for it in ("adapter", "identity", "held", "key"))
 BLOCKED, FORMAT, PAIRING, REQUEST = (
     f"{GROUP}/{annotation}" for annotation in ("blocked", "format", "pairing", "request")
 )
@@ -75,6 +75,18 @@ def portable(item: Object) -> Object:
     members = ("type", "data") if item["kind"] == "Secret" else ("spec",)
     content = {name: item.get(name) or {} for name in members}
     return {"apiVersion": item["apiVersion"], "kind": item["kind"], "metadata": metadata, **content}
+
+
+def new_secret(name: str, labels: Object, data: Object) -> Object:
+    """One of the operator's Secrets, without a namespace. Empty entries of `data` are left out."""
+    metadata = {"name": name, **({"labels": labels} if labels else {})}
+    return {
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "metadata": {**metadata, "annotations": {FORMAT: "2"}},
+        "type": SECRET_TYPE,
+        "data": {key: value for key, value in data.items() if value},
+    }
 
 
 def annotated(item: Object, annotations: dict[str, str]) -> Object:

@@ -9,13 +9,12 @@ import time
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from ..keys.stored import NAMESPACE, served_kinds
+from ..keys.stored import IDENTITY, NAMESPACE, RADIO, SECRET_TYPE, served_kinds
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS
 from ..terminal import Terminal
 from . import go_operator
-from .go_secrets import ADAPTER_LABEL, IDENTITY_LABEL, SECRET_TYPE
 from .plan import PAIRINGS, Found, Step, notes, steps, stops
 
 NEXT = """
@@ -59,7 +58,7 @@ def migrate(kubectl: Kubectl, terminal: Terminal, *, dry_run: bool, yes: bool, b
 def read(kubectl: Kubectl, namespace: str) -> Found:
     """Read all that the plan depends on."""
     opaque = ("secrets", "--all-namespaces", "--field-selector=type=Opaque")
-    labels = (ADAPTER_LABEL, IDENTITY_LABEL)
+    labels = (RADIO, IDENTITY)
     secrets = [item for label in labels for item in kubectl.items(*opaque, f"--selector={label}")]
     if any(item["metadata"]["namespace"] == namespace for item in secrets):
         message = (

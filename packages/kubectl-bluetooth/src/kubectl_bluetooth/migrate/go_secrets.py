@@ -7,11 +7,10 @@ import json
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from ..keys.stored import IDENTITY, RADIO, new_secret
 from ..kubectl import Object
-from ..shared.objects import GROUP, is_address, name_of
+from ..shared.objects import is_address, name_of
 
-ADAPTER_LABEL, IDENTITY_LABEL = f"{GROUP}/adapter", f"{GROUP}/identity"
-SECRET_TYPE = f"{GROUP}/bond"
 _BOND, _IDENTITY = "bluetooth-bond-", "bluetooth-identity-"
 # linux/input-event-codes.h
 _EVENT_TYPES = {"EV_KEY": 1, "EV_REL": 2, "EV_ABS": 3, "EV_MSC": 4, "EV_SW": 5, "EV_LED": 0x11}
@@ -45,10 +44,10 @@ def copies(secrets: Iterable[Object]) -> list[Copy]:
 
 def _copies(secret: Object) -> Iterator[Copy]:
     labels, data = secret["metadata"].get("labels", {}), secret.get("data") or {}
-    if (radio := labels.get(IDENTITY_LABEL)) and data.get("identity"):
+    if (radio := labels.get(IDENTITY)) and data.get("identity"):
         files = {"identity": data["identity"]}
-        yield Copy(_secret(_IDENTITY + radio, {IDENTITY_LABEL: radio}, files), secret, radio)
-    radio = labels.get(ADAPTER_LABEL)
+        yield Copy(new_secret(_IDENTITY + radio, {IDENTITY: radio}, files), secret, radio)
+    radio = labels.get(RADIO)
     for address in sorted({key.partition(".")[0] for key in data}) if radio else ():
         files = {
             "info": data.get(f"{address}.info") or data.get(address),
@@ -56,18 +55,8 @@ def _copies(secret: Object) -> Iterator[Copy]:
             "nodes.json": _nodes(data.get(f"{address}.evdev", "")),
         }
         if is_address(address) and files["info"]:
-            new = _secret(_BOND + name_of(address), {ADAPTER_LABEL: radio}, files)
+            new = new_secret(_BOND + name_of(address), {RADIO: radio}, files)
             yield Copy(new, secret, radio, name_of(address))
-
-
-def _secret(name: str, labels: Object, files: Object) -> Object:
-    return {
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "metadata": {"name": name, "labels": labels, "annotations": {f"{GROUP}/format": "2"}},
-        "type": SECRET_TYPE,
-        "data": {key: value for key, value in files.items() if value},
-    }
 
 
 def _nodes(encoded: str) -> str:

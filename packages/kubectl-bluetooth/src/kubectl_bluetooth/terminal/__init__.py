@@ -36,6 +36,11 @@ class Terminal:
         is_terminal = sys.stdin.isatty() and sys.stderr.isatty()
         return is_terminal and not self._console(stderr=True).is_dumb_terminal
 
+    @property
+    def width(self) -> int:
+        """The columns that `result` has."""
+        return self._console(stderr=False).width
+
     def wait(self) -> None:
         """Show at once that the program is running. The next output replaces the text."""
         if sys.stderr.isatty():

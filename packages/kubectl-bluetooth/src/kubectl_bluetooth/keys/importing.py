@@ -1,0 +1,117 @@
+"""`kubectl bluetooth import`: take over the pairings of a computer's own bluetoothd."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from ..kubectl import Kubectl
+from ..problem import OK, UNFINISHED, USAGE, Problem
+from ..shared.objects import address_of, name_of
+from ..terminal import Terminal
+from . import bluez_folder, import_plan
+from .bluez_folder import CONFIG, FOLDER, Bond
+from .restore_plan import Restore
+from .target import Target
+
+
+@dataclass(frozen=True)
+class Options:
+    """`chosen`, `share` and `adapter` have addresses; `share` can also have the word none."""
+
+    folder: Path = FOLDER
+    config: Path | None = None
+    adapter: str = ""
+    chosen: Sequence[str] = ()
+    share: Sequence[str] = ()
+    dry_run: bool = False
+    yes: bool = False
+
+
+def import_bonds(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
+    """Returns the exit status."""
+    terminal.wait()
+    folder, privacy = bluez_folder.read(options.folder), _privacy(options)
+    target = Target.read(kubectl)
+    # An old computer also has the bonds of dongles that are long gone.
+    present = bluez_folder.plugged_in() if options.folder == FOLDER else set()
+    radios = {name_of(options.adapter)} if options.adapter else present
+    bonds, skipped = import_plan.offered(folder.bonds, target.objects, radios)
+    for sentence in (*folder.skipped, *skipped):
+        terminal.result(sentence)
+    named = {name_of(address) for address in (*options.chosen, *options.share)} - {"none"}
+    if unknown := ", ".join(sorted(named - {bond.device for bond in folder.bonds})):
+        raise Problem(f"{options.folder} has no key of {unknown}.", USAGE)
+    if options.chosen:
+        bonds = [bond for bond in bonds if bond.device in map(name_of, options.chosen)]
+    if not bonds:
+        terminal.say(f"Nothing was changed, because {options.folder} has nothing left to import.")
+        return OK
+    _list(terminal, bonds)
+    asks = terminal.interactive and not (options.yes or options.dry_run)
+    if asks and not options.chosen and not (bonds := _choose(terminal, bonds)):
+        terminal.say("Nothing was changed.")
+        return UNFINISHED
+    shared = _shared(terminal, bonds, options.share, asks)
+    new, notes = import_plan.objects(
+        bonds, shared, folder.identities, privacy, target.objects, present
+    )
+    plan = [*Restore(new, target.objects, target.has_kinds, verb="Import").plan(), *notes]
+    return target.write(terminal, plan, "Import", dry_run=options.dry_run, yes=options.yes)
+
+
+def _privacy(options: Options) -> str | None:
+    config = options.config or (CONFIG if options.folder == FOLDER and CONFIG.exists() else None)
+    try:
+        return bluez_folder.privacy(config) if config else None
+    except OSError as error:
+        raise Problem(f"{config} cannot be read: {error.strerror}.", USAGE) from None
+
+
+def _list(terminal: Terminal, bonds: Sequence[Bond]) -> None:
+    from ..terminal.tables import device_table
+
+    rows = [
+        (
+            str(number),
+            bond.alias or bond.name or "-",
+            address_of(bond.device),
+            ", ".join(filter(None, (bond.kind, "blocked" if bond.is_blocked else ""))) or "-",
+        )
+        for number, bond in enumerate(bonds, 1)
+    ]
+    terminal.result(device_table(terminal.width, ("", "NAME", "ADDRESS", "KIND"), rows))
+
+
+def _choose(terminal: Terminal, bonds: Sequence[Bond]) -> list[Bond]:
+    by_number = {str(number): bond for number, bond in enumerate(bonds, 1)}
+    while True:
+        answer = terminal.ask("Import which? Type numbers or none, or Enter for all:").lower()
+        words = set(re.findall(r"[^\s,]+", answer))
+        if answer in ("", "all"):
+            return list(bonds)
+        if answer in ("n", "no", "none") or words <= by_number.keys():
+            return [bond for number, bond in by_number.items() if number in words]
+        terminal.say(f"The numbers are 1 to {len(bonds)}.")
+
+
+def _shared(
+    terminal: Terminal, bonds: Sequence[Bond], share: Sequence[str], asks: bool
+) -> set[str]:
+    """The devices that go on working on the node. Otherwise only pods get their input."""
+    if share:
+        return set(map(name_of, share))
+    return {
+        bond.device
+        for bond in bonds
+        if bond.kind in import_plan.USED_BY_NODE
+        and not bond.is_blocked
+        and not (asks and _is_declined(terminal, bond))
+    }
+
+
+def _is_declined(terminal: Terminal, bond: Bond) -> bool:
+    question = f"Should {bond.label} go on working on the node, and not only in pods? [Y/n]"
+    return terminal.ask(question).lower() in ("n", "no")

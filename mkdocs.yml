@@ -32,6 +32,8 @@ nav:
   - What it is: README.md
   - Use it:
       - Install, update and uninstall: docs/install.md
+      - Import the pairings of a node: docs/import.md
+      - Keep Bluetooth for Home Assistant: docs/host-bus.md
       - Without sudo, or from a laptop: docs/access.md
       - Install with Helm: docs/helm.md
       - Coming from the Go operator: docs/migrating.md

@@ -38,6 +38,9 @@ monitoring: false
 likenStatus: false
 # Pods with a claim on the media bus may set a speaker's own volume and use headsets: docs/threat-model.md.
 trustedSoundServer: false
+# Programs of the nodes, such as Home Assistant, keep Bluetooth. Every local user can then call bluetoothd,
+# and read what is typed on an LE keyboard: docs/host-bus.md.
+hostBus: false
 
 # A page on which a household pairs controllers, in the namespace bluetooth-web: docs/web.md.
 web:

@@ -3,7 +3,7 @@
 
 # In the order for kustomize: `namespace` moves what is before it, and the page has its own namespace.
 COMPONENTS="k0s microk8s selinux labeled-nodes prepare-node encrypted-keys liken-status trusted-sound-server \
-monitoring namespace web"
+host-bus monitoring namespace web"
 # It is on wherever the server has its kind. It is not among the others, with which the script of 0.2.0 refuses a rollback.
 BY_ANNOTATION=claim-by-annotation
 CHOICES=bluetooth-installer
@@ -99,6 +99,8 @@ check_choices() {
     [ -z "$elsewhere" ] ||
         fail "the operator runs in another namespace. Add --with namespace --set namespace.name=${elsewhere%% *}"
     check_encryption
+    ! grep -qx -- '--with host-bus' "$work/changes" || say "With host-bus, every local user of a node, and each \
+container that mounts /run/dbus, can call bluetoothd and read what is typed on an LE keyboard."
     ! is_on monitoring || has_prometheus ||
         fail "the component monitoring needs the Prometheus Operator. See docs/metrics.md."
     is_on web || return 0

@@ -1,6 +1,7 @@
 # What the node has to offer, and what it loses.
 
 PREPARE=deploy/components/prepare-node/prepare-node.sh
+ANOTHER_KEYBOARD="If you type on such a keyboard, first plug another one in or log in with SSH."
 
 check_node() {
     [ "$(getconf LONG_BIT)" = 64 ] || fail "this is a 32-bit system. Install a 64-bit one."
@@ -28,23 +29,41 @@ paired_devices() {
     done | printable | LC_ALL=C sort -u
 }
 
+may_ask() { [ -t 0 ] && ! $yes; }
+
+answer_to() {
+    printf '%s ' "$1" >&2
+    read -r answer || answer=no
+    printf %s "$answer" | tr '[:upper:]' '[:lower:]'
+}
+
+confirm() {
+    may_ask || return 0
+    is_in "$(answer_to "$1 [y/N]")" 'y yes' || fail "the node keeps its Bluetooth service."
+}
+
 confirm_paired_devices() {
     if [ "$(systemctl is-enabled bluetooth.service 2>/dev/null)" = masked ]; then
         systemctl is-active --quiet bluetooth.service || return 0
     fi
-    say "This will stop the node's Bluetooth service. Its programs, such as Home Assistant, lose Bluetooth."
+    if [ "$action" = install ] && is_on host-bus; then
+        say "This will replace the node's Bluetooth service. Its programs keep Bluetooth."
+    else
+        say "This will stop the node's Bluetooth service. Its programs, such as Home Assistant, lose Bluetooth \
+unless you add the component host-bus: docs/host-bus.md."
+    fi
     devices=$(paired_devices)
     [ -n "$devices" ] || return 0
-    say "These devices are paired with the node, and stop working until sudo ./install undo:"
+    say "These devices are paired with the node:"
     printf '%s\n' "$devices"
-    case $devices in '    KEYBOARD'*) say "If you type on such a keyboard, first plug another one in or log in with SSH." ;; esac
-    [ -t 0 ] && ! $yes || return 0
-    printf 'Continue? [y/N] ' >&2
-    read -r answer || answer=''
-    case $answer in
-        [yY] | [yY][eE][sS]) ;;
-        *) fail "nothing was changed." ;;
-    esac
+    offer_import
+    if [ -n "$import" ]; then
+        say "Imported keyboards and mice go on working on the node. Gamepads and remotes then work only in pods."
+    else
+        say "They stop working until sudo ./install undo."
+        case $devices in '    KEYBOARD'*) say "$ANOTHER_KEYBOARD" ;; esac
+    fi
+    confirm 'Continue?'
 }
 
 prepare_node() {

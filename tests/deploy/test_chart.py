@@ -52,7 +52,15 @@ def comparable(text):
 
 
 EVERYTHING = dict.fromkeys(
-    ("encryptedKeys", "monitoring", "prepareNode", "selinux", "likenStatus", "trustedSoundServer"),
+    (
+        "encryptedKeys",
+        "monitoring",
+        "prepareNode",
+        "selinux",
+        "likenStatus",
+        "trustedSoundServer",
+        "hostBus",
+    ),
     True,
 )
 
@@ -68,6 +76,8 @@ EVERYTHING = dict.fromkeys(
         ({"encryptedKeys": True}, "base", ["encrypted-keys"]),
         ({"monitoring": True}, "base", ["../monitoring"]),
         ({"prepareNode": True}, "base", ["prepare-node"]),
+        ({"hostBus": True}, "base", ["host-bus"]),
+        ({"hostBus": True, "prepareNode": True}, "base", ["host-bus", "prepare-node"]),
         ({"selinux": True}, "base", ["selinux"]),
         ({"web": {"enabled": True}}, "base", ["web"]),
         (
@@ -78,6 +88,7 @@ EVERYTHING = dict.fromkeys(
                 "../monitoring",
                 "liken-status",
                 "trusted-sound-server",
+                "host-bus",
                 "prepare-node",
                 "selinux",
             ],

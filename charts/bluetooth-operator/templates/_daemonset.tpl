@@ -54,6 +54,13 @@ prepare-node-{{ .Files.Get "files/prepare-node.sh" | sha256sum | trunc 10 }}
 {{- if $values.trustedSoundServer -}}
 {{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/trusted-sound-server.yaml")) -}}
 {{- end -}}
+{{- if $values.hostBus -}}
+{{- $bluetoothd := last .pod.initContainers -}}
+{{- $mount := dict "name" "host-bus" "mountPath" "/run/host-bus" "readOnly" true -}}
+{{- $volume := dict "name" "host-bus" "hostPath" (dict "path" "/run/dbus" "type" "DirectoryOrCreate") -}}
+{{- $_ := set $bluetoothd "volumeMounts" (append $bluetoothd.volumeMounts $mount) -}}
+{{- $_ := set .pod "volumes" (append .pod.volumes $volume) -}}
+{{- end -}}
 {{- if $values.prepareNode -}}
 {{- $image := (first .pod.initContainers).image -}}
 {{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/prepare-node.yaml")) -}}

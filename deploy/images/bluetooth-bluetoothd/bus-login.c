@@ -1,5 +1,5 @@
 /*
- * Usage: bus-login SOCKET BUS
+ * Usage: bus-login SOCKET BUS [MOST_CLIENTS]
  *
  * Connect clients of any user to a D-Bus bus that accepts only root.
  *
@@ -35,6 +35,8 @@ static int client, bus;
 static void hang_up(void) {
     shutdown(client, SHUT_RDWR);
     shutdown(bus, SHUT_RDWR);
+    /* Process 1 of a container need not collect orphans. */
+    wait(NULL);
     exit(0);
 }
 
@@ -118,8 +120,9 @@ static void serve(const char *path) {
 }
 
 int main(int argc, char **argv) {
-    if (argc != 3)
-        errx(2, "usage: bus-login SOCKET BUS");
+    int most = argc == 4 ? atoi(argv[3]) : MAX_CLIENTS;
+    if (argc < 3 || argc > 4 || most < 1)
+        errx(2, "usage: bus-login SOCKET BUS [MOST_CLIENTS]");
     struct sockaddr_un address;
     int listener = unix_socket(argv[1], &address);
     unlink(argv[1]);
@@ -131,7 +134,7 @@ int main(int argc, char **argv) {
         if (client < 0)
             err(1, "accept");
         /* Collect the processes of clients that have left. At the limit, wait for one. */
-        while (clients > 0 && waitpid(-1, NULL, clients < MAX_CLIENTS ? WNOHANG : 0) > 0)
+        while (clients > 0 && waitpid(-1, NULL, clients < most ? WNOHANG : 0) > 0)
             clients--;
         if (fork() == 0) {
             close(listener);

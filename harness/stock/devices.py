@@ -1,4 +1,4 @@
-"""The emulated radio, gamepad and keyboard. They run on the host, so they outlast a reboot.
+"""The emulated radio and devices. They run on the host, so they outlast a reboot.
 
 The lab's root file system has btvirt and bumble. `running` starts this module in it, with a folder of
 the host as /tmp.
@@ -14,7 +14,7 @@ from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from harness.bluetooth.controllers.client import ControllerError, DualSense, Keyboard
+from harness.bluetooth.controllers.client import ControllerError, DualSense, Keyboard, Sensor
 from harness.bluetooth.dongle import PEER_SOCKET
 from harness.stock import native, radio
 from harness.vm import preload
@@ -27,7 +27,7 @@ _LIBRARIES = (preload.WITHOUT_FREE, preload.WITHOUT_CIPHERS)
 
 @dataclass(frozen=True)
 class Device:
-    """The "gamepad" or the "keyboard" of the node with this folder."""
+    """The "gamepad", the "keyboard" or the "sensor" of the node with this folder."""
 
     folder: Path
     name: str
@@ -65,7 +65,7 @@ async def _serve(logs: Path) -> None:
     btvirt.wait_until(PEER_SOCKET.is_socket, "socket")
     # hid-tools opens this file for each gamepad, but here it only makes the reports.
     Path("/dev/uhid").touch()
-    controllers = {"gamepad": DualSense(logs), "keyboard": Keyboard(logs)}
+    controllers = {"gamepad": DualSense(logs), "keyboard": Keyboard(logs), "sensor": Sensor(logs)}
     for controller in controllers.values():
         await controller.start()
 

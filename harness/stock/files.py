@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 from harness.cluster import nodeconfig
 from harness.cluster.components import KUBERNETES_SERVICE
 from harness.cluster.controlplane import ControlPlane
-from harness.stock import source
+from harness.stock import sensor, source
 from harness.stock.node import CLONE, NAME
 from harness.stock.system import USER, USER_ID
 
@@ -30,6 +30,7 @@ def add_user(folder: Path, public_key: str) -> Path:
     """Add a user with sudo and a clone of this repository. Returns the folder of the clone."""
     home = folder / "home" / USER
     source.copy(home / CLONE)
+    shutil.copytree(sensor.libraries(), home / "libraries")
     _write(home, {".ssh/authorized_keys": public_key})
     _write(folder, {"etc/sudoers.d/user": f"{USER} ALL=(ALL) NOPASSWD: ALL\n"})
     subprocess.run(["chown", "-R", f"{USER_ID}:{USER_ID}", home], check=True)

@@ -3,20 +3,26 @@
 from __future__ import annotations
 
 from harness.bluetooth import inputs
+from harness.stock.devices import Device
 from harness.stock.node import StockNode
 
 
 def pair(node: StockNode) -> None:
     """Pair and trust the keyboard with bluetoothctl."""
-    address = node.keyboard("address")
+    pair_with_node(node, node.keyboard, "le")
+
+
+def pair_with_node(node: StockNode, device: Device, transport: str) -> None:
+    """The same for any device. It is trusted first, because a gamepad connects at once."""
+    address = device("address")
     _wait_for_property(node, "", "Adapter1 Powered")
-    node.keyboard("advertise")
+    device("advertise")
     with node.terminal("bluetoothctl --agent NoInputNoOutput") as terminal:
         terminal.expect("Agent registered")
         for command, answer in (
-            ("scan le", f"Device {address}"),
-            (f"pair {address}", "Pairing successful"),
+            (f"scan {transport}", f"Device {address}"),
             (f"trust {address}", "trust succeeded"),
+            (f"pair {address}", "Pairing successful"),
         ):
             terminal.press(f"{command}\n")
             terminal.expect(answer)

@@ -34,6 +34,7 @@ class StockNode:
         self.api = Api(folder / "kubeconfig")
         self.kubectl = Kubectl(folder / "bin/kubectl", folder / "kubeconfig")
         self.gamepad, self.keyboard = Device(folder, "gamepad"), Device(folder, "keyboard")
+        self.sensor = Device(folder, "sensor")
         self.ssh = ("ssh", "-F", str(folder / "ssh"), NAME)
 
     @contextmanager

@@ -10,7 +10,7 @@ from harness.stock.node import StockNode
 
 INSTALL, PAIR, USE = "Install it", "Pair a controller", "Use it in a pod"
 _INSTALL_SECONDS = 1800.0
-_QUESTION_OR_BUILD = r"(?P<question>Continue\? \[y/N\])|Building"
+_QUESTION_OR_BUILD = r"(?P<question>Import their pairings\?|Continue\?)|Building"
 _LINES = {"press": "button 304 pressed", "release": "button 304 released"}
 
 
@@ -19,11 +19,12 @@ def block(heading: str, language: str = "sh") -> str:
     return pages.block("README.md", heading, language)
 
 
-def install(node: StockNode) -> str:
-    """Install, agree to the question that has to precede the builds, and return the output."""
-    with node.terminal(block(INSTALL), _INSTALL_SECONDS) as terminal:
-        assert terminal.expect(_QUESTION_OR_BUILD)["question"], terminal.plain
-        terminal.press("y\n")
+def install(node: StockNode, commands: str = "", *, imports: bool = False) -> str:
+    """Install, answer the two questions that have to precede the builds, and return the output."""
+    with node.terminal(commands or block(INSTALL), _INSTALL_SECONDS) as terminal:
+        for answer in ("" if imports else "n", "y"):
+            assert terminal.expect(_QUESTION_OR_BUILD)["question"], terminal.plain
+            terminal.press(f"{answer}\n")
         assert terminal.finish() == 0, terminal.plain
         return terminal.plain
 

@@ -13,7 +13,16 @@ USER, USER_ID = "user", 1000
 _SUITE = "trixie"
 _PACKAGES = (
     *("linux-image-amd64", "zstd", "systemd-sysv", "libpam-systemd", "dbus", "udev", "apparmor"),
-    *("bluez", "rfkill", "sudo", "openssh-server", "python3", "ca-certificates", "evtest"),
+    *(
+        "bluez",
+        "dbus-broker",
+        "rfkill",
+        "sudo",
+        "openssh-server",
+        "python3",
+        "ca-certificates",
+        "evtest",
+    ),
     *("docker.io", "docker-cli", "docker-buildx"),
     # k3s has these built in.
     *("iptables", "containernetworking-plugins"),
@@ -34,6 +43,9 @@ _OPTIONS = (
     *(f"--dpkgopt=path-exclude=/usr/share/{name}/*" for name in ("doc", "locale", "man")),
     f"--include={','.join(_PACKAGES)}",
     f"--essential-hook={_SMALL_INITRAMFS}",
+    # dbus-daemon is Debian's default, and one test changes to the other.
+    '--customize-hook=chroot "$1" systemctl disable dbus-broker',
+    '--customize-hook=chroot "$1" systemctl --global disable dbus-broker',
     f'--customize-hook=chroot "$1" useradd -m -u {USER_ID} -s /bin/bash -G sudo {USER}',
 )
 _MEGABYTES = 12_000

@@ -23,6 +23,7 @@ from harness.bluetooth.controllers.client import (
     Modelled,
     OldKeyboard,
     Remote,
+    Sensor,
     SlowPad,
 )
 
@@ -37,5 +38,6 @@ __all__ = [
     "Modelled",
     "OldKeyboard",
     "Remote",
+    "Sensor",
     "SlowPad",
 ]

@@ -395,6 +395,15 @@ class Keyboard(Remote):
         await self._call("type", passkey=passkey)
 
 
+class Sensor(Remote):
+    """An LE thermometer. Its characteristic FFF1 has b"21.5", and FFF2, with a bond, b"private"."""
+
+    kind = "sensor"
+
+    def __init__(self, logs: Path) -> None:
+        super().__init__(logs, address="F0:F1:F2:F3:F6:01", name="Thermometer")
+
+
 class OldKeyboard(Controller):
     """A BR/EDR keyboard without Secure Simple Pairing, which needs a PIN that is typed on it.
 

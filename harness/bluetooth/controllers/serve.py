@@ -47,6 +47,7 @@ def make(kind: str, settings: dict[str, object], channel: Channel) -> Peer:
     from harness.bluetooth.controllers.misbehaving import IntruderPeer, SlowPadPeer
     from harness.bluetooth.controllers.modelled import ClassicModelPeer, LeModelPeer
     from harness.bluetooth.controllers.remote import RemotePeer
+    from harness.bluetooth.controllers.sensor import SensorPeer
 
     kinds: dict[str, type[Peer]] = {
         "classic-model": ClassicModelPeer,
@@ -58,6 +59,7 @@ def make(kind: str, settings: dict[str, object], channel: Channel) -> Peer:
         "keyboard": KeyboardPeer,
         "oldkeyboard": OldKeyboardPeer,
         "remote": RemotePeer,
+        "sensor": SensorPeer,
         "slowpad": SlowPadPeer,
     }
     return kinds[kind](settings, channel)

@@ -46,7 +46,8 @@ COMMANDS = {
 }
 # Words in the names of the files that run whole operators, which takes most of the time.
 FLEET, KILLS, OTHER_SIMULATIONS = "test_fleet", "test_kills", "test_load or test_walks"
-NOT_SIMULATED = f"not ({FLEET} or {KILLS} or {OTHER_SIMULATIONS})"
+RESTORES = "test_restores.py or test_players.py"
+NOT_SIMULATED = f"not ({FLEET} or {KILLS} or {RESTORES} or {OTHER_SIMULATIONS})"
 OPERATOR = ("bluetooth-operator", "operator")
 # An image, the package whose unit tests run in it, and which of them.
 UNIT_TESTS = [
@@ -54,6 +55,7 @@ UNIT_TESTS = [
     pytest.param(*OPERATOR, NOT_SIMULATED, marks=pytest.mark.long("units-arm64")),
     pytest.param(*OPERATOR, FLEET, marks=pytest.mark.long("fleet-arm64")),
     pytest.param(*OPERATOR, KILLS, marks=pytest.mark.long("kills-arm64")),
+    pytest.param(*OPERATOR, RESTORES, marks=pytest.mark.long("restores-arm64")),
     pytest.param(*OPERATOR, OTHER_SIMULATIONS, marks=pytest.mark.long("simulation-arm64")),
 ]
 # Empty since glibc 2.34, but wheels for older systems still name them, such as that of hypothesis.

@@ -18,8 +18,9 @@ PROGRAMS = ("bleak", "habluetooth")
 def installed(stock):
     """The node's own bluetoothd has paired the pad, and has served both programs."""
     if not stock.containers(NAMESPACE):
-        keyboard.pair_with_node(stock, stock.gamepad, "bredr")
-        stock.gamepad("wait_usable")
+        if stock.gamepad("address") not in stock.type("sudo find /var/lib/bluetooth -name info"):
+            keyboard.pair_with_node(stock, stock.gamepad, "bredr")
+            stock.gamepad("wait_usable")
         for how in PROGRAMS:
             sensor.read(stock, how)
         readme.install(stock, block("docs/host-bus.md", "Switch it on"), imports=True)

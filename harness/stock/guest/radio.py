@@ -7,10 +7,15 @@ disconnection, the reply to the next reset is taken for its rest, and the radio 
 
 import os
 import threading
+import time
+from contextlib import suppress
 
 _CREATE_PRIMARY = b"\xff\x00"  # drivers/bluetooth/hci_vhci.c
 # ACL data and events -> the bytes of the header, and of the length at its end (Core, Vol 4 Part E 5.4).
 _HEADERS = {b"\x02": (4, 2), b"\x04": (2, 1)}
+# LE Read Remote Features Complete (7.7.65.4) takes a real radio some connection intervals, and btvirt no time.
+# bluetoothd would then answer Connect before it signals Connected, which bleak takes for a disconnection.
+_LE_FEATURES, _FEATURES_TAKE = b"\x04\x3e\x0c\x04", 0.2  # seconds
 
 
 def _to_host(vhci: int, port: int) -> None:
@@ -26,7 +31,11 @@ def _to_kernel(port: int, vhci: int) -> None:
         while kind := host.read(1):
             size, width = _HEADERS[kind]
             header = host.read(size)
-            os.write(vhci, kind + header + host.read(int.from_bytes(header[-width:], "little")))
+            packet = kind + header + host.read(int.from_bytes(header[-width:], "little"))
+            if packet.startswith(_LE_FEATURES):
+                time.sleep(_FEATURES_TAKE)
+            with suppress(OSError):  # ENXIO while the radio is off (hci_recv_frame)
+                os.write(vhci, packet)
 
 
 def _main() -> None:

@@ -31,6 +31,7 @@ from ..claims.classes import GAMEPADS
 from ..kinds.reasons import Reason
 from ..plan.pairing_window import DesiredWindow
 from ..world import PairingFailure, WindowState
+from .sensors import release
 from .tickets import Tickets
 
 _log = logging.getLogger(__name__)
@@ -222,6 +223,7 @@ class _Window:
         with suppress(OSError):  # the next pass writes the ledger again, and reports a failure
             self._tickets.paired(request, paired.address)
         self._set(request, WindowState(paired=paired.address))
+        await asyncio.shield(release(self._client, paired))
 
     def _failed(
         self, request: DesiredWindow, failure: PairingFailure, keys: Mapping[str, str]

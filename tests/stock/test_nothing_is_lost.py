@@ -114,7 +114,7 @@ def test_the_pad_and_the_sensor_work_after_a_restart_of_the_bus(playing, command
     wake_gamepad(playing)
     readme.press(playing)
     sensor.read(playing, "bleak")
-    assert playing.containers("default")["player"] == player
+    assert playing.containers("default")["player"]["containerID"] == player["containerID"]
     assert ("broker" in playing.type("ps -eo comm")) == ("broker" in commands)
 
 

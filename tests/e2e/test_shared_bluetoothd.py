@@ -1,6 +1,7 @@
 """The operator beside other clients of its bluetoothd: with host-bus, or on a computer's own."""
 
 import asyncio
+from operator import not_
 
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
@@ -36,7 +37,7 @@ async def test_no_accident_of_another_client_loses_a_key_or_gives_a_pod_a_strang
     await pad.wait_for_adapter()
     # It is the default agent, and accepts everything.
     async with Bluetoothctl() as other, Intruder(logs) as intruder:
-        await until(lambda: radio(other, "Pairable"), "not pairable", accept=lambda it: not it)
+        await until(lambda: radio(other, "Pairable"), "not pairable", accept=not_)
         assert not await intruder.attack(FIRST_RADIO, bonding=True)
 
         await pad.request_pairing()
@@ -80,7 +81,7 @@ async def test_a_computers_own_keyboard_stays_connected_and_a_later_stranger_is_
 ):
     system = SystemUnderTest(client, api, node.name, logs)
     await system.clear()
-    async with Keyboard(logs) as keyboard:
+    async with Keyboard(logs, identity="F0:F1:F2:F3:F4:01") as keyboard:
         await keyboard.advertise()
         await bluetoothctl.pair(keyboard.address)
         await keyboard.wait_usable()
@@ -90,6 +91,7 @@ async def test_a_computers_own_keyboard_stays_connected_and_a_later_stranger_is_
             ready = condition(await scenario.wait_for_adapter(), "Ready")
             assert f"left alone: {keyboard.address}" in ready["message"]
 
+            await until(lambda: radio(bluetoothctl, "Pairable"), "not pairable", accept=not_)
             system.operator.kill()
             await bluetoothctl.set(bluetoothctl.adapter, RADIO, "Pairable", Variant("b", True))
             await remote.advertise()

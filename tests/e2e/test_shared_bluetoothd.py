@@ -93,7 +93,8 @@ async def test_a_computers_own_keyboard_stays_connected_and_a_later_stranger_is_
 
             await until(lambda: radio(bluetoothctl, "Pairable"), "not pairable", accept=not_)
             system.operator.kill()
-            await bluetoothctl.set(bluetoothctl.adapter, RADIO, "Pairable", Variant("b", True))
+            # bluetoothd does this itself when the computer's agent is the default again.
+            await until(lambda: radio(bluetoothctl, "Pairable"), "pairable")
             await remote.advertise()
             await bluetoothctl.pair(remote.address)
             await asyncio.to_thread(system.start_operator)

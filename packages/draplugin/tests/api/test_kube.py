@@ -79,7 +79,9 @@ async def test_a_reflector_reports_added_modified_and_deleted_objects(
 ) -> None:
     await client.create(CONFIGMAPS, config_map(namespace, "a"))
     changes: asyncio.Queue[Change] = asyncio.Queue()
-    async with Reflector(client, CONFIGMAPS, namespace, label_selector="!skip") as reflector:
+    # The controller manager adds this one to each namespace, on a busy machine seconds later.
+    selectors = {"label_selector": "!skip", "field_selector": "metadata.name!=kube-root-ca.crt"}
+    async with Reflector(client, CONFIGMAPS, namespace, **selectors) as reflector:
         await reflector.wait_synced()
         assert f"{namespace}/a" in reflector.items
         reflector.subscribe(changes.put_nowait)

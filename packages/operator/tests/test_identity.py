@@ -3,11 +3,18 @@
 import base64
 import os
 import stat
+from contextlib import nullcontext
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
+from bluetooth_operator.act.actor import Actor
+from bluetooth_operator.act.api_calls import ApiCalls
+from bluetooth_operator.bonds import restore
 from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
 from bluetooth_operator.bonds.identity import read_privacy, stored_identity, write_privacy
+from bluetooth_operator.config import Config
+from bluetooth_operator.plan.actions import LoadBonds
 from bluetooth_operator.world import Privacy
 from bluezclient import Address
 from draplugin.kube import SECRETS, Api
@@ -93,3 +100,26 @@ def test_a_setting_of_a_later_format_is_not_read(tmp_path):
     write_privacy(tmp_path, Privacy("device"), {})
     (tmp_path / "privacy.format").write_text("99\n")
     assert "cannot be read" in read_privacy(tmp_path).problem
+
+
+async def load_in_new_pod(api, build, folder, monkeypatch):
+    (folder / "keys").write_text(f"new {base64.b64encode(KEYS['new']).decode()}\n")
+    monkeypatch.setattr(Api, "connect", AsyncMock(return_value=nullcontext(api)))
+    monkeypatch.setattr(restore, "_secrets_of_node", AsyncMock(return_value=[build.secret()]))
+    paths = {"bluetooth": folder, "bond_keys": folder / "keys"}
+    await restore.restore_in_pod(Config(node="node-1", namespace="system", **paths))
+
+
+async def load_while_running(api, build, _folder, monkeypatch):
+    monkeypatch.setattr(ApiCalls, "check", AsyncMock())
+    actor = Actor(api, Mock(), Mock(), AsyncMock(), Mock(), "system", Keyring("new", KEYS))
+    await actor.execute(LoadBonds((build.stored(),)))
+
+
+@pytest.mark.parametrize("load", [load_in_new_pod, load_while_running])
+async def test_an_imported_key_is_encrypted_with_the_bonds_even_while_privacy_is_off(
+    identity, server, build, tmp_path, monkeypatch, load
+):
+    await identity()
+    await load(Api(Connection(Network(server))), build, tmp_path, monkeypatch)
+    assert secret(server)["metadata"]["labels"][names.KEY_LABEL] == "new"

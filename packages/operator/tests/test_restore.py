@@ -10,6 +10,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 from bluetooth_operator.__main__ import main
 from bluetooth_operator.bonds import restore
+from bluetooth_operator.bonds.found import found_bonds
 from bluetooth_operator.config import Config
 from bluezclient import Address
 from draplugin.kube import Api, Invalid, Unavailable
@@ -194,3 +195,12 @@ def test_the_option_node_is_required(
     with pytest.raises(SystemExit):
         main(["restore"])
     assert "--node is required" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("write", [restore.restore_in_pod, restore.restore_all])
+def test_a_restored_bond_does_not_count_as_one_of_the_computer(build, monkeypatch, tmp_path, write):
+    """Otherwise a device that was unpaired could pair again without being blocked."""
+    monkeypatch.setattr(Api, "connect", AsyncMock(return_value=SecretsApi(secret(build))))
+    asyncio.run(write(Config(node="node-1", bluetooth=tmp_path)))
+    assert (tmp_path / RADIO.colons / PAD.colons / "info").exists()
+    assert found_bonds(tmp_path) == set()

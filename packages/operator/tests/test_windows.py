@@ -302,3 +302,19 @@ async def test_each_change_wakes_the_loop(
         # The window is open again for other requests.
         (None, PAD),
     ]
+
+
+async def test_no_pairing_begins_for_a_bonded_device_that_only_another_scan_has_heard(
+    windows, client, fake_bluez
+):
+    path, peer = fake_bluez.add_device(HCI0, PAD), Peer(PAD)
+    fake_bluez.peers.append(peer)
+    async with client.discovering(RADIO):
+        await client.until(lambda state: state.devices[path].rssi is not None, 5)
+        peer.in_range = False
+        windows.set_desired([replace(OPEN, device=PAD)])
+        await asyncio.sleep(30)
+        assert windows.states()["uid-1"] == WindowState()
+        peer.in_range, peer.rssi = True, -41
+        await asyncio.sleep(30)
+        assert windows.states()["uid-1"].paired == PAD

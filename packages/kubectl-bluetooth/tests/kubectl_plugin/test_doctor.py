@@ -87,6 +87,11 @@ ANSWERS: dict[str, tuple[Callable[[str], Iterator[Finding]], Any, str]] = {
     "containerd 1.6": (doctor.runtimes, node_with("containerd://1.6.20"), "kubectl get nodes"),
     "cri-dockerd, which may have CDI": (doctor.runtimes, node_with("docker://28.3.0"), ""),
     "all policies": (doctor.policies, bindings("own-slices", "bond-secrets", "parameters"), ""),
+    "a missing policy for claims": (
+        doctor.policies,
+        bindings("own-slices", "bond-secrets", "parameters", "evictions"),
+        "sudo ./install",
+    ),
     "a missing policy": (doctor.policies, bindings("own-slices"), "sudo ./install"),
     "a DeviceClass": (doctor.device_classes, {"items": [CLASS]}, ""),
     "no DeviceClass": (doctor.device_classes, {"items": []}, "deploy/samples/bluetooth-input"),

@@ -156,3 +156,13 @@ def test_a_second_radio_without_bonds_gets_the_same_privacy(tmp_path):
     assert {name: it["spec"]["privacy"] for name, it in new.adapters.items()} == dict.fromkeys(
         radios, "device"
     )
+
+
+@pytest.mark.parametrize("name", [RADIO, f"{RADIO}/{PAD}", f"{RADIO}/cache"])
+def test_nothing_is_read_through_a_link_to_a_folder(tmp_path, name):
+    write(tmp_path / "copy", {f"{RADIO}/{PAD}/info": CLASSIC, f"{RADIO}/cache/{PAD}": "records"})
+    link = tmp_path / "copy" / name
+    link.symlink_to(link.rename(tmp_path / "elsewhere"))
+    found = bluez_folder.read(tmp_path / "copy")
+    expected = [["info"]] if name.endswith("cache") else []
+    assert [list(bond.files) for bond in found.bonds] == expected

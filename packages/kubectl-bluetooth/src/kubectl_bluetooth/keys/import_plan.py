@@ -1,6 +1,6 @@
 """Which bonds of a folder can be imported, and the objects for them. `restore_plan` orders these.
 
-Nothing that the cluster has is changed, because the folder's copy may be the older one.
+What the cluster has stays, because the folder's copy may be the older one. Only a block is added.
 """
 
 from __future__ import annotations
@@ -88,7 +88,7 @@ def _add_radio(
     if privacy and not is_known:
         new.adapters[radio] = _object("Adapter", radio, {}, {"privacy": privacy})
     elif privacy != "" and not cluster.adapters.get(radio, {}).get("spec", {}).get("privacy"):
-        # The devices that were paired in the cluster would no longer find the radio.
+        # Not set here: LE devices that were paired without privacy cannot resolve such addresses.
         advice = "If an imported LE device does not connect, set spec.privacy: docs/import.md."
         return [f"Radio {radio} has used private addresses. {advice}"]
     return []

@@ -28,11 +28,16 @@ def libraries() -> Path:
 
 @contextmanager
 def reading(node: StockNode, how: str) -> Iterator[None]:
-    """The node's user reads the sensor while the block runs; guest/thermometer.py explains `how`."""
-    node.sensor("advertise")
+    """The node's user looks for the sensor while the block runs, and then reads it.
+
+    It advertises only then, because bleak ends its scan as soon as it has found it.
+    guest/thermometer.py explains `how`.
+    """
+    node.sensor("sleep")
     program = f"python3 /srv/guest/thermometer.py {how} {node.sensor('address')}"
     with node.terminal(f"PYTHONPATH=~/libraries {program}") as terminal:
         yield
+        node.sensor("advertise")
         assert terminal.finish() == 0, terminal.plain
         assert f"read {'private' if how == 'private' else '21.5'}" in terminal.plain
         assert how != "habluetooth" or "heard 40026608" in terminal.plain

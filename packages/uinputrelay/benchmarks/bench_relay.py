@@ -45,8 +45,9 @@ SNAPSHOT = Snapshot(
     "Benchmark Pad", 5, 1, 2, 3,
     types={0: (), 1: (304,), 3: (0, 1), 4: (4,)}, absinfo={0: STICK, 1: STICK},
 )  # fmt: skip
-# "dead zone" is uinputrelay with an axis whose events it has to change.
-PYTHON_RELAYS = ("uinputrelay", "dead zone", "objects")
+# "dead zone" is uinputrelay with an axis whose events it has to change. "watched" has an
+# idle timeout.
+PYTHON_RELAYS = ("uinputrelay", "dead zone", "watched", "objects")
 OTHER_NODES = tuple(replace(SNAPSHOT, name=f"Other Pad {n}") for n in range(3))
 RECONNECT = 0.3  # s between two connections of the other controller
 
@@ -226,6 +227,7 @@ def relay_with_uinputrelay(name: str) -> None:
     )
     axes = {0: Axis(flat=8)} if name == "dead zone" else {}
     pad = DesiredPeripheral("PAD", None, (DesiredNode(SNAPSHOT, None),), axes, exclusive=True)
+    pad = replace(pad, idle_timeout=900 if name == "watched" else 0)
     other_nodes = tuple(DesiredNode(snapshot, None) for snapshot in OTHER_NODES)
     engine.apply(DesiredState((pad, DesiredPeripheral("OTHER", None, other_nodes, exclusive=True))))
     while not (node := engine.observe().peripherals[0].nodes[0]).connected:

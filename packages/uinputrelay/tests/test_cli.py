@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import ctypes
+import io
 import json
 import platform
 import socket
+import sys
 import tempfile
 import threading
 from collections.abc import Iterator
@@ -160,3 +162,11 @@ def test_a_32_bit_system_is_refused(arguments, monkeypatch, capsys):
     monkeypatch.setattr("ctypes.c_long", ctypes.c_int32)
     assert main(arguments) == 1
     assert "32-bit system" in capsys.readouterr().err
+
+
+def test_status_survives_a_latin_1_terminal(relay: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    terminal = io.TextIOWrapper(io.BytesIO(), "latin-1", write_through=True)
+    monkeypatch.setattr(sys, "stdout", terminal)
+    monkeypatch.setattr("uinputrelay.cli._describe", lambda _: "Küche リモコン")
+    assert main(["status", "--socket", relay]) == 0
+    assert "Küche ????".encode("latin-1") in terminal.buffer.getvalue()

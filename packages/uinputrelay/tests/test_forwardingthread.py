@@ -11,9 +11,11 @@ from pathlib import Path
 from queue import SimpleQueue
 
 import pytest
+from uinputrelay import AbsInfo, Snapshot
 from uinputrelay.forwarding._deadzones import DeadZones
 from uinputrelay.forwarding._forwarder import Forwarder
 from uinputrelay.forwarding._thread import LIBRARY, ForwardingThread
+from uinputrelay.forwarding._use import Uses
 from uinputrelay.kernel._state import State
 
 from .pipes import MirrorPipe, NodePipe, raw
@@ -184,3 +186,17 @@ def test_a_thread_leaves_no_open_file(pad: Pad) -> None:
     before = set(Path("/proc/self/fd").iterdir())
     pad.start().stop()
     assert set(Path("/proc/self/fd").iterdir()) <= before
+
+
+@pytest.mark.parametrize(
+    ("events", "count"),
+    [([(3, X, 16), (3, X, -16), (3, 0x28, 99), (4, 4, 7)], 0), ([(3, X, 10), (3, X, 17), (3, X, 30)], 1), ([KEY, (2, X, 1)], 2)],
+    ids=["noise and counters", "a slow movement", "a key and a pointer"],
+)  # fmt: skip
+def test_only_events_beyond_the_noise_count_as_use(
+    pad: Pad, events: list[Event], count: int
+) -> None:
+    axes = {X: AbsInfo(0, -128, 128), 0x28: AbsInfo(0, 0, 255)}
+    pad.forwarder.uses = Uses.of(Snapshot("Pad", 5, 1, 2, 3, types={3: tuple(axes)}, absinfo=axes))
+    assert pad.forward([*events, SYN], len(events) + 1) == [*events, SYN]
+    assert pad.forwarder.uses.count == count

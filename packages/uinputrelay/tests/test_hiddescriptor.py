@@ -25,6 +25,7 @@ KEYBOARD_WITH_WHEEL = """
     82 06 00           Input (Variable, Relative)
     0b 31 00 01 00     Usage (Y)
     82 02 00           Input (Variable)
+    46 07 00           Physical Maximum (7)
     c0               End Collection
 """
 
@@ -33,4 +34,4 @@ def test_keys_without_a_code_are_followed_by_the_axes() -> None:
     expected = "".join(
         line.strip().partition("   ")[0] for line in KEYBOARD_WITH_WHEEL.strip().splitlines()
     )
-    assert report_descriptor(301, [8, 11], [1]) == bytes.fromhex(expected)
+    assert report_descriptor(301, [8, 11], [1], mark=7) == bytes.fromhex(expected)

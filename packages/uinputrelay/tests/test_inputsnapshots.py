@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from uinputrelay import Snapshot
+from uinputrelay import AbsInfo, Snapshot
 from uinputrelay.inputs import _snapshots
 from uinputrelay.inputs._discovery import InputNode
 from uinputrelay.inputs._snapshots import UDEV_TIMEOUT, InputSnapshots
@@ -74,3 +74,21 @@ def test_a_known_node_that_udev_changes_is_reported_once(recorder, monkeypatch):
     monkeypatch.setattr(_snapshots, "snapshot_of", lambda *_: remapped)
     assert recorder.snapshots.get(NODE, {PAD.fingerprint}) == remapped
     assert [recorder.snapshots.take_changed() for _ in range(2)] == [{NODE.sysfs_path}, set()]
+
+
+@pytest.mark.parametrize(("maximum", "changed"), [(255, set()), (200, {NODE.sysfs_path})])
+def test_a_node_is_read_again_when_udev_has_finished_with_it(
+    recorder: Recorder, monkeypatch: pytest.MonkeyPatch, maximum: int, changed: set[str]
+) -> None:
+    """Meanwhile the relay has set a fuzz, and a player holds the stick."""
+    first, later, expected = (
+        replace(PAD, absinfo={0: AbsInfo(*axis)})
+        for axis in ((128, 0, 255), (9, 0, maximum, 4), (128, 0, maximum))
+    )
+    monkeypatch.setattr(_snapshots, "snapshot_of", lambda *_: later if recorder.now else first)
+    recorder.snapshots.set_existing([NODE])
+    recorder.snapshots.get(NODE)
+    recorder.snapshots.read_again([NODE.sysfs_path, "another"])
+    assert (recorder.snapshots.get(NODE), recorder.delays) == (first, [_snapshots.SETTLE])
+    recorder.now = _snapshots.SETTLE
+    assert (recorder.snapshots.get(NODE), recorder.snapshots.take_changed()) == (expected, changed)

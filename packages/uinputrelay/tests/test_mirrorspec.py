@@ -94,3 +94,16 @@ def test_a_range_wider_than_an_int_allows_any_flat() -> None:
 def test_without_uinput_the_error_says_how_to_load_it(tmp_path: Path) -> None:
     with pytest.raises(FileNotFoundError, match="modprobe uinput"):
         Mirror(mirror_spec(PAD), "test/0", str(tmp_path / "uinput"))
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("リ" * 27, "リ" * 26),
+        ("a" * 79 + "ü", "a" * 79),
+        ("a" * 78 + "🎮", "a" * 78),
+        ("ü" * 40, "ü" * 40),
+    ],
+)
+def test_a_long_name_is_cut_between_characters(name: str, expected: str) -> None:
+    assert mirror_spec(Snapshot(name, 5, 1, 2, 3)).name.decode() == expected

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 from inputid import codes
 from uinputrelay import AbsInfo, DesiredNode, DesiredPeripheral, Snapshot
@@ -192,3 +194,13 @@ def test_a_device_that_returned_while_no_claim_wanted_its_keys_is_owed_no_press_
     remote.nodes[0].target = NodeTarget(KEYS)
     remote.apply(True)
     assert remote.forwarders[0].before_next is None
+
+
+def test_a_press_that_is_owed_is_not_sent_once_it_is_switched_off() -> None:
+    remote = Remote(FIRST)
+    remote.connect(remote.nodes[0])
+    remote.apply(True, False)
+    remote.presses.set_peripherals([replace(remote.desired(True), wake_press=False)])
+    remote.presses.update()
+    remote.apply(True)
+    assert remote.forwarders[0].pressed == []

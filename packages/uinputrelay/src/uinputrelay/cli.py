@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import io
 import json
 import logging
 import signal
@@ -46,6 +47,8 @@ RESPONSE_TIMEOUT = protocol.TIMEOUT - 1  # s; ends before the relay closes the c
 
 def main(arguments: list[str] | None = None, store: DescriptorStore | None = None) -> int:
     """Run the command and return its exit status. ``serve`` keeps its devices in ``store``."""
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="replace")  # the locale may lack the letters of a name
     options = _parser().parse_args(arguments)
     options.store = store or DescriptorStore()
     logging.basicConfig(

@@ -71,12 +71,15 @@ class DesiredPeripheral:
     lists the stored snapshots in a stable order. Input nodes that are not listed get mirrors too,
     but are not read until they are listed. ``axes`` maps ABS_* codes to settings. ``awake`` is True
     while the device is connected, False while it sleeps, and None if neither is certain. Its return
-    from a sleep causes one wake press (see ``engine._wakepress``). With ``exclusive``, no other
-    program on the host receives events of the input nodes, even while no event is forwarded.
+    from a sleep causes one wake press (see ``engine._wakepress``), unless ``wake_press`` is False.
+    With ``exclusive``, no other program on the host receives events of the input nodes, even while
+    no event is forwarded.
     ``last_disconnection`` is any text that changes with each disconnection, for a device whose
     input nodes outlive its link. The relay then releases what was held. With ``rumble``, programs
     can move the motors of the device; a mirror is replaced for that unless its number is reserved.
-    ``lights`` are set at each connection, and restored when they are no longer desired.
+    ``lights`` are set at each connection, and restored when they are no longer desired. After
+    ``idle_timeout`` seconds without use by a person, ``PeripheralState.idle`` is set. For that all
+    input nodes are read, even if no event is forwarded; 0 switches it off.
     """
 
     address: str
@@ -88,6 +91,8 @@ class DesiredPeripheral:
     last_disconnection: str = field(default="", kw_only=True)
     rumble: bool = field(default=False, kw_only=True)
     lights: Lights = field(default_factory=Lights, kw_only=True)
+    wake_press: bool = field(default=True, kw_only=True)
+    idle_timeout: int = field(default=0, kw_only=True)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "axes", MappingProxyType(dict(sorted(self.axes.items()))))
@@ -204,12 +209,16 @@ class NodeState:
 class PeripheralState:
     """The observed state of a desired device. Its desired nodes come first, in their order.
 
-    ``error`` says why an input node of the device has no mirror yet.
+    ``error`` says why an input node of the device has no mirror yet. ``idle`` means that nobody has
+    used it for its ``idle_timeout``. ``on_usb`` means that a USB device of the host claims to have
+    its address, as a gamepad on a cable does; the events of that one are not forwarded.
     """
 
     address: str
     nodes: tuple[NodeState, ...] = ()
     error: str = ""
+    idle: bool = field(default=False, kw_only=True)
+    on_usb: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -234,6 +243,7 @@ class Observed:
                     "address": peripheral.address,
                     "nodes": [_node_state_members(node) for node in peripheral.nodes],
                     "error": peripheral.error,
+                    **_present(idle=peripheral.idle, on_usb=peripheral.on_usb),
                 }
                 for peripheral in self.peripherals
             ],
@@ -282,7 +292,9 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
             last_disconnection=peripheral.last_disconnection,
             rumble=peripheral.rumble,
             lights=_present(**vars(peripheral.lights)),
+            idle_timeout=peripheral.idle_timeout,
         ),
+        **({} if peripheral.wake_press else {"wake_press": False}),
     }
 
 
@@ -302,6 +314,8 @@ def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
         ),
         rumble=_read_flag(members, "rumble", where),
         lights=_read_lights(members.get("lights", {}), f"{where}.lights"),
+        wake_press=checks.boolean(members.get("wake_press", True), f"{where}.wake_press"),
+        idle_timeout=_read_counter(members, "idle_timeout", where),
     )
 
 
@@ -384,6 +398,8 @@ def _read_peripheral_state(value: object, where: str) -> PeripheralState:
         _read_address(checks.member(members, "address", where), f"{where}.address"),
         tuple(_read_node_state(item, f"{where}.nodes[{n}]") for n, item in enumerate(nodes)),
         checks.text(members.get("error", ""), f"{where}.error", MAX_TEXT),
+        idle=_read_flag(members, "idle", where),
+        on_usb=_read_flag(members, "on_usb", where),
     )
 
 

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+from uinputrelay.mirrors._uinput import uinput_problem
 
 from harness.waiting import wait_until
 
@@ -25,3 +27,12 @@ def test_the_relay_is_ready_as_soon_as_the_uinput_module_is_loaded(tmp_path: Pat
     finally:
         process.terminate()
         process.wait(30)
+
+
+def test_a_user_who_may_not_open_uinput_is_told_so_and_not_to_load_a_module():
+    os.seteuid(65534)
+    try:
+        problem = uinput_problem()
+    finally:
+        os.seteuid(0)
+    assert "/dev/uinput: Permission denied. Run the relay as root." in problem

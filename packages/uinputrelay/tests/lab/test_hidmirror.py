@@ -13,6 +13,7 @@ import pytest
 from inputid import codes
 from uinputrelay import AbsInfo, Snapshot
 from uinputrelay.kernel import _ioctls
+from uinputrelay.mirrors import _keyboard
 from uinputrelay.mirrors._keyboard import HidMirror, continue_mirror, create_mirror
 from uinputrelay.mirrors._spec import mirror_spec
 from uinputrelay.mirrors._uinput import Mirror
@@ -126,3 +127,22 @@ def test_a_mirror_and_its_replacement_are_not_confused(read: Read) -> None:
         os.write(new.fd, _ioctls.encode([key(KEY_A, 1), SYN]))
         assert reader.events() == [key(KEY_A, 1), SYN]
         new.destroy()
+
+
+def test_each_mirror_of_a_device_has_its_address_as_uniq(read: Read) -> None:
+    for index in range(2):
+        with closing(create_mirror(mirror_spec(KEYBOARD), f"lab/{OTHER}/{index}")) as mirror:
+            assert _ioctls.uniq(read(mirror.path).fd) == OTHER.lower()
+
+
+@pytest.mark.parametrize("is_random", [True, False])
+def test_a_mirror_with_the_random_uniq_of_0_2_0_is_outdated(is_random: bool) -> None:
+    spec, phys = mirror_spec(KEYBOARD), f"lab/{OTHER}/0"
+    with pytest.MonkeyPatch.context() as patch:
+        if is_random:
+            patch.setattr(_keyboard, "_uniq", lambda _: "b2030ec2853e6b4d")
+        earlier = create_mirror(spec, phys)
+    with closing(earlier):
+        sysname = earlier.device.rpartition("/")[2]
+        with closing(continue_mirror(spec, phys, os.dup(earlier.owner), sysname)) as mirror:
+            assert mirror.is_outdated is is_random

@@ -6,7 +6,7 @@
 
 Without a mirror, ``error`` says why. The input node is not read while none of its event types is
 desired. It is closed then, unless it is desired exclusively: then it stays grabbed, with an event
-mask that lets nothing pass.
+mask that lets nothing pass. A watched node stays open too, and its events are only counted.
 
 While the input node is read, a thread of its own forwards the events. Each method that uses the
 forwarder or the queue of the input node first calls ``pause``. The engine calls ``resume``.
@@ -24,9 +24,10 @@ from functools import partial
 from inputid import codes
 
 from ..feedback._rumble import IS_INSTALLED, Rumble
+from ..forwarding import _use
 from ..forwarding._deadzones import dead_zones
-from ..forwarding._forwarder import Forwarder
-from ..forwarding._thread import ForwardingThread
+from ..forwarding._forwarder import Discarder, Forwarder
+from ..forwarding._thread import ForwardingThread, Receiver
 from ..handover._store import DescriptorStore
 from ..inputs._discovery import InputNode
 from ..inputs._release import release
@@ -82,6 +83,7 @@ class MirroredNode:
         self.before_start: Callable[[], None] | None = None
         self._inputs = inputs or KeptInputs(DescriptorStore())
         self._thread: ForwardingThread | None = None
+        self._watch: _use.UseWatch | None = None
         self._applied: tuple[NodeTarget, Snapshot] | None = None
         self._grabs_postponed = 0
         self._last_detached = ""  # sysfs may still list it after a read returned ENODEV
@@ -98,16 +100,33 @@ class MirroredNode:
         """Whether events of the input node are being forwarded."""
         return self.source is not None and self.target.is_read
 
+    @property
+    def is_watched(self) -> bool:
+        """Whether ``was_used`` knows the answer."""
+        return self._watch is not None
+
+    def was_used(self) -> bool:
+        """Return whether a person may have used the input node since the last call."""
+        try:
+            return self._watch is None or self._watch.was_used(self.snapshot)
+        except OSError:  # the device was removed
+            return True
+
     def resume(self, on_end: Callable[[MirroredNode, Source, OSError | None], None]) -> None:
         """Start the thread, if events are desired. After a failure, set ``error``.
 
         ``ForwardingThread`` explains ``on_end``.
         """
         source, forwarder = self.source, self.forwarder
-        if self._thread or source is None or forwarder is None or not forwarder.is_forwarding:
+        if self._thread or source is None or forwarder is None:
             return
         try:
-            self._thread = ForwardingThread(source.fd, forwarder, partial(on_end, self, source))
+            receiver: Receiver = forwarder
+            if not forwarder.is_forwarding:
+                if self._watch is None:
+                    return
+                receiver = Discarder(source.fd, self._watch.events)
+            self._thread = ForwardingThread(source.fd, receiver, partial(on_end, self, source))
         except (OSError, RuntimeError) as error:
             self._fail(f"cannot start forwarding: {error}")
 
@@ -200,6 +219,11 @@ class MirroredNode:
         if self.is_read:
             self._set_rests(self.forwarder)
         self._stop_rumble()
+        self._end_watch()
+        if self.source is not None and not self.forwarder.is_forwarding:
+            with suppress(OSError):  # the next forwarder must not get what was only watched
+                self.source.mask(frozenset())
+                self.source.discard()
         taken, self.mirror, self.forwarder = self.mirror, None, None
         return [taken]
 
@@ -226,12 +250,15 @@ class MirroredNode:
         _log.info("%s: connected as %s (%r)", self.address, input_node.path, self.snapshot.name)
         return True
 
-    def detach(self) -> None:
-        """Close the input node, and release all keys, contacts and axes of the mirror."""
+    def detach(self, *, may_return: bool = False) -> None:
+        """Close the input node, and release all keys, contacts and axes of the mirror.
+
+        With ``may_return``, the input node still exists and can be attached again.
+        """
         if self.input_node is None:
             return
         _log.info("%s: disconnected from %s", self.address, self.input_node.path)
-        self._last_detached = self.input_node.sysfs_path
+        self._last_detached = "" if may_return else self.input_node.sysfs_path
         self.input_node = None
         self.error = ""
         self.before_start, self.awaits_release = None, False
@@ -285,8 +312,10 @@ class MirroredNode:
             return
         flats = self._desired_flats()
         self.forwarder.set_dead_zones(dead_zones(self.snapshot, flats))
-        if self.target.is_read or self.target.exclusive:
-            self._read(self.forwarder, self.source or self._open(self.input_node))
+        if self.target.is_read or self.target.exclusive or self.target.watched:
+            source = self.source or self._open(self.input_node)
+            self._read(self.forwarder, source)
+            self._set_watch(self.forwarder, source, self.input_node)
         else:
             self._stop_reading()
         self._copy_flats(self.mirror, flats)
@@ -315,6 +344,20 @@ class MirroredNode:
         source.set_axes(self.target.axes, forwarder.forward_queue)
         self._set_exclusive(forwarder, source)
 
+    def _set_watch(self, forwarder: Forwarder, source: Source, input_node: InputNode) -> None:
+        if not self.target.watched:
+            self._end_watch()
+        elif self._watch is None:
+            self._watch = _use.UseWatch(input_node, self.snapshot)
+        forwarder.uses = self._watch.events if self._watch else None
+        if not self.target.is_read:
+            source.mask(_use.TYPES if self.target.watched else frozenset())
+
+    def _end_watch(self) -> None:
+        watch, self._watch = self._watch, None
+        if watch is not None:
+            watch.close()
+
     def _set_exclusive(self, forwarder: Forwarder, source: Source) -> None:
         """Grab the input node or release it, as desired.
 
@@ -340,6 +383,7 @@ class MirroredNode:
 
     def _close_source(self) -> None:
         self.pause()
+        self._end_watch()
         source, self.source = self.source, None
         if source is None:
             return

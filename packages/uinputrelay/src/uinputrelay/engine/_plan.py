@@ -28,13 +28,14 @@ class NodeTarget:
     """The event types to forward (None for all) and the axis settings of the input node.
 
     With ``exclusive``, no other program receives its events. With ``rumble``, programs can move the
-    motors of the device.
+    motors of the device. With ``watched``, the relay notices whether a person uses it.
     """
 
     types: frozenset[int] | None = frozenset()
     axes: Mapping[int, Axis] = field(default_factory=dict)
     exclusive: bool = False
     rumble: bool = False
+    watched: bool = False
 
     @property
     def is_read(self) -> bool:
@@ -243,6 +244,7 @@ def _desired_nodes(
             continue
         if offers_rumble and peripheral.rumble and can_rumble(node.snapshot):
             target = replace(target, rumble=True)
+        target = replace(target, watched=peripheral.idle_timeout > 0)
         is_reserved = bool(reserved_minors(mirror_id, desired.reserved))
         yield mirror_id, replace(node, target=target, reserved=is_reserved, part_of=None)
 

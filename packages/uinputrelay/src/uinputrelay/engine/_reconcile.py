@@ -23,6 +23,7 @@ from ..checks import InvalidValueError
 from ..feedback._leds import Leds, folder_of
 from ..feedback._rumble import IS_INSTALLED
 from ..handover._store import DescriptorStore
+from ..inputs._cable import addresses_on_usb
 from ..inputs._discovery import Discovery, InputNode
 from ..inputs._matching import as_listed_part, nodes_by_id, with_listed_name
 from ..inputs._ownership import Select, select_by_address
@@ -37,6 +38,7 @@ from ..model import DesiredPeripheral, DesiredState, MirrorId, NodeState, Observ
 from ..snapshot import Snapshot
 from ._eventloop import IMMEDIATELY, RETRY, EventLoop
 from ._factory import MirrorFactory
+from ._idle import IdleDevices
 from ._kept import KeptInputs, KeptMirrors, keep_desired, restore_desired
 from ._node import MirroredNode
 from ._plan import Found, Plan, attached_inputs, plan
@@ -92,6 +94,8 @@ class Engine:
         self._kept_inputs = KeptInputs(self._store)
         self._nodes: dict[MirrorId, MirroredNode] = {}
         self._wake_presses = WakePresses(self._nodes)
+        self._idle = IdleDevices(self._nodes)
+        self._on_usb: frozenset[str] = frozenset()
         kept_mirrors = KeptMirrors(self._store, phys_prefix)
         self._mirrors = MirrorFactory(phys_prefix, uinput, kept_mirrors)
         self._errors: dict[str, str] = {}
@@ -100,7 +104,7 @@ class Engine:
         self._loop = EventLoop(
             reconcile=self._reconcile,
             on_wake=self._handle_thread_calls,
-            on_look=self._look_for_rests,
+            on_look=self._look,
             clock=clock,
         )
         self._snapshots = InputSnapshots(self._loop.schedule, clock)
@@ -231,7 +235,8 @@ class Engine:
     def _resume_all(self) -> None:
         for node in self._nodes.values():
             self._resume(node)
-        self._loop.set_looking(any(node.is_read for node in self._nodes.values()))
+        self._idle.keep_only_watched()
+        self._loop.set_looking(any(n.is_read or n.is_watched for n in self._nodes.values()))
 
     def _handle_thread_end(self, node: MirroredNode, source: Source, error: OSError | None) -> None:
         """Forward the events that follow a wake press, or close an input node that has failed."""
@@ -282,11 +287,16 @@ class Engine:
     def _handle_udev_events(self) -> None:
         # Until a new node is grabbed, its keys go to the console.
         self._loop.schedule(IMMEDIATELY if self._discovery.drain() else UDEV_DELAY)
+        self._snapshots.read_again(self._discovery.take_announced())
 
-    def _look_for_rests(self, now: float) -> None:
+    def _look(self, now: float) -> None:
         for node in self._nodes.values():
             with suppress(OSError):  # the mirror has no device file yet
                 node.look_for_rests(now)
+        before = self._idle.among(self._desired.peripherals)
+        self._idle.look(now)
+        if self._idle.among(self._desired.peripherals) != before:
+            self._report()
 
     # Reconciling
 
@@ -295,6 +305,7 @@ class Engine:
         self._loop.restart_timer()
         input_nodes = self._discovery.scan()
         self._snapshots.set_existing(input_nodes)
+        self._on_usb = addresses_on_usb()
         if self._digest:
             self._update_mirrors(input_nodes)
         self._report()
@@ -316,14 +327,14 @@ class Engine:
         self._set_lights()
         self._retry_failed(logged, complete=complete)
         if changed := self._snapshots.take_changed():
-            self._detach_absent(present - changed)
+            self._detach_absent(present - changed, may_return=True)
             self._loop.schedule(IMMEDIATELY)
 
-    def _detach_absent(self, present: set[str]) -> None:
+    def _detach_absent(self, present: set[str], *, may_return: bool = False) -> None:
         """Detach every input node whose sysfs path is not in ``present``."""
         for node in self._nodes.values():
             if node.input_node is not None and node.input_node.sysfs_path not in present:
-                node.detach()
+                node.detach(may_return=may_return)
 
     def _find(
         self, peripheral: DesiredPeripheral, input_nodes: list[InputNode], attached: Container[str]
@@ -415,7 +426,13 @@ class Engine:
         order = list(nodes_by_id(peripheral))
         order += [i for i in self._nodes if i.address == peripheral.address and i not in order]
         states = tuple(self._node_state(self._nodes[i]) for i in order if i in self._nodes)
-        return PeripheralState(peripheral.address, states, self._errors.get(peripheral.address, ""))
+        return PeripheralState(
+            peripheral.address,
+            states,
+            self._errors.get(peripheral.address, ""),
+            idle=bool(self._idle.among([peripheral])),
+            on_usb=peripheral.address in self._on_usb,
+        )
 
     def _node_state(self, node: MirroredNode) -> NodeState:
         if node.part_of is None:

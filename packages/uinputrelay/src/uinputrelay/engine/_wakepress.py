@@ -10,7 +10,8 @@ of these events shows that it has returned:
 * The client says that the device is awake, and an input node existed during the sleep.
 
 The press goes to the mirror of the first node that has a keyboard key, is no gamepad, and whose
-EV_KEY events are forwarded. If there is no such node at that time, no press is sent.
+EV_KEY events are forwarded. If there is no such node at that time, or without
+``DesiredPeripheral.wake_press``, no press is sent.
 """
 
 from __future__ import annotations
@@ -87,7 +88,8 @@ class WakePresses:
 
     def _receiver(self, address: str) -> MirroredNode | None:
         """Return the first node that meets the conditions for a press."""
-        desired = nodes_by_id(self._peripherals[address])
+        peripheral = self._peripherals[address]
+        desired = nodes_by_id(peripheral) if peripheral.wake_press else {}
         nodes = (self._nodes[mirror_id] for mirror_id in desired if mirror_id in self._nodes)
         return next((node for node in nodes if _receives_press(node)), None)
 

@@ -20,6 +20,7 @@ import os
 import select
 from collections.abc import Callable, Mapping
 from dataclasses import replace
+from functools import cache
 from operator import or_
 from typing import Protocol
 
@@ -29,6 +30,7 @@ from ..kernel import _ioctls
 from ..kernel._state import REPORT, State, at_rest, difference, select_types
 from ..mirrors._uinput import Mirror
 from ._deadzones import DeadZones
+from ._use import Uses
 
 SIZE = _ioctls.EVENT_SIZE
 BATCH_BYTES = _ioctls.BATCH * SIZE
@@ -64,7 +66,7 @@ class Forwarder:
 
     ``counters`` and ``losses``, which counts SYN_DROPPED, never decrease. ``before_next`` is called
     once, before the next events are forwarded. ``rests`` are the rest positions of the axes.
-    ``keyboard`` is the second mirror of a node that has two.
+    ``keyboard`` is the second mirror of a node that has two. ``uses`` gets each forwarded event.
     """
 
     def __init__(self, mirror: Mirror, rests: Mapping[int, int]) -> None:
@@ -78,6 +80,7 @@ class Forwarder:
         self._source: Readable | None = None
         self._types: frozenset[int] | None = frozenset()
         self.dead_zones: DeadZones | None = None
+        self.uses: Uses | None = None
         self._unfinished = b""  # the beginning of a frame whose end was not read yet
 
     @property
@@ -93,6 +96,9 @@ class Forwarder:
         if source is self._source:
             if types == self._types:
                 return
+            if not self.is_forwarding:  # a ``Discarder`` may have left events
+                source.mask(frozenset())
+                self._empty_queue(source.fd, forward=False)
         else:
             self._source, self._unfinished = source, b""
         source.mask(types)
@@ -134,7 +140,7 @@ class Forwarder:
         if self._source is None:
             return b""
         read: list[bytes] = []
-        if not self._empty_queue(self._source.fd, forward=True, read=read):
+        if not self._empty_queue(self._source.fd, forward=True, read=read) and self.is_forwarding:
             self._synchronize(forward=False)
         return b"".join(read)
 
@@ -174,6 +180,8 @@ class Forwarder:
             os.write(self._mirror.fd, batch)
             if self.keyboard is not None:
                 os.write(self.keyboard.fd, only_keys(batch, self._moved_keys))
+        if self.uses is not None:
+            self.uses.note(data)
         self.counters.events += len(data) // SIZE
         # The type and the code of SYN_REPORT are both 0.
         self.counters.frames += bytes(map(or_, data[_TYPES], data[_CODES])).count(0)
@@ -243,6 +251,7 @@ class Forwarder:
         Return False after a loss; nothing that follows it is forwarded. Key repeats are not
         forwarded either: the mirror may not have received the press yet.
         """
+        forward = forward and self.is_forwarding
         while (data := _read(fd)) is not None:
             self.counters.reads += 1
             if self.before_next is not None:
@@ -262,6 +271,29 @@ class Forwarder:
     def _emit(self, current: State, target: State) -> None:
         for frame in difference(current, target):
             self._write(_ioctls.encode(frame))
+
+
+class Discarder:
+    """Takes the place of a forwarder on a node that is only watched. Its events reach no mirror."""
+
+    def __init__(self, fd: int, uses: Uses) -> None:
+        self._fd = fd
+        self.uses: Uses | None = uses
+        self.counters = Counters()
+        self.before_next: Callable[[], None] | None = None
+        self.dead_zones: DeadZones | None = None
+        self.copy_target = _null_device()
+
+    def forward(self, data: bytes = b"") -> None:
+        """Count these events, or else one batch. Raises as ``Forwarder.forward`` does."""
+        data = data or os.read(self._fd, BATCH_BYTES)
+        if self.uses is not None:
+            self.uses.note(data)
+
+
+@cache
+def _null_device() -> int:
+    return os.open(os.devnull, os.O_WRONLY | os.O_CLOEXEC)
 
 
 def lost_at(data: bytes) -> int:

@@ -19,12 +19,14 @@ import threading
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from pathlib import Path
+from typing import Protocol
 
 from inputid import codes
 
 from ..limits import CODE_COUNTS
 from ._deadzones import DeadZones
-from ._forwarder import BATCH_BYTES, Forwarder
+from ._forwarder import BATCH_BYTES, Counters
+from ._use import Uses
 
 _log = logging.getLogger(__name__)
 
@@ -35,6 +37,22 @@ LIBRARY = ctypes.CDLL(str(COMPILED)) if COMPILED.exists() else None
 # before each sleep, but the node is only reported again if it is armed again or has new events.
 _INPUT = select.EPOLLIN | select.EPOLLET
 _Zone = ctypes.c_longlong * 3  # `struct dead_zone` of forward.c
+
+
+class Receiver(Protocol):
+    """What the thread needs of a ``Forwarder``."""
+
+    counters: Counters
+    before_next: Callable[[], None] | None
+    dead_zones: DeadZones | None
+    uses: Uses | None
+
+    @property
+    def copy_target(self) -> int:
+        """The descriptor to which whole frames can be copied, or -1."""
+
+    def forward(self, data: bytes = b"") -> None:
+        """Handle these events, or else one batch of the input node."""
 
 
 class ForwardingThread:
@@ -48,7 +66,7 @@ class ForwardingThread:
     def __init__(
         self,
         fd: int,
-        forwarder: Forwarder,
+        forwarder: Receiver,
         on_end: Callable[[OSError | None], None],
         library: ctypes.CDLL | None = LIBRARY,
     ) -> None:
@@ -105,8 +123,9 @@ class ForwardingThread:
             self._epoll.poll(None, 2)
             return b""
         counters = ctypes.byref(self._forwarder.counters)
+        uses = None if self._forwarder.uses is None else ctypes.byref(self._forwarder.uses)
         size = self._library.forward(
-            self._epoll.fileno(), self._fd, mirror, self._zones, self._events, counters
+            self._epoll.fileno(), self._fd, mirror, self._zones, self._events, counters, uses
         )
         return self._events.raw[:size]
 

@@ -5,6 +5,7 @@
  * than the copy. This function returns as soon as there is something to decide.
  */
 #include <linux/input.h>
+#include <stdlib.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -17,6 +18,14 @@ struct counters {
 /* Positions from `low` to `high` are reported as `centre`. Three zeros therefore change nothing. */
 struct dead_zone {
 	long long low, high, centre;
+};
+
+/* The events that a person has caused. `_use.py` explains this, and has the same rule. */
+struct uses {
+	unsigned long long count;
+	struct {
+		long long position, noise;
+	} axes[ABS_CNT];
 };
 
 /* Return the number of frames, or 0 if events were lost or the last frame is unfinished. */
@@ -46,15 +55,29 @@ static void apply_dead_zones(const struct dead_zone *zones, struct input_event *
 	}
 }
 
+static void count_uses(struct uses *uses, const struct input_event *events, int count)
+{
+	for (const struct input_event *event = events; event < events + count; event++) {
+		if (event->type == EV_KEY || event->type == EV_REL)
+			uses->count++;
+		if (event->type != EV_ABS || event->code >= ABS_CNT)
+			continue;
+		if (llabs(event->value - uses->axes[event->code].position) > uses->axes[event->code].noise) {
+			uses->axes[event->code].position = event->value;
+			uses->count++;
+		}
+	}
+}
+
 /*
  * `epoll` has the node, edge-triggered, and a descriptor that ends the copying. `zones` is NULL, or
- * has ABS_CNT elements. `events` has room for BATCH events.
+ * has ABS_CNT elements. `events` has room for BATCH events. `uses` can be NULL.
  *
  * Return the size in bytes of the events that were read but not copied. That is 0 if the other
  * descriptor is readable, after a signal, and after an error, which the caller's next read repeats.
  */
 int forward(int epoll, int node, int mirror, const struct dead_zone *zones,
-	    struct input_event *events, struct counters *counters)
+	    struct input_event *events, struct counters *counters, struct uses *uses)
 {
 	struct epoll_event ready[2];
 
@@ -71,6 +94,8 @@ int forward(int epoll, int node, int mirror, const struct dead_zone *zones,
 
 		if (!frames || write(mirror, events, size) != size)
 			return size;
+		if (uses)
+			count_uses(uses, events, count);
 		counters->reads++;
 		counters->events += count;
 		counters->frames += frames;

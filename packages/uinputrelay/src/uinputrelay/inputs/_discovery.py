@@ -72,6 +72,7 @@ class Discovery:
         self._own = own_prefix
         self._inputs = inputs
         self._known: dict[str, InputNode] = {}
+        self._announced: set[str] = set()
         self._context = udev_context()
         self._monitors = [self._monitor(source) for source in ("kernel", "udev")]
         self._hid_devices = HidDevices(hid_record, store=store)
@@ -98,10 +99,17 @@ class Discovery:
         for monitor in self._monitors:
             try:
                 while (device := monitor.poll(timeout=0)) is not None:
+                    if device.action in ("add", "change"):
+                        self._announced.add(device.sys_path)
                     is_added |= device.action == "add" and device.sys_name.startswith("event")
             except OSError:  # ENOBUFS: notifications were lost, but a scan follows anyway
                 pass
         return is_added
+
+    def take_announced(self) -> set[str]:
+        """Return the sysfs paths to which udev has applied its rules, or is about to; once."""
+        announced, self._announced = self._announced, set()
+        return announced
 
     def scan(self) -> list[InputNode]:
         """List every evdev node that is not a mirror, in order of registration."""

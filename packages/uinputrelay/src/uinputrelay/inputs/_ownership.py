@@ -56,7 +56,8 @@ def _model(hid: HidDevice) -> str:
 
 def _is_of(peripheral: DesiredPeripheral, hid: HidDevice) -> bool:
     """Compare the addresses of device and adapter, ignoring case. Drivers may append to phys."""
-    if hid.uniq.upper() != peripheral.address:
+    is_mirror = f"/{peripheral.address}/" in hid.phys  # of a relay with another prefix
+    if hid.uniq.upper() != peripheral.address or is_mirror:
         return False
     return peripheral.adapter is None or hid.phys.upper().startswith(peripheral.adapter)
 

@@ -1,18 +1,21 @@
 """Read the snapshot of each input node, after udev has applied its rules to the node.
 
 The rules can change its keys and axes, or load a driver that replaces it. A node that is known as
-it is does not wait for them, because a device that wakes may type at once.
+it is does not wait for them, because a device that wakes may type at once. A node is read again
+when udev handles it again, as ``udevadm trigger`` makes it do after a change of the hwdb.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
+from dataclasses import replace
 
 from ..snapshot import Snapshot
 from ._discovery import InputNode
 from ._source import snapshot_of
 
 UDEV_TIMEOUT = 10.0  # s; after this time a snapshot is read even if udev has not applied its rules
+SETTLE = 1.0  # s after the last message about a node; udev changes its keys one at a time
 
 
 class InputSnapshots:
@@ -24,6 +27,7 @@ class InputSnapshots:
         self._first_seen: dict[str, float] = {}
         self._snapshots: dict[str, Snapshot] = {}
         self._early: dict[str, Snapshot] = {}
+        self._due: dict[str, float] = {}
         self._changed: set[str] = set()
 
     def set_existing(self, nodes: Iterable[InputNode]) -> None:
@@ -34,6 +38,12 @@ class InputSnapshots:
         }
         self._snapshots = {k: s for k, s in self._snapshots.items() if k in self._first_seen}
         self._early = {k: s for k, s in self._early.items() if k in self._first_seen}
+        self._due = {k: at for k, at in self._due.items() if k in self._first_seen}
+
+    def read_again(self, sysfs_paths: Iterable[str]) -> None:
+        """Read these nodes again soon, if they were read."""
+        for path in self._snapshots.keys() & set(sysfs_paths):
+            self._due[path] = self._clock() + SETTLE
 
     def get(self, node: InputNode, known: Collection[str] = ()) -> Snapshot | None:
         """Return the snapshot of a node, or None while it waits for udev.
@@ -48,7 +58,20 @@ class InputSnapshots:
             self._snapshots[path] = snapshot = snapshot_of(node.path, node.identity)
             if self._early.pop(path, snapshot).fingerprint != snapshot.fingerprint:
                 self._changed.add(path)
+        elif path in self._due:
+            self._refresh(node)
         return self._snapshots[path]
+
+    def _refresh(self, node: InputNode) -> None:
+        path, known = node.sysfs_path, self._snapshots[node.sysfs_path]
+        if (left := self._due[path] - self._clock()) > 0:
+            self._schedule(left)
+            return
+        found = snapshot_of(node.path, node.identity)
+        del self._due[path]
+        if found.fingerprint != known.fingerprint:
+            self._snapshots[path] = _as_first_reported(found, known)
+            self._changed.add(path)
 
     def _before_udev(self, node: InputNode, known: Collection[str]) -> Snapshot | None:
         snapshot = self._early.get(node.sysfs_path) or snapshot_of(node.path, node.identity)
@@ -72,3 +95,12 @@ class InputSnapshots:
         if left > 0:
             self._schedule(left)
         return left <= 0
+
+
+def _as_first_reported(found: Snapshot, first: Snapshot) -> Snapshot:
+    """Leave out the fuzz and flat that the relay has set since, and what a player is holding."""
+    axes = dict(found.absinfo)
+    for code in axes.keys() & first.absinfo.keys():
+        old = first.absinfo[code]
+        axes[code] = axes[code]._replace(value=old.value, fuzz=old.fuzz, flat=old.flat)
+    return replace(found, absinfo=axes)

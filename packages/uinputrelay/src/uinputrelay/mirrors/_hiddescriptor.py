@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from inputid import codes
 
 _USAGE_PAGE, _USAGE, _USAGE_MINIMUM, _USAGE_MAXIMUM = 0x04, 0x08, 0x18, 0x28
-_LOGICAL_MAXIMUM, _REPORT_SIZE, _REPORT_COUNT = 0x24, 0x74, 0x94
+_LOGICAL_MAXIMUM, _PHYSICAL_MAXIMUM, _REPORT_SIZE, _REPORT_COUNT = 0x24, 0x44, 0x74, 0x94
 _INPUT, _COLLECTION, _END_COLLECTION = 0x80, 0xA0, 0xC0
 _VARIABLE, _RELATIVE = 0x02, 0x04
 _APPLICATION, _CONSUMER_CONTROL = 0x01, 0x0C0001
@@ -34,10 +34,13 @@ ABSOLUTE = {code: _X + code for code in range(codes.ABS_X, codes.ABS_WHEEL + 1)}
 }
 
 
-def report_descriptor(keys: int, relative: Iterable[int], absolute: Iterable[int]) -> bytes:
+def report_descriptor(
+    keys: int, relative: Iterable[int], absolute: Iterable[int], mark: int = 0
+) -> bytes:
     """Declare a number of keys without a code, and axes of `RELATIVE` and `ABSOLUTE`.
 
     Only the first key has a code, which is BTN_0: without one, the device would have no EV_KEY.
+    ``mark`` tells descriptors apart. It has no effect, because no field follows it.
     """
     return b"".join(
         (
@@ -58,6 +61,7 @@ def report_descriptor(keys: int, relative: Iterable[int], absolute: Iterable[int
             _item(_REPORT_COUNT, 1),
             *_axes(relative, RELATIVE, _VARIABLE | _RELATIVE),
             *_axes(absolute, ABSOLUTE, _VARIABLE),
+            _item(_PHYSICAL_MAXIMUM, mark),
             _item(_END_COLLECTION),
         )
     )

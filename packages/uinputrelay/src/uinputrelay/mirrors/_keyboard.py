@@ -65,14 +65,13 @@ class HidMirror(Mirror):
     def _create(self, spec: MirrorSpec, phys: str) -> tuple[str, ...]:
         keys = spec.types[codes.EV_KEY]
         relative, absolute = (spec.types.get(kind, ()) for kind in (codes.EV_REL, codes.EV_ABS))
-        descriptor = report_descriptor(len(keys), relative, absolute)
+        # For some time, a mirror and the one that replaces it differ in nothing else.
+        descriptor = report_descriptor(len(keys), relative, absolute, secrets.randbits(31))
         _, vendor, product, version = spec.ids
-        # For some time, a mirror and the one that replaces it have the same phys.
-        uniq = secrets.token_hex(8)
-        identity = (spec.name, phys.encode(), uniq.encode(), len(descriptor))
+        identity = (spec.name, phys.encode(), _uniq(phys).encode(), len(descriptor))
         event = _EVENT.pack(_CREATE2, *identity, _BUS_VIRTUAL, vendor, product, version, 0)
         os.write(self.owner, event + descriptor)
-        self._sysname = _wait_for_input(uniq)
+        self._sysname = _wait_for_input(descriptor)
         path, *_ = node_of(self._sysfs())
         node = os.open(path, os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
         try:
@@ -84,6 +83,11 @@ class HidMirror(Mirror):
             os.close(node)
         return ()
 
+    def _continue(self, spec: MirrorSpec, phys: str) -> None:
+        """Up to 0.2.0 the uniq was random."""
+        super()._continue(spec, phys)
+        self.is_outdated |= _ioctls.uniq(self.reader) != _uniq(phys)
+
     def _sysfs(self) -> Path:
         return _INPUTS / self._sysname
 
@@ -91,17 +95,23 @@ class HidMirror(Mirror):
         os.write(self.owner, struct.pack("<I", _DESTROY))
 
 
-def _wait_for_input(uniq: str) -> str:
-    """Return the name of the input device, which the kernel creates in the background.
+def _uniq(phys: str) -> str:
+    """Return the address in a mirror's phys, as the input node has it. Programs store it."""
+    return phys.rpartition("/")[0].rpartition("/")[2].lower()
+
+
+def _wait_for_input(descriptor: bytes) -> str:
+    """Return the name of the new input device, which the kernel creates in the background.
 
     The file ``country`` appears last (drivers/hid/hid-core.c, hid_connect). With keys that are
     assigned before that, the kernel could still connect the device with its console.
     """
     end = time.monotonic() + TIMEOUT
     while time.monotonic() < end:
-        for file in _DEVICES.glob("*/input/input*/uniq"):
-            if _read(file) == uniq and (file.parents[2] / "country").exists():
-                return file.parent.name
+        for hid in _DEVICES.glob(f"{_BUS_VIRTUAL:04X}:*"):
+            if _read(hid / "report_descriptor") == descriptor and (hid / "country").exists():
+                for device in hid.glob("input/input*"):
+                    return device.name
         time.sleep(INTERVAL)
     raise FileNotFoundError(
         errno.ENOENT,
@@ -110,11 +120,11 @@ def _wait_for_input(uniq: str) -> str:
     )
 
 
-def _read(file: Path) -> str:
+def _read(file: Path) -> bytes:
     try:
-        return file.read_text().strip()
+        return file.read_bytes()
     except OSError:  # the device was destroyed meanwhile
-        return ""
+        return b""
 
 
 def create_mirror(spec: MirrorSpec, phys: str, uinput: str = UINPUT) -> Mirror:

@@ -104,9 +104,12 @@ def _name(text: str, differences: list[str]) -> bytes:
     if not raw:
         differences.append('name: "?" instead of an empty name, which uinput does not accept')
         return b"?"
-    if len(raw) > _MAX_NAME_BYTES:
-        differences.append(f"name: shortened from {len(raw)} to {_MAX_NAME_BYTES} bytes")
-    return raw[:_MAX_NAME_BYTES]
+    # By whole characters: python-evdev cannot open a device whose name is not UTF-8.
+    while len(short := text.encode("utf-8", "surrogateescape")) > _MAX_NAME_BYTES:
+        text = text[:-1]
+    if short != raw:
+        differences.append(f"name: shortened from {len(raw)} to {len(short)} bytes")
+    return short
 
 
 def _without_radio_switches(

@@ -20,6 +20,16 @@ from ._spec import MirrorSpec
 UINPUT = "/dev/uinput"
 _VIRTUAL = Path("/sys/devices/virtual/input")
 _BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
+_REMEDIES = {
+    **dict.fromkeys(
+        (errno.ENOENT, errno.ENODEV, errno.ENXIO), 'Load the kernel module with "modprobe {module}"'
+    ),
+    # The device cgroup refuses with EPERM (security/device_cgroup.c), all others with EACCES.
+    errno.EPERM: "The container may not use the device. Run the relay in a privileged container",
+    errno.EACCES: (
+        "Run the relay as root. If it is, check the file's owner and mode, and SELinux or AppArmor"
+    ),
+}
 
 
 class Mirror:
@@ -169,15 +179,14 @@ class Mirror:
 
 
 def open_device(path: str) -> int:
-    """Open /dev/uinput or /dev/uhid. The OSError says how to load the module if it is missing."""
+    """Open /dev/uinput or /dev/uhid. The OSError says what to do if the cause is known."""
     try:
         return os.open(path, os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
     except OSError as error:
-        if error.errno not in (errno.ENOENT, errno.ENODEV, errno.ENXIO):
+        if error.errno not in _REMEDIES:
             raise
-        module = Path(path).name
-        why = f'{os.strerror(error.errno)}. Load the kernel module with "modprobe {module}"'
-        raise OSError(error.errno, why, path) from None
+        remedy = _REMEDIES[error.errno].format(module=Path(path).name)
+        raise OSError(error.errno, f"{os.strerror(error.errno)}. {remedy}", path) from None
 
 
 def uinput_problem(path: str = UINPUT) -> str:

@@ -1,0 +1,131 @@
+"""Notice that a person uses a device, from the events of one input node.
+
+Events alone do not show that: the sticks and motion sensors of a DualSense report noise all the
+time. An axis counts when it has moved further than its noise. forward.c has the same rule.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import os
+from functools import partial
+
+import inputid
+from inputid import codes
+
+from ..inputs._discovery import InputNode
+from ..inputs._source import open_checked
+from ..kernel import _ioctls
+from ..kernel._restpositions import rest_positions
+from ..limits import CODE_COUNTS
+from ..mirrors._split import is_gamepad
+from ..snapshot import Snapshot
+
+TYPES = frozenset({codes.EV_KEY, codes.EV_REL, codes.EV_ABS})
+# Parts of an axis's range. For a DualSense: 16 of 256 steps, 0.125 g, and 8 degrees per second.
+_CONTROL, _ACCELERATION, _ROTATION = 16, 64, 512
+_AT_STOP = 6  # in a diagonal, each axis of a stick is a seventh from its end
+_NEVER = 1 << 40
+
+
+def noise(snapshot: Snapshot) -> dict[int, int]:
+    """Return how far each axis can move by itself.
+
+    ABS_MISC and the codes after it are left out: hid-input puts counters and vendor data there.
+    """
+    is_sensor = "accelerometer" in inputid.classes(snapshot.capabilities)
+
+    def part(code: int) -> int:
+        return _CONTROL if not is_sensor else _ACCELERATION if code <= codes.ABS_Z else _ROTATION
+
+    return {
+        code: abs(axis.maximum - axis.minimum) // part(code)
+        for code, axis in snapshot.absinfo.items()
+        if code < codes.ABS_MISC
+    }
+
+
+def is_held(snapshot: Snapshot, code: int, position: int) -> bool:
+    """Return whether a control of a gamepad is at a stop that is not its rest.
+
+    No hand keeps still anywhere else, but a worn stick or a throttle does. A node without buttons
+    is no gamepad: the camera of a Wii Remote reports its maximum while it sees nothing.
+    """
+    rests = rest_positions(snapshot) if is_gamepad(snapshot) else {}
+    if code not in rests or not snapshot.codes(codes.EV_KEY):
+        return False
+    axis = snapshot.absinfo[code]
+    near = abs(axis.maximum - axis.minimum) // _AT_STOP
+    stops = (stop for stop in (axis.minimum, axis.maximum) if abs(stop - rests[code]) > near)
+    return any(abs(position - stop) <= near for stop in stops)
+
+
+class _Axis(ctypes.Structure):
+    _fields_ = (("position", ctypes.c_longlong), ("noise", ctypes.c_longlong))
+
+
+class Uses(ctypes.Structure):
+    """Counts the events that a person has caused: `struct uses` of forward.c."""
+
+    _fields_ = (("count", ctypes.c_ulonglong), ("axes", _Axis * CODE_COUNTS[codes.EV_ABS]))
+
+    @classmethod
+    def of(cls, snapshot: Snapshot) -> Uses:
+        """Return a new counter for an input node."""
+        uses, known = cls(), noise(snapshot)
+        for code, axis in enumerate(uses.axes):
+            axis.noise = known.get(code, _NEVER)
+        return uses
+
+    def note(self, data: bytes) -> None:
+        """Count these events."""
+        for kind, code, value in _ioctls.decode(data):
+            if kind == codes.EV_ABS:
+                self.move(code, value)
+            elif kind in TYPES:
+                self.count += 1
+
+    def move(self, code: int, position: int) -> None:
+        """Count a position, if it is far enough from the last one that has counted."""
+        axis = self.axes[code]
+        if abs(position - axis.position) > axis.noise:
+            axis.position = position
+            self.count += 1
+
+
+class UseWatch:
+    """Watches an input node. The thread that reads its events counts them in ``events``.
+
+    What is held causes no events, and the types that are not forwarded are filtered out. So the
+    state is read too, with another descriptor: EVIOCGKEY discards the queued key events.
+    """
+
+    def __init__(self, node: InputNode, snapshot: Snapshot) -> None:
+        """Raises OSError or WrongDeviceError."""
+        self.events, self._polled = Uses.of(snapshot), Uses.of(snapshot)
+        self._count = -1
+        self._fd = open_checked(node.path, node.identity)
+        try:
+            _ioctls.set_mask(self._fd, frozenset())
+            # An axis that has never moved is not held: the kernel has 0 until the first report.
+            self._unmoved = {c: _ioctls.absinfo(self._fd, c).value for c in noise(snapshot)}
+            self._codes = tuple(self._unmoved)
+        except BaseException:
+            os.close(self._fd)
+            raise
+
+    def was_used(self, snapshot: Snapshot) -> bool:
+        """Return whether it was used since the last call; at first True. Raises OSError."""
+        positions = {code: _ioctls.absinfo(self._fd, code).value for code in self._codes}
+        for code, position in positions.items():
+            self._polled.move(code, position)
+        before, self._count = self._count, self.events.count + self._polled.count
+        self._unmoved = {code: at for code, at in self._unmoved.items() if positions[code] == at}
+        moved = positions.keys() - self._unmoved.keys()
+        is_pressed = bool(_ioctls.keys(self._fd))
+        is_pressed = is_pressed or any(is_held(snapshot, code, positions[code]) for code in moved)
+        return is_pressed or before != self._count
+
+    def close(self) -> None:
+        """Close the descriptor."""
+        _ioctls.in_background(partial(os.close, self._fd))

@@ -51,3 +51,11 @@ def test_a_power_supply_that_vanishes_while_it_is_read(tmp_path: Path) -> None:
     (tmp_path / f"hid-{PAD.colons.lower()}-battery").mkdir()
     assert kernel_battery(PAD, tmp_path) is None
     assert kernel_battery(PAD, tmp_path / "none") is None
+
+
+def test_the_100_of_a_dualsense_that_has_not_reported_yet_is_no_charge(tmp_path):
+    supply = tmp_path / f"ps-controller-battery-{PAD.colons.lower()}"
+    supply.mkdir()
+    (supply / "capacity").write_text("100\n")
+    (supply / "status").write_text("Unknown\n")
+    assert kernel_battery(PAD, tmp_path) is None

@@ -441,3 +441,20 @@ def test_a_bus_that_does_not_exist_is_named(
     address = f"unix:path={tmp_path}/missing"
     assert cli.main(["--bus", address, "adapters"]) == 1
     assert f"{address}: No such file or directory" in capsys.readouterr().err
+
+
+async def test_a_table_survives_a_latin_1_terminal_and_has_no_address_as_a_name(
+    private_bus_address: str,
+) -> None:
+    async with FakeBluez.on_bus(private_bus_address) as fake:
+        hci0 = fake.add_adapter(ADAPTER)
+        fake.add_device(hci0, PAD, Alias="Küche リモコン")
+        fake.add_device(hci0, ADAPTER, Alias=ADAPTER.dashes.upper())
+        command = ("-m", "bluezclient", "--bus", private_bus_address, "devices")
+        environment = {**os.environ, "PYTHONIOENCODING": "latin-1", "COLUMNS": "200"}
+        process = await asyncio.create_subprocess_exec(
+            sys.executable, *command, stdout=PIPE, env=environment
+        )
+        shown = (await process.communicate())[0].decode("latin-1")
+    assert (process.returncode, "Küche ????" in shown) == (0, True)
+    assert ADAPTER.dashes.upper() not in shown

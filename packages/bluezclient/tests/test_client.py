@@ -625,3 +625,16 @@ async def test_the_version_of_bluetoothd_is_read_from_its_modalias(
     fake_bluez.add_adapter(ADAPTER, Modalias=modalias)
     async with Client.open(connect=broker.connect) as client:
         assert client.state.require_adapter(ADAPTER).bluez_version == version
+
+
+@pytest.mark.looptime
+@pytest.mark.parametrize("is_stuck", [False, True])
+async def test_an_adapter_that_is_switching_on_is_left_alone_unless_that_never_ends(
+    client: Client, fake_bluez: FakeBluez, hci0: str, is_stuck: bool
+) -> None:
+    fake_bluez.change(hci0, "org.bluez.Adapter1", Powered=False, PowerState="off-enabling")
+    await client.until(lambda state: not state.adapters[hci0].powered, 1)
+    if not is_stuck:
+        asyncio.get_running_loop().call_later(3, lambda: fake_bluez.power(hci0, on=True))
+    await client.set_powered(ADAPTER, True)
+    assert sum("Powered" in call.arguments for call in fake_bluez.calls) == is_stuck

@@ -37,6 +37,9 @@ def kernel_battery(address: Address, supplies: Path = POWER_SUPPLIES) -> Battery
 
 
 def _percentage(supply: Path) -> int | None:
+    # hid-playstation has 100 until the first report, and 0 after a fault of the charger.
+    if supply.name.startswith("ps-controller-") and _text(supply / "status") == "Unknown":
+        return None
     text = _text(supply / "capacity")
     if re.fullmatch(r"\d{1,3}", text, re.ASCII) and int(text) <= 100:
         return int(text)

@@ -29,6 +29,7 @@ from bluezclient.properties import ADAPTER, DEVICE
 from bluezclient.reconnect import ReconnectingClient
 from bluezclient.unpair import remove_device
 
+_CHANGING_POWER = ("off-enabling", "on-disabling")
 _POWER_PAUSE = 1.0  # seconds between two attempts to change the power
 
 
@@ -86,6 +87,7 @@ class Client(ReconnectingClient):
     async def set_powered(self, adapter: Adapter | Address, powered: bool) -> None:
         """Turn the adapter on or off, and wait until bluetoothd has confirmed the change.
 
+        A change that is under way is awaited first.
         Raises `AdapterBlocked` (by rfkill), `AdapterMissing` or `DeadlineExceeded`.
         """
         address = self._adapter(adapter).address
@@ -93,8 +95,14 @@ class Client(ReconnectingClient):
         def reached(state: State) -> bool:
             return state.require_adapter(address).powered is powered
 
+        def is_steady(state: State) -> bool:
+            return state.require_adapter(address).power_state not in _CHANGING_POWER
+
         try:
             async with asyncio.timeout(self.call_deadline):
+                # Not for the whole time: PowerState can stay so after a change has failed.
+                with suppress(DeadlineExceeded):
+                    await self.until(is_steady, self.call_deadline / 2)
                 while not reached(self.require_available()):
                     await self._try_to_power(address, powered)
                     with suppress(DeadlineExceeded):

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from bluezclient.address import Address
 from bluezclient.classify import INPUT_KINDS, kind
+from bluezclient.description import DeviceDescription
 from bluezclient.model import Device
 
 MAX_SEEN = 64
@@ -21,6 +22,7 @@ _WEAKEST = -128  # dBm
 class SeenDevice:
     """A device that was in range while the window was open.
 
+    `name`: empty if the device has none.
     `kind`: the result of `classify.kind`, such as gamepad, keyboard or remote; "" if unknown.
     `rssi`: the last signal strength, in dBm.
     `first_seen`: in seconds since the epoch.
@@ -65,7 +67,7 @@ class SeenDevices:
             return
         self._devices[device.path] = SeenDevice(
             address=device.address,
-            name=device.name or device.alias,
+            name=device.name or DeviceDescription.from_device(device).name or "",
             kind=kind(device.class_of_device, device.appearance, device.uuids),
             rssi=before.rssi if before and device.rssi is None else device.rssi,
             first_seen=before.first_seen if before else time.time(),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import io
 import math
 import os
 import sys
@@ -46,6 +47,8 @@ no half-paired device behind.
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command and return its exit status; an error is one line on stderr."""
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="replace")  # the locale may lack the letters of a name
     options = _parser().parse_args(arguments)
     output = Output(json=options.json)
     try:

@@ -20,6 +20,7 @@ from bluezclient.classify import kind
 from bluezclient.cli.output import Output, plain, table
 from bluezclient.cli.prompts import TerminalPrompts
 from bluezclient.client import Client
+from bluezclient.description import DeviceDescription
 from bluezclient.errors import AdapterMissing, BluezError, PermissionDenied
 from bluezclient.model import Adapter, Availability, Device, Link, State
 from bluezclient.pairing_window import PairingWindow
@@ -119,12 +120,16 @@ async def _scan(bluez: Client, seconds: float) -> State:
         return bluez.require_available()
 
 
+def _name(device: Device) -> str:
+    return DeviceDescription.from_device(device).name or ""
+
+
 def _device_row(device: Device, state: State) -> tuple[str, ...]:
     link = state.link(device)
     battery = device.battery.percentage if device.battery else None
     return (
         device.address.colons,
-        device.alias,
+        _name(device),
         _kind(device),
         "by cable" if device.cable_pairing else _yes_or_no(device.bonded),
         _yes_or_no(device.trusted),
@@ -162,7 +167,7 @@ async def _watch_live(bluez: Client, output: Output) -> None:
     with Live(console=output.console, auto_refresh=False) as live:
         async for state in bluez.states():
             names |= {
-                device.key: (device.alias, _kind(device)) for device in state.devices.values()
+                device.key: (_name(device), _kind(device)) for device in state.devices.values()
             }
             rows = [_link_row(key, state, names) for key in state.links]
             detail = "" if state.available else f"{state.availability}: {state.detail}"
@@ -209,7 +214,7 @@ async def pair(options: argparse.Namespace, output: Output) -> int:
         window = bluez.pairing_window(adapter, options.capability, on_prompt=prompts.answer)
         async with window as opened:
             device = await _pair_and_show(opened, options, output, prompts)
-    output.say(f"paired with {device.address} ({device.alias})", paired=device)
+    output.say(f"paired with {device.address} ({_name(device) or 'no name'})", paired=device)
     return 0
 
 

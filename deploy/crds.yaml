@@ -439,6 +439,11 @@ spec:
                   or Failed.
                 format: date-time
                 type: string
+              likelyCause:
+                description: Why the request may make no progress, and what to do.
+                  The message ends with it.
+                maxLength: 1024
+                type: string
               message:
                 description: The current state in a sentence, and what to do next.
                 maxLength: 32768
@@ -663,6 +668,19 @@ spec:
                 - message: alias must not contain control characters such as line
                     breaks
                   rule: '!self.matches(''[\\x00-\\x1f\\x7f]'')'
+              idleTimeoutSeconds:
+                description: After this many seconds without use by a person, the
+                  operator disconnects the device, and most gamepads switch off. 0
+                  means never. If it is not set, gamepads get the default of the installation,
+                  which is never. A device that is shared with the node is not disconnected.
+                  A pod whose claim does not tolerate the disconnection is evicted.
+                format: int32
+                maximum: 86400
+                minimum: 0
+                type: integer
+                x-kubernetes-validations:
+                - message: idleTimeoutSeconds must be 0 for never, or at least 10
+                  rule: self == 0 || self >= 10
               sharedWithNode:
                 default: false
                 description: 'Whether the node itself may also receive the events
@@ -696,8 +714,8 @@ spec:
                 type: string
               battery:
                 description: The battery charge in percent, as an integer. Not set
-                  if the device does not report it. With liken-status, an object with
-                  percentage, source and charging.
+                  if the device does not report it, or is not connected. With liken-status,
+                  an object with percentage, source and charging.
                 maximum: 100
                 minimum: 0
                 x-kubernetes-preserve-unknown-fields: true
@@ -826,6 +844,25 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: set
+              lastBattery:
+                description: The last known battery charge. It stays while the device
+                  is off.
+                properties:
+                  low:
+                    description: True from a charge below 15 % until the device has
+                      20 % or is charging.
+                    type: boolean
+                  percentage:
+                    description: The charge in percent.
+                    maximum: 100
+                    minimum: 0
+                    type: integer
+                  time:
+                    description: When the device last had this charge. Not set while
+                      it reports it.
+                    format: date-time
+                    type: string
+                type: object
               lastConnectedAt:
                 description: When the last connection of the device ended. Not set
                   while it is connected. Of the disconnected devices, a claim gets

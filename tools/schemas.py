@@ -73,6 +73,7 @@ def _parameters() -> Manifest:
         ),
         order={"enum": ["address", parameters.CONNECTED]},
         hostUsers={"type": "boolean"},
+        wakePress={"type": "boolean"},
     )
 
 

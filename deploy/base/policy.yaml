@@ -71,10 +71,10 @@ spec:
   validations:
     - expression: >-
         variables.parameters.all(p, p.all(k, k in ['apiVersion', 'kind', 'inputs', 'axes',
-        'discovery', 'feedback', 'lights', 'order', 'hostUsers']))
+        'discovery', 'feedback', 'lights', 'order', 'hostUsers', 'wakePress']))
       message: >-
         parameters of bluetooth.liken.sh: unknown field; accepted: apiVersion, axes, discovery,
-        feedback, hostUsers, inputs, kind, lights, order
+        feedback, hostUsers, inputs, kind, lights, order, wakePress
     - expression: >-
         variables.parameters.all(p, !has(p.apiVersion) ||
         p.apiVersion == 'bluetooth.liken.sh/v1alpha1')
@@ -151,6 +151,8 @@ spec:
       message: "parameters of bluetooth.liken.sh: order must be address or connected"
     - expression: variables.parameters.all(p, !has(p.hostUsers) || type(p.hostUsers) == bool)
       message: "parameters of bluetooth.liken.sh: hostUsers must be true or false, without quotes"
+    - expression: variables.parameters.all(p, !has(p.wakePress) || type(p.wakePress) == bool)
+      message: "parameters of bluetooth.liken.sh: wakePress must be true or false, without quotes"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

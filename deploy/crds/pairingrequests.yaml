@@ -243,6 +243,11 @@ spec:
                   type: string
                   maxLength: 32768
                   description: The current state in a sentence, and what to do next.
+                likelyCause:
+                  type: string
+                  maxLength: 1024
+                  description: >-
+                    Why the request may make no progress, and what to do. The message ends with it.
                 conditions:
                   type: array
                   description: >-

@@ -146,6 +146,20 @@ spec:
                     its login prompt and its power management. The default is false: only pods receive
                     them. Set it to true for a keyboard or mouse with which you also use the node. The
                     node's programs find the device when it next connects.
+                idleTimeoutSeconds:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 86400
+                  description: >-
+                    After this many seconds without use by a person, the operator disconnects the
+                    device, and most gamepads switch off. 0 means never. If it is not set, gamepads
+                    get the default of the installation, which is never. A device that is shared
+                    with the node is not disconnected. A pod whose claim does not tolerate the
+                    disconnection is evicted.
+                  x-kubernetes-validations:
+                    - rule: self == 0 || self >= 10
+                      message: idleTimeoutSeconds must be 0 for never, or at least 10
             status:
               type: object
               description: The observed state of this device. Only the operator writes it.
@@ -186,7 +200,25 @@ spec:
                   maximum: 100
                   description: >-
                     The battery charge in percent, as an integer. Not set if the device does not report
-                    it. With liken-status, an object with percentage, source and charging.
+                    it, or is not connected. With liken-status, an object with percentage, source and
+                    charging.
+                lastBattery:
+                  type: object
+                  description: The last known battery charge. It stays while the device is off.
+                  properties:
+                    percentage:
+                      type: integer
+                      minimum: 0
+                      maximum: 100
+                      description: The charge in percent.
+                    low:
+                      type: boolean
+                      description: >-
+                        True from a charge below 15 % until the device has 20 % or is charging.
+                    time:
+                      type: string
+                      format: date-time
+                      description: When the device last had this charge. Not set while it reports it.
                 inputs:
                   type: array
                   description: >-

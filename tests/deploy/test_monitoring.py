@@ -81,9 +81,9 @@ CASES = (
     ),
     (
         "BluetoothBatteryLow",
-        'bluetooth_peripheral_battery_ratio{peripheral="A0:AB:51:33:B7:12"}',
-        "0.1x30",
-        "0.2x30",
+        'bluetooth_peripheral_battery_low{peripheral="A0:AB:51:33:B7:12"}',
+        "1x30",
+        "0x30",
     ),
 )
 
@@ -143,6 +143,8 @@ def test_every_alert_fires_when_it_should_and_not_before(tmp_path: Path) -> None
     assert [name for name, *_ in CASES] == list(ALERTS)
     problems = {series: values for _, series, values, _ in CASES}
     healthy = {series: values for _, series, _, values in CASES}
+    charge = {'bluetooth_peripheral_last_battery_ratio{peripheral="A0:AB:51:33:B7:12"}': "0.17x30"}
+    problems, healthy = problems | charge, healthy | charge
     check(tmp_path, after_half_an_hour(problems, ALERTS), after_half_an_hour(healthy, ()))
 
 

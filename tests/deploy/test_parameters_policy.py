@@ -27,7 +27,7 @@ CLASSES = (
 )
 UNKNOWN_FIELD = (
     "unknown field; accepted: apiVersion, axes, discovery, feedback, hostUsers, inputs, kind, lights,"
-    " order"
+    " order, wakePress"
 )
 ORDER = "order must be address or connected"
 HOST_USERS = "hostUsers must be true or false, without quotes"
@@ -129,6 +129,11 @@ CASES: dict[str, tuple[Object, str | None]] = {
     "an unknown order": ({"order": "Connected"}, ORDER),
     "an order that is null": ({"order": None}, ORDER),
     "a user namespace in quotes": ({"hostUsers": "false"}, HOST_USERS),
+    "no wake press": ({"wakePress": False}, None),
+    "a wake press in quotes": (
+        {"wakePress": "false"},
+        HOST_USERS.replace("hostUsers", "wakePress"),
+    ),
 }
 
 

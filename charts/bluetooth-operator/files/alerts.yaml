@@ -133,7 +133,7 @@ spec:
               Node {{ $labels.node }} is too busy to read all input of controller {{ $labels.peripheral }}.
             runbook: docs/alerts.md#bluetootheventslost
         - alert: BluetoothBatteryLow
-          expr: bluetooth_peripheral_battery_ratio < 0.15
+          expr: bluetooth_peripheral_last_battery_ratio and bluetooth_peripheral_battery_low == 1
           for: 5m
           labels:
             severity: info

@@ -349,9 +349,9 @@ spec:
       scope: '*'
   validations:
   - expression: variables.parameters.all(p, p.all(k, k in ['apiVersion', 'kind', 'inputs',
-      'axes', 'discovery', 'feedback', 'lights', 'order', 'hostUsers']))
+      'axes', 'discovery', 'feedback', 'lights', 'order', 'hostUsers', 'wakePress']))
     message: 'parameters of bluetooth.liken.sh: unknown field; accepted: apiVersion,
-      axes, discovery, feedback, hostUsers, inputs, kind, lights, order'
+      axes, discovery, feedback, hostUsers, inputs, kind, lights, order, wakePress'
   - expression: variables.parameters.all(p, !has(p.apiVersion) || p.apiVersion ==
       'bluetooth.liken.sh/v1alpha1')
     message: 'parameters of bluetooth.liken.sh: apiVersion must be bluetooth.liken.sh/v1alpha1'
@@ -419,6 +419,10 @@ spec:
   - expression: variables.parameters.all(p, !has(p.hostUsers) || type(p.hostUsers)
       == bool)
     message: 'parameters of bluetooth.liken.sh: hostUsers must be true or false, without
+      quotes'
+  - expression: variables.parameters.all(p, !has(p.wakePress) || type(p.wakePress)
+      == bool)
+    message: 'parameters of bluetooth.liken.sh: wakePress must be true or false, without
       quotes'
   variables:
   - expression: '[''accelerometer'', ''joystick'', ''key'', ''keyboard'', ''mouse'',

@@ -123,6 +123,9 @@ ANSWERS: dict[str, tuple[dict[str, Any], Check, list[str], str]] = {
     "the relay has no /dev/uinput": (
         {"relay": Observed((PeripheralState("A0", error="No such file: '/dev/uinput'"),))}, checks.relay, [PROBLEM], "modprobe uinput",
     ),
+    "the relay may not open /dev/uinput": (
+        {"relay": Observed((PeripheralState("A0", error="Operation not permitted: '/dev/uinput'"),))}, checks.relay, [PROBLEM], "-o yaml",
+    ),
     "the relay has no /dev/uhid": (
         {"relay": Observed((PeripheralState("A0", error="No such file: '/dev/uhid'"),))}, checks.relay, [PROBLEM], "modprobe uhid",
     ),

@@ -107,16 +107,6 @@ def test_the_state_of_the_bond_is_an_event(
     assert list(peripheral_events(old, PeripheralStatus(conditions=(after,)))) == events
 
 
-@pytest.mark.parametrize(
-    ("before", "after", "told"),
-    [(20, 14, True), (14, 13, False), (None, 14, True), (14, 90, False)],
-)
-def test_a_low_battery_is_one_event(before: int | None, after: int, told: bool) -> None:
-    status = PeripheralStatus(battery=before)
-    events = peripheral_events(status, replace(status, battery=after))
-    assert [event.reason for event in events] == ["BatteryLow"] * told
-
-
 def test_a_radio_that_moves_or_fails_is_an_event() -> None:
     on, off = condition("Ready", True, "Powered"), condition("Ready", False, "AdapterRemoved")
     desk, shelf = AdapterStatus(node="desk", conditions=(on,)), AdapterStatus(node="shelf")

@@ -107,6 +107,7 @@ COMMANDS = {
     "network privacy": ({"device_privacy": False}, (15, 0), ["4f", "50 04000000", *WAIT]),
     "bluetoothd has removed it": ({}, None, ["4f"]),
     "also BR/EDR": ({"is_le_only": False}, (15, 7), ["4f"]),
+    "paused": ({"is_paused": True}, (15, 7), ["4f", "34", "33 00", "50 07000000"]),
     "blocked": ({"is_blocked": True}, (15, 7), ["34"]),
     "stuck": ({"is_stuck": True}, (15, 7), ["14", "4f", *WAIT]),
     "a gamepad": ({"timing": Timing(7, 9)}, (15, 7), ["4f", *WAIT, "35 0700090000002a00"]),

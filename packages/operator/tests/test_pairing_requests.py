@@ -492,13 +492,9 @@ PROBLEMS: dict[str, tuple[str, dict[str, Any], bool, tuple[str, str]]] = {
         "", {"problem": "org.bluez.Error.NotReady"}, False,
         ("DiscoveryFailed", "cannot search for devices: org.bluez.Error.NotReady."),
     ),
-    "its address has changed by one": (
-        "A0:AB:51:33:B7:11", {"seen": (SEEN,)}, False,
-        ("DeviceNotSeen", "If it is the same device, start a new pairing with A0:AB:51:33:B7:12."),
-    ),
     "nothing is seen while another device is connected": (
         "", {}, True,
-        ("WindowOpen", "1 devices are connected to this radio, and some small radios cannot"),
+        ("WindowOpen", "1 device is connected to this radio, and some small radios cannot"),
     ),
 }  # fmt: skip
 
@@ -577,7 +573,8 @@ def test_a_window_that_is_not_open_shows_no_passkey(build: Any, available: bool)
 def never_seen(seen: str) -> tuple[str, str, str]:
     message = (
         f"{OTHER} was not seen while the window was open. Devices seen: {seen}. Hold its pairing"
-        " buttons until its light blinks fast, and start a new pairing."
+        " buttons until its light blinks fast, and start a new pairing. 1 device is connected to this"
+        " radio, and some small radios cannot search or pair then. Switch it off."
     )
     return "Expired", "DeviceNeverSeen", message
 

@@ -68,7 +68,7 @@ REFUSED: dict[str, tuple[Any, str]] = {
     "a string": ("joystick", "must be an object"),
     "an unknown key": (
         {"input": ["key"]},
-        "input: unknown field; accepted: apiVersion, axes, discovery, feedback, hostUsers, inputs, kind, lights, order",
+        "input: unknown field; accepted: apiVersion, axes, discovery, feedback, hostUsers, inputs, kind, lights, order, wakePress",
     ),
     "another version": (
         {"apiVersion": "bluetooth.liken.sh/v2"},

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from bluetooth_operator import names
 from bluetooth_operator.kinds.metadata import Version
-from bluetooth_operator.kinds.peripheral import PeripheralStatus
+from bluetooth_operator.kinds.peripheral import LastBattery, PeripheralStatus
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from bluetooth_operator.plan import relay
 from bluetooth_operator.plan.actions import (
@@ -101,6 +101,7 @@ def test_the_status_has_everything_that_is_known(build: Any) -> None:
         connected=True,
         bonded=True,
         battery=80,
+        last_battery=LastBattery(80),
         inputs=("joystick",),
         claims=("games/claim-c1",),
         secret="bluetooth-bond-a0-ab-51-33-b7-12",

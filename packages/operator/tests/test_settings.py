@@ -98,7 +98,10 @@ def test_any_other_line_is_left_out_and_reported_and_hides_no_default(line, reas
 
 def test_an_entry_with_another_name_is_reported():
     assert check({"main.cfg": b"DebugKeys=true"}) == Settings(
-        {}, ('The entry "main.cfg" is left out. Name it main.conf or input.conf.',)
+        {},
+        (
+            'The entry "main.cfg" is left out. Name it main.conf, input.conf or gamepadIdleTimeoutSeconds.',
+        ),
     )
 
 

@@ -36,6 +36,9 @@ SYNC_MARKS = (
     "objectset.rio.cattle.io/id",
 )
 
+# On a Peripheral: disconnect the device once; see plan/switching_off.py.
+DISCONNECT_ANNOTATION = f"{GROUP}/disconnect"
+
 ADAPTER_LABEL = f"{GROUP}/adapter"
 # On a bond Secret: the namespace and the UID of the PairingRequest for which the bond was made.
 NAMESPACE_LABEL = f"{GROUP}/namespace"

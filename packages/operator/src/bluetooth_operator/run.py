@@ -42,7 +42,7 @@ from .act.windows import Windows
 from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
 from .bonds.found import found_bonds
-from .bonds.restore import plugged_in
+from .bonds.restore import kernel_radios, plugged_in
 from .config import Config
 from .kinds.ledger import BondKey
 from .liken.status import shaped_plan
@@ -56,7 +56,7 @@ from .observe.le_faults import LeFaultWatch
 from .observe.objects import Objects
 from .observe.restores import Restores
 from .observe.rfkill import with_blocks
-from .observe.sources import Sources
+from .observe.sources import Sampled, Sources
 from .plan.whole import Plan
 from .world import World
 
@@ -193,6 +193,7 @@ async def run(config: Config) -> None:
             batteries=lambda: batteries.charge,
             dropped_fields=lambda: frozenset(slices.publication.dropped_fields),
             uninstall=lambda: actor.uninstall,
+            switched_off=lambda: actor.switch_offs.last,
             refusal=lambda: _text(config.refused),
             ledger=lambda: storage.ledger.value,
             is_loading=lambda: storage.is_loading,
@@ -210,6 +211,7 @@ async def run(config: Config) -> None:
             le_faults=LeFaultWatch(KernelLinks(wakeup).read),
             receipts=lambda: presence.receipts,
             plugged=plugged_in,
+            kernel_radios=Sampled(kernel_radios, 10.0),
             restores=restores,
             allocated=allocations.claims,
             slices=lambda: slices.slices.values(),

@@ -108,6 +108,14 @@ class Missing:
 
 
 @dataclass(frozen=True, slots=True)
+class SwitchedOff:
+    """When the operator disconnected a device, and after how long without use; 0 for a request."""
+
+    at: float
+    idle_seconds: int = 0
+
+
+@dataclass(frozen=True, slots=True)
 class Privacy:
     """A value of `Adapter.spec.privacy`, and the radios that need their identity keys for it.
 
@@ -169,11 +177,13 @@ class World:
     `failures`: the error of each action that keeps failing, by its target.
     `batteries`: those of connected devices that only the kernel knows.
     `missing_nodes`: the connected input devices that have no input node.
+    `switched_off`: see `plan.switching_off`.
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
     `privacy`, `settings`: what bluetoothd was started with.
     `receipts`: those in this node's Lease. `restore`: the last one of the datastore, if recent.
     `plugged`: the radios that the kernel has; only known while bluetoothd is unavailable.
+    `kernel_radios`: the address of each radio of the kernel, by its name, such as hci0.
     `allocated`: the claims with devices of this node, None if they are not known.
     `found_bonds`: those that bluetoothd had before the operator first started.
     `published_taints`: those that the API server has, by the name of their device.
@@ -203,6 +213,7 @@ class World:
     taints_kept: bool = True
     batteries: Mapping[Address, Battery] = field(default_factory=dict)
     missing_nodes: Mapping[Address, Missing] = field(default_factory=dict)
+    switched_off: Mapping[Address, SwitchedOff] = field(default_factory=dict)
     uninstall: Uninstall = Uninstall()
     refusal: str = ""
     bond_key: str = ""
@@ -212,6 +223,7 @@ class World:
     receipts: frozenset[str] = frozenset()
     restore: Restore | None = None
     plugged: frozenset[Address] | None = None
+    kernel_radios: Mapping[str, Address] = field(default_factory=dict)
     allocated: tuple[AllocatedClaim, ...] | None = None
     published_taints: Mapping[str, Sequence[Taint]] = field(default_factory=dict)
     found_bonds: frozenset[BondKey] = frozenset()

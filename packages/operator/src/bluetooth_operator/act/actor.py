@@ -30,6 +30,7 @@ from ..plan.actions import (
     LoadBonds,
     RemoveFiles,
     SetPrivacy,
+    SwitchOff,
     Unpair,
     UpdateClaimNodes,
     Witness,
@@ -41,6 +42,7 @@ from .bluez_calls import call_bluez
 from .event_recorder import EventRecorder
 from .leadership import Leadership
 from .storage import BondStorage
+from .switching_off import SwitchOffs
 from .udev_entries import deliver
 
 _log = logging.getLogger(__name__)
@@ -71,6 +73,7 @@ class Actor:
         self._events = EventRecorder(api)
         self._calls = ApiCalls(api, namespace, keyring, self._events)
         self.uninstall = Uninstall()
+        self.switch_offs = SwitchOffs(api, bluez)
 
     async def execute(self, action: Action) -> None:
         """Execute one action; raises what the call raises."""
@@ -90,6 +93,8 @@ class Actor:
                 self.uninstall = Uninstall(deleted, await self._is_being_uninstalled())
             case UpdateClaimNodes():
                 await self._update_claim_nodes(action)
+            case SwitchOff():
+                await self.switch_offs.execute(action)
             case _ if isinstance(action, ApiCall):
                 await self._calls.execute(action)
             case _:

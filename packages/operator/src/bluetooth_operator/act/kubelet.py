@@ -34,7 +34,7 @@ from ..kinds.reasons import Reason
 from ..plan.blocking import is_untrusted
 from ..plan.descriptions import description_at
 from ..plan.devices import devices
-from ..plan.input_ready import sends_nothing
+from ..plan.input_ready import relay_error, sends_nothing
 from ..plan.preference import preferred
 from ..plan.unpairing import is_being_unpaired
 from ..world import World
@@ -225,6 +225,8 @@ def _refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None
     if world.relay is None:
         message = "The relay on this node does not answer. Its pod is probably starting."
         raise Refused(message, Reason.RELAY_UNAVAILABLE)
+    if not mirrors and (error := relay_error(world, address)):
+        raise Refused(error, Reason.RELAY_ERROR)
     if not mirrors:
         raise Refused(
             f"Controller {address} has no input node on node {world.node} yet. Switch it on once"

@@ -20,7 +20,8 @@ RETRY_AFTER = 5.0  # seconds
 _DISCONNECT, _ADD_DEVICE, _REMOVE_DEVICE, _LOAD_PARAMETERS = 0x14, 0x33, 0x34, 0x35
 _GET_FLAGS, _SET_FLAGS = 0x4F, 0x50
 _DEVICE_PRIVACY, _ADDRESS_RESOLUTION = 1 << 1, 1 << 2
-_IF_DIRECTED, _ALWAYS = b"\1", b"\2"  # when the kernel connects a device that advertises
+# When the kernel connects a device that advertises.
+_NEVER, _IF_DIRECTED, _ALWAYS = b"\0", b"\1", b"\2"
 _STATUS = 8  # its place in a reply
 
 
@@ -70,16 +71,31 @@ class LeCommands:
         if reply := await self._command(device, _GET_FLAGS):
             supported, present = struct.unpack_from("<7xII", reply)
             wanted = _ADDRESS_RESOLUTION * device.resolved | _DEVICE_PRIVACY * device.device_privacy
-            if (flags := present | wanted & supported) != present:
+            flags = present | wanted & supported
+            if device.is_paused and device.is_le_only:
+                await self._pause(device)
+                present = 0
+            if flags != present:
                 await self._command(device, _SET_FLAGS, struct.pack("<I", flags))
             # Only a change puts it back on the kernel's list (mgmt.c, hci_conn_params_set). Each of
             # these commands also renews the lists of the radio, and its scan.
-            for action in (_IF_DIRECTED, _ALWAYS) if device.is_le_only else ():
+            for action in (
+                (_IF_DIRECTED, _ALWAYS) if device.is_le_only and not device.is_paused else ()
+            ):
                 await self._command(device, _ADD_DEVICE, action)
         if device.timing is not None:
             # Since Linux 6.11 this also changes a connection that exists.
             values = struct.pack("<4H", *device.timing)
             await self._command(device, _LOAD_PARAMETERS, values, count=b"\1\0")
+
+    async def _pause(self, device: LeDevice) -> None:
+        """Add it anew, which loses its flags. The kernel keeps explicit_connect from the pairing,
+        and would connect it in spite of _NEVER (hci_event.c, le_conn_complete_evt).
+
+        Both commands are sent at once: a device that was only removed would never connect again.
+        """
+        removing = self._command(device, _REMOVE_DEVICE)
+        await asyncio.gather(removing, self._command(device, _ADD_DEVICE, _NEVER))
 
     async def _command(
         self, device: LeDevice, code: int, values: bytes = b"", count: bytes = b""

@@ -122,11 +122,16 @@ async def _secrets_of_node(api: Api, config: Config) -> list[Object]:
 
 def plugged_in() -> frozenset[Address]:
     """The radios that the kernel has."""
+    return frozenset(kernel_radios().values())
+
+
+def kernel_radios() -> dict[str, Address]:
+    """Their addresses by their names, such as hci0."""
     try:
-        return frozenset(radio.address for radio in kernel_adapters() if radio.address)
+        return {f"hci{each.index}": each.address for each in kernel_adapters() if each.address}
     except (PermissionDenied, OSError) as error:
         _log.debug("the kernel does not list its radios: %s", error)
-        return frozenset()
+        return {}
 
 
 def stored_bonds(secrets: Iterable[Object], keyring: Keyring) -> Iterator[StoredBond]:

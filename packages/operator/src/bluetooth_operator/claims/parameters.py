@@ -85,6 +85,7 @@ class Parameters:
     lights: Lights = Lights()
     order: str | None = None
     host_users: bool = field(default=True, metadata={"json": "hostUsers"})
+    wake_press: bool = field(default=True, metadata={"json": "wakePress"})
 
     def __post_init__(self) -> None:
         accepted = f"accepted: {', '.join(sorted(inputid.CLASSES))}"
@@ -124,7 +125,8 @@ class Parameters:
             "order": self.order,
         }
         given: dict[str, object] = {name: value for name, value in members.items() if value}
-        return given if self.host_users else given | {"hostUsers": False}
+        switches = {"hostUsers": self.host_users, "wakePress": self.wake_press}
+        return given | {name: False for name, is_on in switches.items() if not is_on}
 
 
 def _check_words(parameter: str, words: frozenset[str], accepted: frozenset[str]) -> None:

@@ -28,11 +28,11 @@ def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:
     """The parameters for one controller; raises ParameterError.
 
     Several controllers of a request get consecutive player numbers. A claim with admin access only
-    observes a controller, whose motors and lights belong to the pod that plays with it.
+    observes a controller, whose motors, lights and wake press belong to the pod that uses it.
     """
     parameters = parameters_for(claim, allocation, Parameters)
     if allocation.admin_access:
-        return replace(parameters, feedback=frozenset(), lights=Lights())
+        return replace(parameters, feedback=frozenset(), lights=Lights(), wake_press=True)
     if parameters.lights.player is None:
         return parameters
     player = (parameters.lights.player - 1 + place_of(claim, allocation)) % PLAYERS + 1

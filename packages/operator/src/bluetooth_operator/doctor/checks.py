@@ -341,9 +341,13 @@ def relay(facts: Facts) -> Iterator[Finding]:
     }
     for error in sorted(errors):
         text = f"The relay on node {facts.node} reports an error: {error}."
-        if device := re.search("/dev/(uinput|uhid)", error):
-            module = device[1]
-            yield _problem(f"{text} Run this on the node:", f"sudo modprobe {module}")
+        device = re.search("/dev/(uinput|uhid)", error)
+        if device and re.search("Permission denied|Operation not permitted", error):
+            yield _problem(
+                f"{text} This shows the settings of its pod:", f"kubectl get {pods} -o yaml"
+            )
+        elif device:
+            yield _problem(f"{text} Run this on the node:", f"sudo modprobe {device[1]}")
         else:  # most often another program has grabbed the input device
             yield _problem(f"{text} This shows who reads input:", "sudo fuser -v /dev/input/event*")
     if not errors:

@@ -71,6 +71,7 @@ class PairingRequestStatus:
     passkey: Passkey | None = None
     finished_at: str = renamed("finishedAt", "")
     message: str = ""
+    likely_cause: str = renamed("likelyCause", "")
     observed_generation: int = renamed("observedGeneration", 0)
     conditions: tuple[Condition, ...] = ()
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Self
 
 from bluezclient import Address
@@ -16,11 +16,24 @@ from .metadata import Metadata, address_named, parse_address, parse_metadata
 
 @dataclass(frozen=True, slots=True)
 class PeripheralSpec:
-    """What a user sets. An empty alias leaves the name to the device."""
+    """What a user sets. An empty alias leaves the name to the device.
+
+    `idle_timeout_seconds` None is the default of the installation.
+    """
 
     alias: str = ""
     trusted: bool = True
     shared_with_node: bool = renamed("sharedWithNode", False)
+    idle_timeout_seconds: int | None = renamed("idleTimeoutSeconds", None)
+
+
+@dataclass(frozen=True, slots=True)
+class LastBattery:
+    """The last known charge. `time` is when the device last had it; empty while it reports it."""
+
+    percentage: int = 0
+    low: bool = False
+    time: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -34,6 +47,7 @@ class PeripheralStatus:
     connected: bool = False
     bonded: bool = False
     battery: int | None = None
+    last_battery: LastBattery | None = field(default=None, metadata={"json": "lastBattery"})
     inputs: tuple[str, ...] = ()
     claims: tuple[str, ...] = ()
     pods: tuple[str, ...] = ()

@@ -50,6 +50,7 @@ class Reason(StrEnum):
     NO_INPUT_NODE = "NoInputNode"
     NOT_AN_INPUT_DEVICE = "NotAnInputDevice"
     INPUT_NODE_MISSING = "InputNodeMissing"
+    ON_USB_CABLE = "OnUsbCable"
     NO_EVENTS = "NoEvents"
     RELAY_UNAVAILABLE = "RelayUnavailable"
     RELAY_ERROR = "RelayError"

@@ -15,8 +15,8 @@ from prometheus_client.registry import Collector
 
 from .. import __version__
 from ..metrics.collector import Samples, family
+from ..plan.battery import battery
 from ..plan.keys.ownership import controllers
-from ..plan.peripherals import battery
 from ..world import World
 from .shape import liken_reason
 

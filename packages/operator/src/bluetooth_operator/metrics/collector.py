@@ -10,13 +10,15 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 
-from bluezclient import readable
+from bluezclient import DeviceDescription, readable
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
+from ..kinds.conditions import seconds
+from ..kinds.peripheral import LastBattery
+from ..plan.battery import battery, last_battery
 from ..plan.keys.ownership import Controller, controllers
 from ..plan.node_problem import node_problem
-from ..plan.peripherals import battery
 from ..plan.preference import is_connected
 from ..world import World
 
@@ -100,7 +102,7 @@ def _names(world: World) -> Samples:
         device = controller.device
         peripheral = world.objects.peripherals.get(controller.address)
         known = peripheral.status.device_name if peripheral else ""
-        name = (device.alias or device.name) if device else None
+        name = DeviceDescription.from_device(device).name if device else None
         yield (controller.address.colons, readable(name or known)), 1.0
 
 
@@ -112,6 +114,14 @@ def _claims(world: World) -> Samples:
 def _battery(world: World, controller: Controller) -> float | None:
     percentage = battery(world, controller.device)
     return None if percentage is None else percentage / 100
+
+
+def _of_last_battery(read: Callable[[World, LastBattery], float]) -> Callable[[World], Samples]:
+    def sample(world: World, controller: Controller) -> float | None:
+        last = last_battery(world, controller)
+        return None if last is None else read(world, last)
+
+    return _each(sample)
 
 
 def _is_flapping(world: World, controller: Controller) -> bool:
@@ -199,6 +209,24 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
         "Charge of a connected controller, from 0 to 1",
         PERIPHERAL,
         _each(_battery),
+    ),
+    (
+        "bluetooth_peripheral_last_battery_ratio",
+        "Last known charge of a controller, from 0 to 1",
+        PERIPHERAL,
+        _of_last_battery(lambda _, last: last.percentage / 100),
+    ),
+    (
+        "bluetooth_peripheral_last_battery_timestamp_seconds",
+        "When the controller last had that charge",
+        PERIPHERAL,
+        _of_last_battery(lambda world, last: seconds(last.time) or world.now),
+    ),
+    (
+        "bluetooth_peripheral_battery_low",
+        "1 if that charge is low",
+        PERIPHERAL,
+        _of_last_battery(lambda _, last: last.low),
     ),
     (
         "bluetooth_peripheral_events_relayed_total",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 
@@ -15,13 +16,27 @@ from ..claims.prepared import prepared_buses, prepared_controllers
 from ..kinds.ledger import BondKey, Ledger
 from ..kinds.resource_claim import AllocatedClaim
 from ..settings.lines import Settings
-from ..world import Privacy, Uninstall, WindowState, World
+from ..world import Privacy, SwitchedOff, Uninstall, WindowState, World
 from .allocations import TaintSupport, published_taints
 from .clock import Clock
 from .le_faults import LeFaultWatch
 from .missing_nodes import MissingNodes
 from .objects import Objects
 from .restores import Restores
+
+
+class Sampled:
+    """Reads at most once in `seconds`: each HCI socket is a line in a user's trace of btmon."""
+
+    def __init__(self, read: Callable[[], Mapping[str, Address]], seconds: float) -> None:
+        self._read, self._seconds = read, seconds
+        self._value, self._at = read(), time.monotonic()
+
+    def __call__(self) -> Mapping[str, Address]:
+        """Return the latest value."""
+        if time.monotonic() >= self._at + self._seconds:
+            self._value, self._at = self._read(), time.monotonic()
+        return self._value
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -49,12 +64,14 @@ class Sources:
     bond_key: str = ""
     found_bonds: frozenset[BondKey] = frozenset()
     awaiting_rumble: Callable[[], frozenset[Address]] = frozenset
+    switched_off: Callable[[], Mapping[Address, SwitchedOff]] = dict
     privacy: Callable[[], Privacy] = Privacy
     settings: Settings = field(default_factory=Settings)
     le_faults: LeFaultWatch = field(default_factory=lambda: LeFaultWatch(lambda _: {}))
     clock: Clock = field(default_factory=Clock)
     receipts: Callable[[], frozenset[str]] = frozenset
     plugged: Callable[[], frozenset[Address] | None] = lambda: None
+    kernel_radios: Callable[[], Mapping[str, Address]] = dict
     allocated: Callable[[], tuple[AllocatedClaim, ...] | None] = lambda: None
     slices: Callable[[], Iterable[Object]] = tuple
     taint_support: TaintSupport = field(default_factory=TaintSupport)
@@ -109,6 +126,7 @@ class Sources:
             batteries=self.batteries(),
             missing_nodes=self.missing_nodes.observe(bluez, relay, now),
             taints_kept=self.taint_support.observe(has_dropped=has_dropped, has_some=bool(taints)),
+            switched_off=self.switched_off(),
             uninstall=uninstall,
             refusal=self.refusal(),
             bond_key=self.bond_key,
@@ -119,6 +137,7 @@ class Sources:
             receipts=self.receipts(),
             restore=self.restores.observe(cluster, now),
             plugged=None if bluez.available else self.plugged(),
+            kernel_radios=self.kernel_radios(),
             allocated=self.allocated(),
             published_taints=taints,
         )

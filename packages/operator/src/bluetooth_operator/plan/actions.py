@@ -394,6 +394,14 @@ class Disconnect(_DeviceCall):
 
 
 @dataclass(frozen=True, slots=True)
+class SwitchOff(_DeviceCall):
+    """End the link of an idle device. Without `idle_seconds`, answer the request of a user."""
+
+    idle_seconds: int = 0
+    is_connected: bool = True
+
+
+@dataclass(frozen=True, slots=True)
 class Call(_DeviceCall):
     """Connect a device that waits for that. Raises `NoAnswer` while it is switched off."""
 
@@ -454,6 +462,7 @@ Action = (
     | RemoveFiles
     | SetPrivacy
     | UpdateClaimNodes
+    | SwitchOff
     | BluezCall
 )
 

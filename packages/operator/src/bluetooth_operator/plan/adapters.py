@@ -128,10 +128,9 @@ def _conditions(
             Reason.ADAPTER_PRESENT,
             f"The radio is plugged into node {world.node}. Unplug it, and this object is deleted.",
         )
-    others = [node for node in adapter.also_on if node != world.node]
-    if radio is not None and others:
-        yield _address_in_use(world, others)
     if radio is not None:
+        if same := " ".join((*_on_other_nodes(world, adapter), *_on_this_node(world, radio))):
+            yield condition("AddressInUse", True, Reason.ADDRESS_IN_USE, same)
         yield from privacy.conflict(world)
         yield from restarts.pending(world, adapter.address)
     if world.settings.problems:
@@ -152,14 +151,23 @@ def _ignored(problems: Sequence[str]) -> Condition:
     return condition("SettingsIgnored", True, Reason.LINES_LEFT_OUT, message)
 
 
-def _address_in_use(world: World, nodes: Sequence[str]) -> Condition:
-    return condition(
-        "AddressInUse",
-        True,
-        Reason.ADDRESS_IN_USE,
-        f"The radios of these nodes have the same address as this one: {', '.join(nodes)}. They are"
-        f" switched off, and only the radio of node {world.node} is used. Replace the others.",
-    )
+def _on_other_nodes(world: World, adapter: Adapter) -> Iterator[str]:
+    if nodes := ", ".join(node for node in adapter.also_on if node != world.node):
+        yield (
+            f"The radios of these nodes have the same address as this one: {nodes}. They are"
+            f" switched off, and only the radio of node {world.node} is used. Replace the others."
+        )
+
+
+def _on_this_node(world: World, radio: bluezclient.Adapter) -> Iterator[str]:
+    """bluetoothd never shows such a radio, even if the first one leaves (read_info_complete)."""
+    used = radio.path.rpartition("/")[2]
+    same = {name for name, address in world.kernel_radios.items() if address == radio.address}
+    if twins := " and ".join(sorted(same - {used})):
+        yield (
+            f"On node {world.node}, {twins} cannot be used, because {used} has the same address."
+            f" Unplug {twins}. If you unplug {used} instead, plug {twins} in again."
+        )
 
 
 def _ready(world: World, adapter: Adapter) -> Condition:

@@ -58,4 +58,4 @@ def _why_moved(moved: Sequence[PreparedController], mirrors: Sequence[NodeState]
     delivered = {node.fingerprint for claimed in moved for node in claimed.nodes}
     if delivered <= present:
         return "The relay had to create the input nodes again."
-    return "The device has returned with other input nodes, as after a firmware update."
+    return "The device has other input nodes now, as after a firmware update or a remapped key."

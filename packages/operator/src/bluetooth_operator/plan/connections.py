@@ -14,6 +14,7 @@ from ..world import Missing, World
 from .actions import Call, Reconnect
 from .blocking import is_untrusted
 from .keys.ownership import controllers
+from .switching_off import is_paused
 from .unpairing import is_being_unpaired
 
 REPORT_AFTER = 10.0  # seconds without an input node
@@ -28,6 +29,8 @@ def connections(world: World) -> Iterator[Call | Reconnect]:
         is_wanted = not (is_untrusted(world, address) or is_being_unpaired(world, address))
         if not (is_wanted and radio and radio.powered and device and device.bonded):
             continue
+        if is_paused(world, controller) or world.relay_state(address).on_usb:
+            continue  # the kernel gives a gamepad on a cable no second set of input nodes
         missing = world.missing_nodes.get(address)
         if missing is not None and _reconnect_at(missing) <= world.now:
             yield Reconnect(adapter, address)

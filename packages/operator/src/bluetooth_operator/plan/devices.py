@@ -22,6 +22,7 @@ from ..world import World
 from .blocking import is_untrusted
 from .claim_nodes import reason_to_evict
 from .descriptions import description_of
+from .input_ready import sends_nothing
 from .keys.ownership import Controller, controllers
 from .keys.snapshots import snapshots_of
 from .preference import is_connected, preferred
@@ -145,6 +146,7 @@ def _unpacked_class(class_of_device: int) -> dict[str, AttributeValue]:
 
 def _taints(world: World, controller: Controller) -> Iterator[Taint]:
     mirrors = world.mirrors(controller.address)
+    has_input = bool(mirrors) and not sends_nothing(mirrors)
     is_off = not is_connected(world, controller)
     if is_off:
         yield DISCONNECTED
@@ -152,7 +154,7 @@ def _taints(world: World, controller: Controller) -> Iterator[Taint]:
     unpairing = is_being_unpaired(world, controller.address)
     if is_off and has_expired(world, controller.address.dashes):
         yield EXPIRED
-    elif not mirrors or unpairing or is_untrusted(world, controller.address):
+    elif not has_input or unpairing or is_untrusted(world, controller.address):
         yield Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule")
     if unpairing or reason_to_evict(world, controller.address):
         yield Taint(names.TAINT_NODE_MOVED, "NoExecute")

@@ -18,7 +18,6 @@ from ..kinds.pairing_request import PairingRequestStatus
 from ..kinds.peripheral import PeripheralStatus
 from ..kinds.reasons import Reason
 
-LOW_BATTERY = 15  # percent
 _NEVER = bluezclient.Reason.NEVER_CONNECTED
 _NAPS = {reason for reason in bluezclient.Reason if is_benign(reason)} - {_NEVER}
 # The reasons of a PairingRequest that makes progress.
@@ -78,8 +77,10 @@ def peripheral_events(before: PeripheralStatus, after: PeripheralStatus) -> Iter
         if new.status != "Unknown" and _is_notable(old, new):
             is_fine = new.holds and new.reason != Reason.PARTLY_LOST
             yield Event(new.reason, new.message, not is_fine and new.reason not in _EXPECTED)
-    if _is_low(after.battery) and not _is_low(before.battery):
-        yield Event("BatteryLow", f"The battery is below {LOW_BATTERY} %. Charge the device.", True)
+    was_low = before.last_battery is not None and before.last_battery.low
+    if after.last_battery is not None and after.last_battery.low and not was_low:
+        note = f"The battery is at {after.last_battery.percentage} %. Charge the device."
+        yield Event("BatteryLow", note, True)
 
 
 def adapter_events(before: AdapterStatus, after: AdapterStatus) -> Iterator[Event]:
@@ -108,8 +109,6 @@ def _is_notable(old: Condition | None, new: Condition) -> bool:
         return True
     if new.holds:
         return old is None or old.reason not in _NAPS
+    if new.reason == Reason.ON_USB_CABLE:
+        return True
     return old is not None and old.holds and new.reason not in _NAPS
-
-
-def _is_low(battery: int | None) -> bool:
-    return battery is not None and battery < LOW_BATTERY

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bluezclient import DeviceDescription, classify
-from inputid.codes import EV_SYN
+from bluezclient import Address, DeviceDescription, classify
+from inputid.codes import EV_ABS, EV_KEY, EV_REL, EV_SW
 from uinputrelay import NodeState
 from uinputrelay.model import MAX_PERIPHERALS
 
@@ -16,6 +16,7 @@ from .claim_nodes import reason_to_evict
 from .connections import lacks_input_node
 from .descriptions import description_of
 from .keys.ownership import Controller
+from .links import on_cable
 from .preference import is_connected
 from .relay import relayed_devices
 
@@ -40,6 +41,8 @@ def input_ready(world: World, controller: Controller) -> Condition:
         )
         return condition("InputReady", False, Reason.RELAY_UNAVAILABLE, message)
     if lacks_input_node(world, controller.address):
+        if world.relay_state(controller.address).on_usb:
+            return condition("InputReady", False, Reason.ON_USB_CABLE, on_cable(world))
         message = (
             "The device is connected, but has no input node. The operator ends the connection; if"
             ' it stays off then, press a button. If this lasts, run "dmesg" on node'
@@ -64,14 +67,20 @@ def input_ready(world: World, controller: Controller) -> Condition:
         )
         message = " ".join(filter(None, sentences))
         return condition("InputReady", True, Reason.MIRRORS_READY, message)
-    errors = [e for e in (*unread, relayed.error, *(node.error for node in relayed.nodes)) if e]
-    if errors:
-        message = f"The relay on node {world.node} reports an error: {errors[0]}."
+    if message := relay_error(world, controller.address):
         return condition("InputReady", False, Reason.RELAY_ERROR, message)
     message = "The input nodes of the device are not known yet. Switch the device on once."
     if is_connected(world, controller):
         message = "The device has no input nodes yet. They appear a few seconds after the pairing."
     return condition("InputReady", False, Reason.NO_INPUT_NODE, message)
+
+
+def relay_error(world: World, address: Address) -> str:
+    """The first error of the relay about a device, as a sentence; empty if it has none."""
+    relayed = world.relay_state(address)
+    errors = (*(node.error for node in world.mirrors(address)), relayed.error)
+    first = next(filter(None, (*errors, *(node.error for node in relayed.nodes))), "")
+    return first and f"The relay on node {world.node} reports an error: {first}."
 
 
 def _is_no_input_device(world: World, controller: Controller) -> bool:
@@ -87,8 +96,9 @@ def _is_no_input_device(world: World, controller: Controller) -> bool:
 
 
 def sends_nothing(mirrors: Sequence[NodeState]) -> bool:
-    """Whether the nodes have no event type but EV_SYN, as those of an empty HID descriptor have."""
-    return bool(mirrors) and all(set(node.snapshot.types) <= {EV_SYN} for node in mirrors)
+    """Whether the nodes have no key, axis or switch, as those of an empty HID descriptor."""
+    kinds = (EV_KEY, EV_REL, EV_ABS, EV_SW)
+    return bool(mirrors) and not any(n.snapshot.codes(kind) for n in mirrors for kind in kinds)
 
 
 def _differences(mirrors: Sequence[NodeState]) -> str:

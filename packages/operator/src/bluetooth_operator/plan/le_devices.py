@@ -19,6 +19,7 @@ from ..world import World
 from .devices import classes_of
 from .keys.host_bonds import host_bonds
 from .keys.ownership import controllers
+from .switching_off import is_paused
 from .unpairing import is_being_unpaired
 
 
@@ -29,6 +30,7 @@ class LeDevice:
     `resolved`: the radio gets its identity key, without which it drops its private addresses.
     `device_privacy`: it may use its identity address although it has such a key.
     `is_stuck`: the kernel has to end its attempt to connect the device.
+    `is_paused`: the kernel must not connect it although it advertises.
     `is_le_only`: otherwise bluetoothd may prefer BR/EDR, and not want LE connections.
     `timing`: None leaves that of its connections as it is.
     """
@@ -41,6 +43,7 @@ class LeDevice:
     device_privacy: bool = True
     timing: Timing | None = None
     is_stuck: bool = False
+    is_paused: bool = False
     is_le_only: bool = True
     # These two only make the kernel be told again. Only a radio that is on shows that bluetoothd
     # has sent all its own commands for the device.
@@ -50,6 +53,7 @@ class LeDevice:
 
 def le_devices(world: World) -> Iterator[LeDevice]:
     """Those of the radios that this operator serves."""
+    paused = {each.address for each in controllers(world) if is_paused(world, each)}
     for device in world.bluez.devices.values():
         radio = world.radios().get(device.adapter_address)
         is_input = device.bonded and HID_OVER_GATT in device.uuids
@@ -63,6 +67,7 @@ def le_devices(world: World) -> Iterator[LeDevice]:
                 device_privacy=not world.privacy.mode.endswith("network"),
                 timing=_timing(world, device),
                 is_stuck=device.key in world.le_faults.stuck,
+                is_paused=device.address in paused,
                 is_le_only=device.class_of_device is None,
                 is_powered=radio.powered,
                 failures=world.le_faults.failures.get(radio.address, 0),

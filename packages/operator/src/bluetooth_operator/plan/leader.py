@@ -16,6 +16,7 @@ from ..kinds.resources import ADAPTERS
 from ..world import World
 from . import adapters, pairing_requests, peripherals
 from .actions import Action, Annotate, FinishUnpairing, IfAbandoned
+from .battery import kept_battery
 from .unpairing import is_being_unpaired
 
 
@@ -82,6 +83,7 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
         # Any other reason stays true, and the wake press depends on Asleep.
         changed["Connected"] = condition("Connected", None, *problem)
         known = replace(known, connected=False, last_connected_at=rfc3339(world.now))
+        known = replace(known, last_battery=kept_battery(known, world.now))
     conditions = [changed.get(old.type, old) for old in known.conditions]
     for write in peripherals.write(world, peripheral, known, conditions):
         yield replace(write, marks_block=not peripheral.spec.trusted)

@@ -5,8 +5,10 @@ from __future__ import annotations
 from bluezclient import Reason
 
 from ..kinds.conditions import Condition, condition, seconds
+from ..kinds.reasons import Reason as OwnReason
 from ..world import World
 from .keys.ownership import Controller
+from .switching_off import is_paused, why_off
 
 _MESSAGES = {
     Reason.CONNECTED: "The device is connected.",
@@ -56,7 +58,7 @@ def last_disconnection(world: World, controller: Controller) -> tuple[Reason, fl
         return link.reason, link.since
     peripheral = world.objects.peripherals.get(controller.address)
     for known in peripheral.status.conditions if peripheral else ():
-        if known.type == "Connected" and known.holds:
+        if known.type == "Connected" and (known.holds or known.reason == OwnReason.ON_USB_CABLE):
             return Reason.UNSPECIFIED, world.now  # it disconnected while no operator ran
         if known.type == "Connected" and known.reason in _LASTING:
             return Reason(known.reason), seconds(known.last_transition_time) or world.now
@@ -75,10 +77,31 @@ def connected_condition(world: World, controller: Controller) -> Condition:
     if device is not None and device.connected:
         message = f"{_MESSAGES[Reason.CONNECTED]}{flapping}"
         return condition("Connected", True, Reason.CONNECTED, message)
+    if world.relay_state(controller.address).on_usb:
+        return condition("Connected", False, OwnReason.ON_USB_CABLE, on_cable(world))
     reason, _ = last_disconnection(world, controller)
     radio = world.radios().get(controller.adapter)
     if reason in _RADIO_PROBLEMS and radio is not None and radio.powered:
         reason = Reason.UNSPECIFIED  # the radio works again, and the device has not connected since
     if reason not in _MESSAGES or reason is Reason.CONNECTED:
         reason = Reason.UNSPECIFIED
-    return condition("Connected", False, reason, f"{_MESSAGES[reason]}{flapping}")
+    message = _switched_off(world, controller) or _MESSAGES[reason]
+    return condition("Connected", False, reason, f"{message}{flapping}")
+
+
+def on_cable(world: World) -> str:
+    """Why a device that is plugged into the node gives no input, and what to do."""
+    return (
+        f"The device is on a USB cable of node {world.node}, and pods get no input over USB. Unplug"
+        " it, or plug it into a charger instead. Then press a button."
+    )
+
+
+def _switched_off(world: World, controller: Controller) -> str:
+    done, device = why_off(world, controller), controller.device
+    if done is None or device is None:
+        return ""
+    cause = f"after {done.idle_seconds} s without use" if done.idle_seconds else "on request"
+    needs_node = device.reconnect_mode == "host" or device.class_of_device is None
+    press = "In a minute, press" if needs_node and is_paused(world, controller) else "Press"
+    return f"The operator has disconnected the device {cause}. {press} a button to connect it."

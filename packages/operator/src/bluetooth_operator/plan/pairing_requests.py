@@ -21,6 +21,7 @@ from ..kinds.pairing_request import (
 from ..kinds.reasons import Reason
 from ..kinds.resources import PAIRINGREQUESTS
 from ..world import PairingFailure, World
+from . import pairing_hints
 from .actions import Action, WriteStatus
 from .adapters import MAX_LISTED, operator_gone, radio_problem
 from .approval import refusal
@@ -37,7 +38,6 @@ from .retention import delete
 from .seen_devices import seen_devices, warning
 from .unpairing import is_being_unpaired
 
-SILENT_AFTER = 30.0  # seconds
 _TRY_AGAIN = "Hold its pairing buttons again. If it was paired with another host, remove it there."
 _SET_PIN = "Set spec.confirm to its PIN, and hold its pairing buttons again."
 # The plugin and the page show these messages to users who have written no PairingRequest.
@@ -64,6 +64,24 @@ RETRIED = (
     Reason.BOND_NOT_SAVED,
 )
 LISTENING = (*RETRIED, *PROGRESS)
+_NOT_FOUND = (
+    Reason.WINDOW_OPEN,
+    Reason.DEVICE_NOT_SEEN,
+    Reason.NOT_APPROVED,
+    Reason.DEVICE_NEVER_SEEN,
+)
+_NOT_REACHED = (
+    Reason.DISCOVERY_FAILED,
+    Reason.DEVICE_UNREACHABLE,
+    Reason.PAIRING_TIMED_OUT,
+    Reason.PAIRING_FAILED,
+)
+_REFUSED = (
+    Reason.PAIRING_REJECTED,
+    Reason.PAIRING_CANCELED,
+    Reason.AUTHENTICATION_FAILED,
+    Reason.NOT_BONDED,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -281,25 +299,9 @@ def _wait(world: World, request: PairingRequest, status: PairingRequestStatus) -
         if status.seen:
             message = "Approve a device: set spec.device to one of the addresses in status.seen."
         message += warning(world, request, (seen.address for seen in status.seen))
-        message += _why_nothing_is_seen(world, request, status)
         return _Outcome("Open", Reason.WINDOW_OPEN, message, status=status)
     reason, message = _progress(world, request, device)
     return _Outcome("Open", reason, message, pairing=True, status=status)
-
-
-def _why_nothing_is_seen(
-    world: World, request: PairingRequest, status: PairingRequestStatus
-) -> str:
-    """A hint if the radio has found nothing for a while, although devices are usually in range."""
-    opened_at = (status.closes_at or world.now) - request.spec.window_seconds
-    devices = world.bluez.devices_of(request.adapter) if request.adapter else ()
-    connected = sum(device.connected for device in devices)
-    if status.seen or not connected or world.now - opened_at < SILENT_AFTER:
-        return ""
-    return (
-        f" Nothing was seen yet. {connected} devices are connected to this radio, and some small"
-        " radios cannot search then. Switch these devices off."
-    )
 
 
 def _progress(world: World, request: PairingRequest, device: Address) -> tuple[Reason, str]:
@@ -320,26 +322,25 @@ def _progress(world: World, request: PairingRequest, device: Address) -> tuple[R
         )
         return Reason.DEVICE_CONNECTED, message
     message = f"Waiting for {device}. Hold its pairing buttons until its light blinks fast."
-    similar = next(
-        (seen.address for seen in window.seen if _is_next_to(seen.address, device)), None
-    )
-    if known is None and similar is not None:
-        message = (
-            f"{device} is not there, but {similar} is. Some devices have another address each time"
-            " they are in pairing mode. If it is the same device, start a new pairing with"
-            f" {similar}."
-        )
     return Reason.DEVICE_NOT_SEEN, message + warning(world, request, [device.colons])
 
 
-def _is_next_to(address: Address, other: Address) -> bool:
-    """Whether two addresses, read as numbers, differ by one."""
-    first, second = (int(each.dashes.replace("-", ""), 16) for each in (address, other))
-    return abs(first - second) == 1
+def _causes(world: World, request: PairingRequest, outcome: _Outcome) -> str:
+    """The likely causes of a request that makes no progress, as further sentences."""
+    if outcome.reason in _NOT_FOUND:
+        radio = pairing_hints.silence(world, request, outcome.status)
+    elif outcome.reason in _NOT_REACHED:
+        radio = pairing_hints.busy_radio(world, request)
+    elif outcome.reason in (*_REFUSED, Reason.WINDOW_CLOSED):
+        radio = ""
+    else:
+        return ""
+    return pairing_hints.next_address(world, request, outcome.status) + radio
 
 
 def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator[WriteStatus]:
-    metadata = request.metadata
+    metadata, causes = request.metadata, _causes(world, request, outcome)
+    outcome = replace(outcome, message=outcome.message + causes)
     is_open = outcome.phase == "Open" and outcome.reason in LISTENING
     complete = outcome.phase == "Paired"
     conditions = (
@@ -351,6 +352,7 @@ def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator
         outcome.status,
         phase=outcome.phase,
         message=outcome.message,
+        likely_cause=causes.strip(),
         observed_generation=metadata.generation,
         conditions=settle(conditions, request.status.conditions, metadata.generation, world.now),
     )

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bluezclient import Device, Link, readable
+from bluezclient import Link, readable
 
 from .. import names
 from ..kinds.bond_secret import secret_name
@@ -29,6 +29,7 @@ from .actions import (
     WriteStatus,
 )
 from .adapters import radio_problem
+from .battery import battery, kept_battery, last_battery
 from .blocking import awaits_restart
 from .claim_nodes import reason_to_evict
 from .devices import classes_of
@@ -166,6 +167,7 @@ def _facts(world: World, peripheral: Peripheral, controller: Controller) -> Peri
         connected=is_connected(world, controller),
         bonded=bool(controller.bonded),
         battery=battery(world, device),
+        last_battery=last_battery(world, controller),
         inputs=classes_of(world, controller),
         claims=claims,
         pods=_pods(world, claims, known),
@@ -181,14 +183,6 @@ def _pods(world: World, claims: tuple[str, ...], known: PeripheralStatus) -> tup
         return known.pods if claims == known.claims else ()
     pods = {pod for claim in world.allocated if str(claim.ref) in claims for pod in claim.pods}
     return tuple(sorted(pods)[:MAX_PODS])
-
-
-def battery(world: World, device: Device | None) -> int | None:
-    """The charge in percent; None while it is not known."""
-    if device is None or not device.connected:
-        return None
-    known = device.battery or world.batteries.get(device.address)
-    return known.percentage if known else None
 
 
 def _pairing(world: World, controller: Controller) -> tuple[str, str]:
@@ -330,6 +324,7 @@ def _without_bond(world: World, peripheral: Peripheral) -> Iterator[Action]:
         device_name=known.device_name,
         adapter=known.adapter,
         node=known.node,
+        last_battery=kept_battery(known, world.now),
         paired_at=known.paired_at,
         request=known.request,
     )

@@ -13,7 +13,8 @@ from ..world import World, derived
 from .descriptions import description_of
 from .keys.ownership import Controller, controllers
 from .keys.snapshots import snapshots_of
-from .wake_press import is_awake
+from .switching_off import idle_timeout
+from .wake_press import gets_wake_press, is_awake
 
 
 def desired_state(world: World) -> DesiredState:
@@ -52,6 +53,8 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         last_disconnection=_last_disconnection(world, controller),
         rumble=demand.rumble(parameters) or controller.address in world.awaiting_rumble,
         lights=demand.lights(parameters),
+        wake_press=gets_wake_press(description_of(controller), parameters),
+        idle_timeout=idle_timeout(world, controller),
     )
 
 

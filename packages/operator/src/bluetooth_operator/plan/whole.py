@@ -11,6 +11,7 @@ from ..kinds.reasons import Reason
 from ..world import World
 from . import (
     adapters,
+    battery,
     claim_nodes,
     connections,
     devices,
@@ -19,17 +20,19 @@ from . import (
     le_repairs,
     leader,
     node_problem,
+    pairing_hints,
     pairing_requests,
     pairing_window,
     peripherals,
     relay,
     repairs,
     retention,
+    switching_off,
     tolerations,
     uninstall,
     wake_press,
 )
-from .actions import Action, BluezCall, Unpair, UpdateClaimNodes
+from .actions import Action, BluezCall, SwitchOff, Unpair, UpdateClaimNodes
 from .health import Health, health
 from .keys import records, saving, steps
 from .keys.records import Storage
@@ -72,7 +75,8 @@ def plan(world: World) -> Plan:
 
 def _without_writes(whole: Plan) -> Plan:
     """What a node does with objects that may be outdated: its controllers go on working."""
-    local = (action for action in whole.actions if isinstance(action, BluezCall | UpdateClaimNodes))
+    kinds = BluezCall | UpdateClaimNodes | SwitchOff
+    local = (action for action in whole.actions if isinstance(action, kinds))
     actions = tuple(action for action in local if not isinstance(action, Unpair))
     return replace(whole, actions=actions, devices=None, storage=None, receipts=None)
 
@@ -82,7 +86,10 @@ def _plan(world: World) -> Plan:
         return Plan(tuple(uninstall.uninstall(world)))
     instants = (
         *adapters.instants(world),
+        *battery.instants(world),
         *connections.instants(world),
+        *pairing_hints.instants(world),
+        *switching_off.instants(world),
         *le_repairs.instants(world),
         *pairing_requests.instants(world),
         *retention.instants(world),
@@ -100,6 +107,7 @@ def _plan(world: World) -> Plan:
             *saving.secrets(world),
             *peripherals.peripherals(world),
             *connections.connections(world),
+            *switching_off.switching_off(world),
             *le_repairs.le_repairs(world),
             *pairing_requests.pairing_requests(world),
             *claim_nodes.claim_nodes(world),

@@ -15,6 +15,9 @@ from bluezclient.storage.keyfile import parse
 from .keys import INPUT, KEYS, MAIN, Key
 
 SHORTEST, LONGEST = (Key(MAIN, "LE", f"{end}ConnectionInterval") for end in ("Min", "Max"))
+# The one entry that is for the operator. The range is that of spec.idleTimeoutSeconds.
+IDLE_TIMEOUT = "gamepadIdleTimeoutSeconds"
+_IDLE_TIMEOUTS = range(10, 86_401)
 _MAX_QUOTED = 80  # characters of a line
 # The name of a key -> a pattern for the allowed values, and what the user is told about others.
 _RESTRICTED = {
@@ -36,6 +39,7 @@ class Settings:
 
     values: Mapping[Key, str] = field(default_factory=dict)
     problems: tuple[str, ...] = ()
+    gamepad_idle_timeout: int = 0
 
 
 def check(entries: Mapping[str, bytes]) -> Settings:
@@ -43,8 +47,8 @@ def check(entries: Mapping[str, bytes]) -> Settings:
     values: dict[Key, str] = {}
     places: dict[Key, str] = {}
     problems = [
-        f'The entry "{readable(name)}" is left out. Name it {MAIN} or {INPUT}.'
-        for name in sorted(entries.keys() - {MAIN, INPUT})
+        f'The entry "{readable(name)}" is left out. Name it {MAIN}, {INPUT} or {IDLE_TIMEOUT}.'
+        for name in sorted(entries.keys() - {MAIN, INPUT, IDLE_TIMEOUT})
     ]
     for file in (MAIN, INPUT):
         for number, group, line in _lines(entries.get(file, b"")):
@@ -58,7 +62,19 @@ def check(entries: Mapping[str, bytes]) -> Settings:
         for key in (SHORTEST, LONGEST):
             del values[key]
             problems.append(f"{places[key]} The minimum is above the maximum.")
-    return Settings(values, tuple(problems))
+    timeout = _idle_timeout(entries.get(IDLE_TIMEOUT, b""))
+    if timeout is None:
+        problems.append(
+            f'The entry "{IDLE_TIMEOUT}" is left out. It is 0, or a number of seconds from'
+            f" {_IDLE_TIMEOUTS[0]} to {_IDLE_TIMEOUTS[-1]}."
+        )
+    return Settings(values, tuple(problems), timeout or 0)
+
+
+def _idle_timeout(content: bytes) -> int | None:
+    text = " ".join(line for _, _, line in _lines(content)) or "0"
+    number = int(text) if re.fullmatch("[0-9]{1,9}", text) else None
+    return number if number == 0 or number in _IDLE_TIMEOUTS else None
 
 
 def _lines(content: bytes) -> Iterator[tuple[int, str, str]]:

@@ -1,0 +1,143 @@
+"""Which devices the operator disconnects, and that it does not call them back at once."""
+
+from dataclasses import replace
+
+import pytest
+from bluetooth_operator import names
+from bluetooth_operator.kinds.resources import PERIPHERALS
+from bluetooth_operator.plan.actions import Call, SwitchOff
+from bluetooth_operator.plan.connections import connections
+from bluetooth_operator.plan.le_devices import le_devices
+from bluetooth_operator.plan.relay import desired_state
+from bluetooth_operator.plan.switching_off import PAUSE, switching_off
+from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.settings.lines import Settings, check
+from bluetooth_operator.world import SwitchedOff
+from bluezclient import Reason
+from uinputrelay import Observed, PeripheralState
+
+from .conftest import NOW, PAD, RADIO, REMOTE_NODE
+from .simulation.fleet import until
+from .test_le_devices import LE
+from .test_peripherals import status_of
+
+
+def world_of(build, device=(), spec=(), default=0, node=None, since=NOW - 3600, **changes):
+    mirror = build.mirror(node or build.pad_node)
+    facts = {
+        "device": build.pad(**dict(device)),
+        "cluster": build.cluster(
+            peripherals=[build.peripheral_object(**dict(spec))], bonds=[build.stored()]
+        ),
+        "relay": Observed((PeripheralState(PAD.colons, (mirror,), idle=True),)),
+        "settings": Settings(gamepad_idle_timeout=default),
+        "reason": Reason.CONNECTED,
+    }
+    return build.world(since=since, **facts | changes)
+
+
+OWN, UNKNOWN = {"idleTimeoutSeconds": 600}, {"class_of_device": None}
+# The device, its spec, the default, its input node -> the time after which it is disconnected.
+TIMEOUTS = {
+    "nothing is set": ({}, {}, 0, None, 0),
+    "the default": ({}, {}, 900, None, 900),
+    "its own time wins": ({}, OWN, 900, None, 600),
+    "its own 0 wins": ({}, {"idleTimeoutSeconds": 0}, 900, None, 0),
+    "shared with the node": ({}, {**OWN, "sharedWithNode": True}, 900, None, 0),
+    "an unreadable spec may share it": ({}, {"sharedWithNode": "yes"}, 900, None, 0),
+    "it is off": ({"connected": False}, OWN, 900, None, 0),
+    "a keyboard with a gamepad's node": ({"class_of_device": 0x0540}, {}, 900, None, 0),
+    "a gamepad that does not say so": (UNKNOWN, {}, 900, None, 900),
+    "a remote that does not say so": (UNKNOWN, {}, 900, REMOTE_NODE, 0),
+    "a remote with its own time": (UNKNOWN, OWN, 0, REMOTE_NODE, 600),
+}
+
+
+@pytest.mark.parametrize(
+    ("device", "spec", "default", "node", "seconds"), TIMEOUTS.values(), ids=TIMEOUTS
+)
+def test_only_a_device_with_a_timeout_is_watched_and_switched_off(
+    build, device, spec, default, node, seconds
+):
+    world = world_of(build, device, spec, default, node)
+    assert desired_state(world).peripherals[0].idle_timeout == seconds
+    assert list(switching_off(world)) == [SwitchOff(RADIO, PAD, seconds)] * bool(seconds)
+
+
+def test_a_device_in_use_stays_on(build):
+    world = world_of(build, spec=OWN, relay=build.observed(build.mirror()))
+    assert list(switching_off(world)) == []
+
+
+def test_a_new_connection_is_not_ended_for_the_idleness_of_the_one_before(build):
+    world = world_of(build, spec=OWN, since=NOW - 1)
+    assert (list(switching_off(world)), plan(world).next_instant) == ([], NOW + 599)
+
+
+def test_without_the_api_server_an_idle_pad_is_switched_off_and_a_request_waits(build):
+    assert SwitchOff(RADIO, PAD, 600) in plan(world_of(build, spec=OWN, is_connected=False)).actions
+    asked = build.peripheral_object()
+    asked["metadata"]["annotations"][names.DISCONNECT_ANNOTATION] = ""
+    world = world_of(build, cluster=build.cluster(peripherals=[asked], bonds=[build.stored()]))
+    assert list(switching_off(world)) == [SwitchOff(RADIO, PAD)]
+    assert list(switching_off(replace(world, is_connected=False))) == []
+
+
+@pytest.mark.parametrize(("ago", "is_paused"), [(PAUSE - 1, True), (PAUSE, False), (-3600, False)])
+def test_the_node_does_not_connect_it_for_a_minute(build, ago, is_paused):
+    off = {
+        "switched_off": {PAD: SwitchedOff(NOW - ago, 600)},
+        "reason": Reason.DISCONNECTED_BY_REQUEST,
+        "since": NOW - ago + 2,
+        "prepared": (build.claim(),),
+    }
+    waiting = world_of(build, {"connected": False, "reconnect_mode": "host"}, **off)
+    assert list(connections(waiting)) == [Call(RADIO, PAD)] * (not is_paused)
+    assert status_of(waiting).conditions[-1].message == (
+        "The operator has disconnected the device after 600 s without use."
+        f" {'In a minute, press' if is_paused else 'Press'} a button to connect it."
+    )
+    (advertising,) = le_devices(world_of(build, {**LE, "connected": False}, **off))
+    assert advertising.is_paused is is_paused
+
+
+def test_the_kernel_stops_waiting_for_an_le_device_before_it_is_disconnected(build):
+    (device,) = le_devices(world_of(build, LE, OWN))
+    assert device.is_paused
+
+
+@pytest.mark.parametrize(
+    ("text", "seconds"),
+    [(b"900", 900), (b"\xef\xbb\xbf 900\r\n", 900), (b"", 0), (b"0", 0)]
+    + [(text, None) for text in (b"15m", b"9", b"86401", b"-1", b"900\n600", "٩٠٠".encode())],
+)
+def test_the_default_is_a_number_of_seconds_or_reported(text, seconds):
+    found = check({"gamepadIdleTimeoutSeconds": text})
+    assert (found.gamepad_idle_timeout, len(found.problems)) == (seconds or 0, seconds is None)
+
+
+@pytest.mark.looptime(noop_cycles=0)
+async def test_a_request_ends_one_connection_and_not_the_next(story):
+    room = await story()
+
+    def annotations():
+        return room.server.get("Peripheral", room.name)["metadata"]["annotations"]
+
+    asked = {**annotations(), names.DISCONNECT_ANNOTATION: "true"}
+    room.fleet.wake(room.pad)
+    metadata = room.server.get("Peripheral", room.name)["metadata"]
+    room.server.update(PERIPHERALS, room.name, metadata={**metadata, "annotations": asked})
+    assert await until(lambda: room.reason("Connected") == "DisconnectedByRequest", 10)
+    assert await until(lambda: names.DISCONNECT_ANNOTATION not in annotations(), 10)
+    room.fleet.wake(room.pad)
+    assert await until(lambda: room.reason("Connected") == "Connected", 10)
+    assert not await until(lambda: room.reason("Connected") != "Connected", 120)
+
+
+@pytest.mark.parametrize(("time", "is_ended"), [("08:00:00", True), ("07:00:00", False)])
+def test_a_request_for_an_earlier_connection_is_only_removed(build, time, is_ended):
+    asked = build.peripheral_object()
+    asked["metadata"]["annotations"][names.DISCONNECT_ANNOTATION] = f"2027-01-15T{time}Z"
+    world = world_of(build, cluster=build.cluster(peripherals=[asked], bonds=[build.stored()]))
+    world = replace(world, cluster=build.with_status(world.cluster, status_of(world)))
+    assert list(switching_off(world)) == [SwitchOff(RADIO, PAD, is_connected=is_ended)]

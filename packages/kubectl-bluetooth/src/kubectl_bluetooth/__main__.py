@@ -79,6 +79,7 @@ def parser() -> argparse.ArgumentParser:
     for verb, text in (
         ("block", "Keep a paired device from connecting"),
         ("unblock", "Undo block"),
+        ("disconnect", "Disconnect a device now; most gamepads then switch off"),
     ):
         add(verb, text, formats=()).add_argument(
             "device", metavar="DEVICE", help="its address or name"
@@ -141,6 +142,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
         metavar="NAME",
         help="the DeviceClass; the default is %(default)s",
     )
+    _add_wake_press_option(command)
     add("--undo", action="store_true", help="take the controllers away again")
     add("--dry-run", action="store_true", help="only print the plan")
     add("--force", action="store_true", help="even if no such controller is free now")
@@ -254,6 +256,16 @@ def _add_parameter_options(command: argparse.ArgumentParser) -> None:
         "--player", choices=("1", "2", "3", "4"), help="the number that the player LEDs show"
     )
     command.add_argument("--color", type=_color, metavar="RRGGBB", help="that of the light bar")
+    _add_wake_press_option(command)
+
+
+def _add_wake_press_option(command: argparse.ArgumentParser) -> None:
+    command.add_argument(
+        "--no-wake-press",
+        dest="wake_press",
+        action="store_false",
+        help="send no KEY_UNKNOWN after a sleep; for scanners that call themselves keyboards",
+    )
 
 
 def _parameters(options: argparse.Namespace) -> dict[str, object]:
@@ -262,6 +274,7 @@ def _parameters(options: argparse.Namespace) -> dict[str, object]:
         "discovery": [word for word in DISCOVERY if word in options.discovery],
         "feedback": ["rumble"] if options.rumble else [],
         "lights": {name: value for name, value in lights.items() if value},
+        **({} if options.wake_press else {"wakePress": False}),
     }
 
 
@@ -324,7 +337,7 @@ def run(options: argparse.Namespace) -> int:
 
             given = {field.name: getattr(options, field.name) for field in fields(use.Options)}
             return use.use(kubectl, terminal, use.Options(**given))
-        case "list" | "watch" | "unpair" | "block" | "unblock" | "rename" | "claim":
+        case "list" | "watch" | "unpair" | "block" | "unblock" | "disconnect" | "rename" | "claim":
             return _run_for_devices(options, kubectl, terminal)
         case "invite" | "logins" | "revoke":
             return _run_for_logins(options, kubectl, terminal)
@@ -359,6 +372,10 @@ def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Te
             from .devices.block import set_blocked
 
             return set_blocked(kubectl, terminal, options.device, options.command == "block")
+        case "disconnect":
+            from .devices.disconnect import disconnect
+
+            return disconnect(kubectl, terminal, options.device)
         case "rename":
             from .devices.rename import rename
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -64,6 +65,8 @@ class Controller:
     radio: str
     users: tuple[str, ...]
     problem: str
+    charge: str = ""
+    is_low: bool = False
 
     @classmethod
     def of(cls, item: Object) -> Controller:
@@ -79,7 +82,9 @@ class Controller:
             picture=next((it for has, it in _PICTURES.items() if has in known.inputs), "other"),
             state=known.state,
             look="connected" if known.state == "connected" else look,
-            battery=known.battery,
+            battery=known.charge.percentage if known.charge else None,
+            charge=known.charge.text(time.time()) if known.charge else "",
+            is_low=known.charge is not None and known.charge.is_low,
             radio=name_of(known.radio),
             users=workloads if known.pods else known.claims,
             problem=known.advice,
@@ -119,6 +124,7 @@ class Pairing:
     entered: int | None
     seconds: int | None
     peripheral: str
+    likely_cause: str = ""
 
     @property
     def has_ended(self) -> bool:
@@ -144,6 +150,7 @@ class Pairing:
             entered=known.entered,
             seconds=seconds,
             peripheral=known.peripheral,
+            likely_cause=known.likely_cause,
         )
 
 

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK
-from ..shared.objects import GROUP, Peripheral
+from ..shared.objects import GROUP, NO_NAME, Peripheral
 from ..terminal import Terminal
 from ..terminal.output import to_yaml, write
 from . import speakers
@@ -39,7 +39,7 @@ def claim(
     connected once.
     """
     given = {"inputs": list(peripheral.inputs), **(more or {})}
-    parameters = {key: value for key, value in given.items() if value}
+    parameters = {key: value for key, value in given.items() if value or value is False}
     config = {"requests": [_REQUEST], "opaque": {"driver": GROUP, "parameters": parameters}}
     exactly = speakers.request(peripheral) if is_speaker else _exactly(peripheral)
     devices: Object = {"requests": [{"name": _REQUEST, "exactly": exactly}]}
@@ -69,6 +69,8 @@ def request_name(peripheral: Peripheral) -> str:
 
     All devices of a model report the same name, so only a user's own name can stand alone.
     """
+    if not peripheral.alias and peripheral.label == NO_NAME:
+        return peripheral.name
     letters = unicodedata.normalize("NFKD", peripheral.label.casefold())
     plain = "".join(letter for letter in letters if not unicodedata.combining(letter))
     name = re.sub(r"[^a-z0-9]+", "-", plain)[:50].strip("-")

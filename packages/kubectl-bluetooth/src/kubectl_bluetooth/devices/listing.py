@@ -110,7 +110,7 @@ def rows(peripherals: Iterable[Peripheral]) -> list[Row]:
             peripheral.label,
             peripheral.address,
             peripheral.state,
-            "-" if peripheral.battery is None else f"{peripheral.battery} %",
+            peripheral.charge.text(time.time()) if peripheral.charge else "-",
             ", ".join(peripheral.users) or "-",
         )
         for peripheral in peripherals

@@ -71,6 +71,9 @@ def news(known: Request, request: Request, interactive: bool, pattern: str = "")
             yield in_use(device.address, device.used_on)
     # The devices stay listed when the search fails, but the message is then no question.
     asked = Question.NOTHING if request.reason == "DiscoveryFailed" else question(request)
+    is_replaced = asked is Question.DEVICE and (interactive or pattern)
+    if is_replaced and request.likely_cause not in ("", known.likely_cause):
+        yield request.likely_cause
     if request.message == known.message or (interactive and asked is not Question.NOTHING):
         return
     if pattern and asked is Question.DEVICE:
@@ -86,7 +89,7 @@ def _with_name(request: Request, known: Request) -> str:
     if not name or name in request.sentence:
         return request.sentence
     if request.reason == "DeviceNotSeen":  # the user has just held its buttons
-        return f"Waiting for {name} ({request.device})."
+        return f"Waiting for {name} ({request.device}). {request.likely_cause}".rstrip()
     return request.sentence.replace(request.device, f"{name} ({request.device})", 1)
 
 

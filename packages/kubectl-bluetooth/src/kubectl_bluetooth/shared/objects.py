@@ -6,9 +6,10 @@ The objects can be older or newer than these programs, so every field can be mis
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Self
 
+from .battery import Charge
 from .reasons import words_for
 from .text import readable
 from .workloads import workload_of
@@ -19,6 +20,7 @@ ADAPTERS = f"adapters.{GROUP}"
 PERIPHERALS = f"peripherals.{GROUP}"
 REQUESTS = f"pairingrequests.{GROUP}"
 OPEN, PAIRED = "Open", "Paired"
+NO_NAME = "Unnamed device"
 
 
 @dataclass(frozen=True)
@@ -28,14 +30,15 @@ class Condition:
     status: str = ""
     reason: str = ""
     message: str = ""
+    since: str = field(default="", compare=False)
 
     @classmethod
     def of(cls, item: Object, type_: str) -> Self:
         """Return the condition of this type."""
         for found in item.get("status", {}).get("conditions", []):
             if found["type"] == type_:
-                texts = (found.get(name, "") for name in ("status", "reason", "message"))
-                return cls(*map(readable, texts))
+                names = ("status", "reason", "message", "lastTransitionTime")
+                return cls(*(readable(found.get(name, "")) for name in names))
         return cls()
 
 
@@ -85,6 +88,7 @@ class Peripheral:
     is_deleted: bool = False
     is_answered: bool = False
     is_shared: bool = False
+    charge: Charge | None = None
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -92,17 +96,18 @@ class Peripheral:
         name, status = item["metadata"]["name"], item.get("status", {})
         # The status can have the shape of liken's Go operator.
         reported, battery = status.get("deviceName") or status.get("name"), status.get("battery")
+        percentage = battery.get("percentage") if isinstance(battery, dict) else battery
         spec = item.get("spec", {})
         alias = readable(spec.get("alias", ""))
         connected = Condition.of(item, "Connected")
         return cls(
             name,
             address_of(name),
-            alias or readable(reported or name),
+            alias or readable(reported or "") or NO_NAME,
             Condition.of(item, "Ready"),
             replace(connected, reason=status.get("linkReason") or connected.reason),
             status.get("bonded", status.get("bond", {}).get("bonded", False)),
-            battery.get("percentage") if isinstance(battery, dict) else battery,
+            percentage,
             tuple(status.get("inputs", [])),
             tuple(status.get("claims", [])),
             alias,
@@ -113,6 +118,7 @@ class Peripheral:
             "deletionTimestamp" in item["metadata"],
             _is_answered(item),
             spec.get("sharedWithNode", False),
+            Charge.of(status.get("lastBattery"), percentage),
         )
 
     @property
@@ -203,6 +209,7 @@ class Request:
     is_answered: bool = False
     adapter: str = ""
     closes_at: str = ""
+    likely_cause: str = ""
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -224,6 +231,7 @@ class Request:
             peripheral=status.get("peripheral", ""),
             is_answered=_is_answered(item),
             adapter=item.get("spec", {}).get("adapter", ""),
+            likely_cause=readable(status.get("likelyCause", "")),
             closes_at=status.get("windowClosesAt", ""),
         )
 
@@ -239,5 +247,5 @@ class Request:
 
 
 def _seen(device: Object) -> SeenDevice:
-    texts = (readable(device.get(field, "")) for field in ("name", "kind", "signal", "usedOn"))
+    texts = (readable(device.get(name, "")) for name in ("name", "kind", "signal", "usedOn"))
     return SeenDevice(device["address"], *texts)

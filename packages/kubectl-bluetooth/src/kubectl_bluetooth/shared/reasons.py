@@ -25,6 +25,7 @@ _WORDS = {
         _DISCONNECTED,
     ),
     "NotAnInputDevice": Words("paired", is_normal=True),
+    "OnUsbCable": Words("on a cable"),
     "AuthenticationFailed": Words("key refused"),
     "KeyMissing": Words("key refused"),
     "NotTrusted": Words("blocked", "It cannot connect until it is unblocked."),

@@ -44,12 +44,14 @@ class Wishes:
     preset: str = ""
     device_class: str = DEVICE_CLASS
     host_users: bool = True
+    wake_press: bool = True
 
 
 def template(workload: Workload, wishes: Wishes) -> Object:
     """Return the template. It cannot be changed, so its name has a hash of its content."""
     parts = list(_parts(wishes))
-    more = {} if wishes.host_users else {"hostUsers": False}
+    switches = {"hostUsers": wishes.host_users, "wakePress": wishes.wake_press}
+    more = {name: False for name, is_on in switches.items() if not is_on}
     config = [
         {"requests": [request["name"]], "opaque": {"driver": GROUP, "parameters": given | more}}
         for request, given in parts

@@ -50,6 +50,7 @@ class Options:
     force: bool = False
     output: str = ""
     timeout: int = 120
+    wake_press: bool = True
 
 
 def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
@@ -64,9 +65,8 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         return _undo(kubectl, terminal, item, options.dry_run)
     host_users = item["spec"]["template"]["spec"].get("hostUsers") is not False
     named = _named(kubectl, options.devices)
-    wanted = template(
-        workload, Wishes(named, options.players, options.preset, options.device_class, host_users)
-    )
+    how = options.players, options.preset, options.device_class, host_users, options.wake_press
+    wanted = template(workload, Wishes(named, *how))
     name, container = wanted["metadata"]["name"], patch.container_of(item, options.container)
     giving = partial(patch.giving, by_annotation=_is_for_annotation(kubectl, item))
     if options.output:

@@ -1,0 +1,49 @@
+"""`kubectl bluetooth disconnect`: most gamepads switch off then. Their pods keep them."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from ..kubectl import Kubectl, KubectlError
+from ..problem import OK, UNFINISHED, Problem
+from ..shared.objects import GROUP, PERIPHERALS
+from ..terminal import Terminal
+from ..terminal.patience import Patience
+from .finding import find
+
+REQUEST = f"{GROUP}/disconnect"  # the operator removes this annotation when it is done
+TICK = 1.0  # seconds
+
+
+def disconnect(kubectl: Kubectl, terminal: Terminal, device: str) -> int:
+    """Ask the operator, and wait until it has acted. Returns the exit status."""
+    terminal.wait()
+    known = find(kubectl, device)
+    title = f"{known.label} ({known.address})"
+    if known.connected.status == "False":
+        terminal.say(f"{title} is not connected.")
+        return OK
+    # The time names this connection, so that a request that is left behind ends no later one.
+    request = f"{REQUEST}={known.connected.since if known.connected.status == 'True' else 'true'}"
+    kubectl.run("annotate", "--overwrite", PERIPHERALS, known.name, request)
+    try:
+        _wait(kubectl, terminal, known.name, title)
+    except (Problem, KubectlError, KeyboardInterrupt):
+        with suppress(KubectlError):
+            kubectl.run("annotate", PERIPHERALS, known.name, f"{REQUEST}-")
+        raise
+    terminal.say(f"{title} is disconnected.")
+    if known.users:
+        terminal.say(f"{', '.join(known.users)} keeps it, if the claim tolerates a disconnection.")
+    return OK
+
+
+def _wait(kubectl: Kubectl, terminal: Terminal, name: str, title: str) -> None:
+    patience = Patience(terminal, "Nothing was changed. One of 0.2.0 cannot disconnect a device. ")
+    for event in kubectl.watch(PERIPHERALS, name, tick=TICK):
+        if event is not None and event.type == "DELETED":
+            raise Problem(f"{title} was unpaired meanwhile.", UNFINISHED)
+        metadata = event.object.get("metadata") if event is not None else None
+        if metadata and REQUEST not in metadata.get("annotations", {}):
+            return
+        patience.check(False)

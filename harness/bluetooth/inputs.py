@@ -29,7 +29,12 @@ def nodes(text: str | None = None) -> list[Node]:
 
 def of(address: str) -> list[Node]:
     """Return the nodes of the peripheral with this address."""
-    return [node for node in nodes() if node.uniq.upper() == address.upper()]
+    return [node for node in nodes() if is_of(node, address)]
+
+
+def is_of(node: Node, address: str) -> bool:
+    """Return whether it is an input node of a peripheral. A keyboard's mirror has that uniq too."""
+    return node.uniq.upper() == address.upper() and f"/{address.upper()}/" not in node.phys
 
 
 def wait_for(address: str, count: int, seconds: float = 60.0) -> list[Node]:

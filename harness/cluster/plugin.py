@@ -161,6 +161,12 @@ def large_programs_image() -> str:
     return program_images.reference(program_images.STAGES["large_programs_image"])
 
 
+@pytest.fixture(scope="session")
+def other_programs_image() -> str:
+    """The name of the image with Home Assistant and Dolphin."""
+    return program_images.reference(program_images.STAGES["other_programs_image"])
+
+
 @pytest.fixture(name="node")
 def checked_node(node_in_guest: Node) -> Iterator[Node]:
     """The node. All its processes must run before and after the test."""

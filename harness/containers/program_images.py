@@ -9,7 +9,11 @@ from tools.images import base, buildah, host
 
 CONTEXT = Path(__file__).with_name("programs")
 # The fixture that returns the name of an image -> its stage in the Containerfile.
-STAGES = {"programs_image": "programs", "large_programs_image": "large-programs"}
+STAGES = {
+    "programs_image": "programs",
+    "large_programs_image": "large-programs",
+    "other_programs_image": "other-programs",
+}
 
 
 def reference(stage: str) -> str:

@@ -405,8 +405,7 @@ class Scenario:
 
     def input_nodes(self) -> list[str]:
         """Return the paths of the controller's input nodes, without the relay's mirrors."""
-        nodes = inputs.of(self.address)
-        return sorted(str(node.path) for node in nodes if not node.phys.startswith(PHYS_PREFIX))
+        return sorted(str(node.path) for node in inputs.of(self.address))
 
     async def sleep(self) -> Mapping[str, Any]:
         """Let the controller turn itself off; wait until its device says so, and return that."""

@@ -51,7 +51,7 @@ def type_a_key(node: StockNode) -> None:
 def _input_nodes(node: StockNode) -> list[inputs.Node]:
     address = node.keyboard("address")
     devices = inputs.nodes(node.type("cat /proc/bus/input/devices"))
-    return [device for device in devices if device.uniq.upper() == address]
+    return [device for device in devices if inputs.is_of(device, address)]
 
 
 def _wait_for_property(node: StockNode, path: str, name: str) -> None:

@@ -8,7 +8,9 @@ import re
 import pytest
 from draplugin.kube import RESOURCECLAIMS
 
+from harness.bluetooth.controllers.outputs import shown_by
 from harness.scenario.programs import event_nodes, start_program, wait_for_line
+from harness.scenario.waiting import until
 
 pytestmark = [
     pytest.mark.cluster,
@@ -107,3 +109,36 @@ async def test_with_joydev_kodi_gets_a_button(gamepad, large_programs_image):
     await wait_for_line(gamepad, 'Initialized joystick 0: "DualSense Wireless Controller"')
     await wait_for_line(gamepad, r'BUTTON \[ 0 \] on "DualSense.*" pressed', while_tapping=True)
     assert found(gamepad, r"Initialized joystick (\d+)") == {"0"}
+
+
+@pytest.mark.long("programs")
+async def test_with_udev_and_its_driver_kodi_rumbles(gamepad, large_programs_image):
+    asked = {"discovery": ["udev"], "feedback": ["rumble"]}
+    await start_program(gamepad, large_programs_image, "kodi-rumble", asked)
+    await wait_for_line(gamepad, 'Initialized joystick 0: "DualSense Wireless Controller"')
+
+    async def read_motors():
+        return [shown_by([report]).motors for report in gamepad.controller.outputs]
+
+    await until("rumble", read_motors, lambda all_: any(map(any, all_)), logs=gamepad.logs)
+
+
+@pytest.mark.long("programs")
+async def test_a_game_in_dolphin_gets_a_button(gamepad, other_programs_image):
+    await start_program(gamepad, other_programs_image, "dolphin")
+    await wait_for_line(gamepad, "Added device: evdev/0/DualSense Wireless Controller")
+    await wait_for_line(gamepad, "Invalid read from 0x00000000", while_tapping=True)
+
+
+@pytest.mark.long("programs")
+async def test_home_assistant_finds_its_remote_again_with_a_new_claim(remote, other_programs_image):
+    command = ["/opt/home-assistant/bin/python", "-u", "/start/home-assistant.py"]
+    stored = {}
+    for _ in range(2):
+        await start_program(remote, other_programs_image, command, environment=stored)
+        await wait_for_line(remote, "^stored |Error")
+        (entries,) = found(remote, "^stored (.*)")
+        await wait_for_line(remote, "^key 28", while_tapping=True)
+        assert remote.address.lower() in entries
+        stored = {"ENTRIES": entries}
+        await remote.end_pod()

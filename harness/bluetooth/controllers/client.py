@@ -337,6 +337,14 @@ class Remote(Controller):
         """
         await self._call("lose_keys")
 
+    async def set_battery(self, percentage: int) -> None:
+        """Have this charge from now on, and tell a connected host."""
+        await self._call("set_battery", percentage=percentage)
+
+    async def wait_battery_read(self) -> None:
+        """Wait until the host has read the charge since `set_battery`."""
+        await self._call("wait_battery_read")
+
     async def wait_advertisement(self) -> None:
         """Wait for the next advertisement, as a host does before it connects.
 
@@ -421,8 +429,8 @@ class Modelled(Controller):
     """The model with this name in `MODELS`. `press` knows only the model's `button`.
 
     `address` is the identity address. settings: `waits="always"`, as for `DualSense`;
-    `short_name`, which an LE device advertises in place of its name; `stream_seconds` between the
-    reports of a gamepad that repeats its state.
+    `short_name`, which an LE device advertises in place of its name; its `appearance`, and its
+    `descriptor` in hex; `stream_seconds` between the reports of a gamepad that repeats its state.
     """
 
     def __init__(self, logs: Path, name: str, **settings: Any) -> None:

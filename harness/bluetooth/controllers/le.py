@@ -72,7 +72,7 @@ class LeHidPeer(Peer):
         self.bonded = False
         self.lost_keys = False
         self.advertising: asyncio.Task[None] | None = None
-        self.advertised = asyncio.Event()
+        self.advertised, self.battery_read = asyncio.Event(), asyncio.Event()
         self.reports = {report[0]: _report(report[0], report[1:]) for report in self.at_rest()}
         next(iter(self.reports.values())).on("subscription", self._subscribed)
         device.add_services(self._services())
@@ -132,6 +132,17 @@ class LeHidPeer(Peer):
     async def wait_advertisement(self) -> None:
         self.advertised.clear()
         await self.advertised.wait()
+
+    async def set_battery(self, percentage: int) -> None:
+        self.settings["battery"] = percentage
+        self.battery_read.clear()
+        if self.link:
+            await self.device.notify_subscriber(
+                self.link, self.level, bytes([percentage]), force=True
+            )
+
+    async def wait_battery_read(self) -> None:
+        await self.battery_read.wait()
 
     async def lose_keys(self) -> None:
         await self.device.keystore.delete_all()
@@ -210,9 +221,11 @@ class LeHidPeer(Peer):
 
     def _services(self) -> list[Service]:
         ids = struct.pack("<BHHH", USB_VENDOR_IDS, *self.vendor_product_version)
-        battery = bytes([self.settings["battery"]])
-        level = Characteristic(
-            GATT_BATTERY_LEVEL_CHARACTERISTIC, _READ | _NOTIFY, _READABLE, battery
+        self.level = level = Characteristic(
+            GATT_BATTERY_LEVEL_CHARACTERISTIC,
+            _READ | _NOTIFY,
+            _READABLE,
+            CharacteristicValue(read=self._read_battery),
         )
         return [
             Service(GATT_DEVICE_INFORMATION_SERVICE, [_constant(GATT_PNP_ID_CHARACTERISTIC, ids)]),
@@ -231,6 +244,10 @@ class LeHidPeer(Peer):
             ),
             Service(GATT_BATTERY_SERVICE, [level]),
         ]
+
+    def _read_battery(self, _link: Any) -> bytes:
+        self.battery_read.set()
+        return bytes([self.settings["battery"]])
 
     def _output(self, number: int) -> Characteristic[bytes]:
         def write(_link: Any, data: bytes) -> None:

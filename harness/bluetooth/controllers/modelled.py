@@ -111,7 +111,8 @@ class LeModelPeer(LeHidPeer):
     def make(self, source: Any, sink: Any) -> Any:
         self.model = model = MODELS[self.settings["model"]]
         self.settings |= {"name": model.name, "battery": 55}
-        self.appearance, self.vendor_product_version = model.kind, model.ids
+        self.appearance = self.settings.get("appearance", model.kind)
+        self.vendor_product_version = model.ids
         self.stored: list[str] = []
         self.output_reports = (XBOX_RUMBLE,) if model.driver == "microsoft" else ()
         identity = PairingConfig.AddressType.RANDOM
@@ -126,7 +127,8 @@ class LeModelPeer(LeHidPeer):
         return device
 
     def descriptor(self) -> bytes:
-        return layout.descriptor(self.model.reports)
+        own = bytes.fromhex(self.settings.get("descriptor", ""))
+        return own or layout.descriptor(self.model.reports)
 
     def at_rest(self) -> list[bytes]:
         return [report.at_rest() for report in self.model.reports]

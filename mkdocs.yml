@@ -44,6 +44,7 @@ nav:
       - Give controllers to your program: docs/workloads.md
       - Games, media players and browsers: docs/programs.md
       - Keyboards and remotes: docs/keyboards.md
+      - Idle pads, batteries and the cable: docs/power.md
       - Speakers and headphones: docs/media-bus.md
       - Troubleshooting: docs/troubleshooting.md
       - The kubectl plugin: packages/kubectl-bluetooth/README.md

@@ -164,6 +164,21 @@ async def test_a_request_is_repeated_if_the_token_was_replaced_while_it_was_sent
     assert tokens(tls_server) == ["Bearer first", "Bearer second"]
 
 
+async def test_only_the_impersonating_client_names_the_user_and_it_renews_the_token_too(
+    pod: Pod, tls_server: ScriptedServer
+) -> None:
+    async def replace_and_refuse(request: Any) -> Any:
+        pod.write("token", "second")
+        return await status(401, "Unauthorized")(request)
+
+    tls_server.on("GET", NODE, replace_and_refuse, FOUND)
+    async with await Api.connect() as api:
+        await api.impersonating("ann").get(NODES, "n")
+        await api.get(NODES, "n")
+    users = [request.headers.get("Impersonate-User") for request in tls_server.requests]
+    assert (users, tokens(tls_server)[1]) == (["ann", "ann", None], "Bearer second")
+
+
 async def test_a_refused_token_that_was_not_replaced_raises_unauthorized(
     pod: Pod, tls_server: ScriptedServer
 ) -> None:

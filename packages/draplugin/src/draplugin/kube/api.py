@@ -71,6 +71,10 @@ class Api:
         api.namespace, api.origin = namespace, origin
         return api
 
+    def impersonating(self, user: str) -> Api:
+        """Return a client that acts as another user, like `kubectl --as`. Close only this one."""
+        return Api(self._transport._impersonating(user), manager=self.manager, timeout=self.timeout)
+
     async def __aenter__(self) -> Api:
         return self
 

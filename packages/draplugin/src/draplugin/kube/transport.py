@@ -6,12 +6,13 @@ kubeconfig needs is loaded when one is read.
 
 from __future__ import annotations
 
+import copy
 import json
 import re
 import ssl
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 from typing import Any, Protocol
 
@@ -57,6 +58,19 @@ class Credentials(Protocol):
         ...
 
 
+@dataclass(frozen=True)
+class _Impersonation:
+    own: Credentials
+    user: str
+
+    async def endpoint(self, refused: Endpoint | None = None, /) -> Endpoint:
+        found = await self.own.endpoint()
+        if refused is not None and refused.authorization == found.authorization:
+            found = await self.own.endpoint(found)
+        kept = (it for it in found.headers if not it[0].lower().startswith("impersonate-"))
+        return replace(found, headers=(*kept, ("Impersonate-User", self.user)))
+
+
 class Transport:
     """Sends requests with the current credentials. Create it in a running event loop.
 
@@ -72,6 +86,12 @@ class Transport:
         self._session = aiohttp.ClientSession(connector=connector, headers=headers)
         # A watch occupies its connection for minutes.
         self._watches = aiohttp.ClientSession(connector=_connector(proxy), headers=headers)
+
+    def _impersonating(self, user: str) -> Transport:
+        """Return a transport with the same connections whose requests count as those of `user`."""
+        other = copy.copy(self)
+        other._credentials = _Impersonation(self._credentials, user)
+        return other
 
     async def request(
         self,

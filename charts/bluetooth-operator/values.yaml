@@ -44,12 +44,17 @@ hostBus: false
 
 # A page on which a household pairs controllers, in the namespace bluetooth-web: docs/web.md.
 web:
-  enabled: false
+  # Without true or false, it is on if `expose` is set.
+  enabled: null
+  # https or http: a port of the nodes, for a home without its own DNS. With https the page makes its certificate.
+  expose: ""
+  # That port. With 0, Kubernetes chooses one.
+  port: 0
   # The namespace of its PairingRequests. It has to exist.
   household: default
-  # Names from "kubectl get adapters", or "*" for all.
+  # Names from "kubectl get adapters", or the word all.
   radios: []
-  # Any of block and unpair.
+  # Any of block, unpair and restart.
   allow: []
   # Where a phone reaches the page. The default is the host of the Ingress.
   url: ""

@@ -15,8 +15,10 @@ DNS_NAME="$DNS_LABEL([.]$DNS_LABEL)*"
 ADAPTER='[0-9a-f]{2}(-[0-9a-f]{2}){5}'
 SETTINGS="\
 namespace.name bluetooth $DNS_LABEL
-web.radios 04-4a-69-66-92-27 [*]|$ADAPTER(,$ADAPTER)*
-web.allow block,unpair (block|unpair)(,(block|unpair))?
+web.expose https https|http|none
+web.port 30443 [1-9][0-9]{0,4}
+web.radios 04-4a-69-66-92-27 all|[*]|$ADAPTER(,$ADAPTER)*
+web.allow block,unpair (block|unpair|restart)(,(block|unpair|restart))*
 web.household default $DNS_LABEL
 web.url https://pads.home.example https?://[][A-Za-z0-9.:_~%/-]+
 web.ingress.host pads.home.example $DNS_NAME
@@ -56,9 +58,17 @@ read_edits_of_the_page() {
 web.allow={.data.ALLOW}
 web.household={.data.HOUSEHOLD}
 web.url={.data.URL}
+web.expose={.data.EXPOSE}
 ' >"$work/edits"
     default="web.url=$(url_of_ingress)"
-    tr -d ' ' <"$work/edits" | sed "s|^$default\$|web.url=|" >>"$work/choices"
+    tr -d ' ' <"$work/edits" | sed "s|^$default\$|web.url=|; /^web.expose=\$/d" | while IFS='=' read -r key value; do
+        # They become part of the admission policy, so none is taken without a word.
+        case $key:$value:$(choice "$key") in
+            "$key:$value:$value" | web.radios:\*:all | web.household:default:) ;;
+            *) say "Keeping $key=$value from the ConfigMap bluetooth-web." ;;
+        esac
+        choose "$key" "$value"
+    done
 }
 
 url_of_ingress() {
@@ -69,6 +79,7 @@ url_of_ingress() {
 change_choices() {
     case $runtime in k0s* | microk8s*) choose "${runtime% *}" on ;; esac
     keys=$(echo "$SETTINGS" | cut -d' ' -f1 | xargs) configured=''
+    had_web=$(choice web)
     printf %s "$changes" >"$work/changes"
     while read -r option value; do
         if [ "$option" = --set ]; then
@@ -87,6 +98,7 @@ change_choices() {
     for component in $configured; do
         is_on "$component" || fail "the component $component is off. Add --with $component."
     done
+    ! is_on web || [ -n "$had_web" ] || expose_new_page
 }
 
 check_choices() {
@@ -107,7 +119,7 @@ container that mounts /run/dbus, can call bluetoothd and read what is typed on a
     household=$(choice web.household)
     ! is_in bluetooth-web "$household $namespace" || fail "the namespace bluetooth-web is only for the page and its logins."
     kubectl get namespace "${household:=default}" >/dev/null || fail "first create the namespace $household."
-    [ -n "$(choice web.radios)" ] || say "The page will show no radio. --set 'web.radios=*' gives it all of them."
+    [ -n "$(choice web.radios)" ] || say "The page will show no radio. --set web.radios=all gives it all of them."
 }
 
 has_prometheus() { kubectl get crd podmonitors.monitoring.coreos.com prometheusrules.monitoring.coreos.com >/dev/null 2>&1; }

@@ -15,7 +15,8 @@ render() {
     printf '%s\n' 'resources: [deploy/crds]' 'components: [deploy/components/namespace]' >"$work/kustomization.yaml"
     kubectl kustomize "$work" >"$work/crds.yaml"
     kustomization >"$work/kustomization.yaml"
-    kubectl kustomize "$work" >"$work/install.yaml"
+    # It warns of the `vars` of the component web.
+    kubectl kustomize "$work" >"$work/install.yaml" 2>"$work/warnings" || fail "$(cat "$work/warnings")"
 }
 
 component() { printf '%s\n' 'apiVersion: kustomize.config.k8s.io/v1alpha1' 'kind: Component' "$1"; }

@@ -6,9 +6,10 @@ WEB_SETTINGS=bluetooth.liken.sh/web-settings
 # Usage: write_web_settings FOLDER
 write_web_settings() {
     mkdir "$1"
-    household=$(choice web.household) url=$(choice web.url)
-    data="{RADIOS: \"$(choice web.radios)\", ALLOW: \"$(choice web.allow)\", \
-HOUSEHOLD: \"${household:=default}\", URL: \"${url:-$(url_of_ingress)}\"}"
+    household=$(choice web.household) url=$(choice web.url) expose=$(choice web.expose)
+    expose=${expose#none}
+    data="{RADIOS: \"$(choice web.radios | sed 's/^all$/*/')\", ALLOW: \"$(choice web.allow)\", \
+HOUSEHOLD: \"${household:=default}\", URL: \"${url:-$(url_of_ingress)}\", EXPOSE: \"$expose\"}"
     ingress >"$1/ingress.yaml"
     component 'resources: [ingress.yaml]' >"$1/kustomization.yaml"
     # The page reads its settings when it starts, so their checksum replaces its pod.
@@ -30,6 +31,39 @@ patches:
     metadata: {name: bluetooth-web}
     spec: {template: {metadata: {annotations: {checksum/settings: "$(echo "$data" | sha256sum | cut -c 1-64)"}}}}
 YAML
+    [ -z "$expose" ] || exposure >>"$1/kustomization.yaml"
+}
+
+exposure() {
+    port=$(choice web.port)
+    cat <<YAML
+- target: {kind: Service, name: bluetooth-web}
+  patch: |
+    - {op: add, path: /spec/type, value: NodePort}
+YAML
+    [ -z "$port" ] || echo "    - {op: add, path: /spec/ports/0/nodePort, value: $port}"
+    # The image of 0.2.0 ignores EXPOSE and would serve plain HTTP. With this option it does not start.
+    [ "$expose" = http ] || cat <<YAML
+- target: {kind: Deployment, name: bluetooth-web}
+  patch: |
+    - {op: add, path: /spec/template/spec/containers/0/args, value: [--tls]}
+YAML
+}
+
+# Only a page that is new and has no other address: an update or a takeover exposes nothing.
+expose_new_page() {
+    [ -z "$(choice web.expose)$(choice web.url)$(choice web.ingress.host)" ] || return 0
+    running=$(kubectl -n bluetooth-web get deployment bluetooth-web --ignore-not-found -o name)
+    [ -n "$running" ] || choose web.expose https
+}
+
+explain_page() {
+    expose=$(choice web.expose)
+    if [ -n "${expose#none}$(choice web.url)$(choice web.ingress.host)" ]; then
+        say "To log a phone in to the page: $(kubectl_for_user) bluetooth invite NAME"
+    else
+        say "No phone reaches the page yet. --set web.expose=https gives it a port of the nodes."
+    fi
 }
 
 ingress() {

@@ -4,7 +4,7 @@ import json
 import os
 import re
 import subprocess
-from functools import reduce
+from functools import partial, reduce
 
 import pytest
 import yaml
@@ -167,7 +167,10 @@ def test_the_values_of_the_page_arrive_and_restart_it(deployed):
         "RADIOS": "*",
         "ALLOW": "block,unpair",
         "URL": "https://pads.home",
+        "EXPOSE": "",
     }
+    policy = objects["ValidatingAdmissionPolicy", "web.bluetooth.liken.sh"]["spec"]["variables"]
+    assert [it["expression"].split("'")[1] for it in policy[:3]] == ["*", "block,unpair", "den"]
     assert objects["RoleBinding", "bluetooth-web-household"]["metadata"]["namespace"] == "den"
     assert '[{"name": "p"}]' in json.dumps(objects["Deployment", "bluetooth-web"])
     made = objects["Ingress", "bluetooth-web"]
@@ -176,6 +179,52 @@ def test_the_values_of_the_page_arrive_and_restart_it(deployed):
     made["metadata"]["namespace"] = "default"
     deployed.kubectl(*APPLY, "--dry-run=server", "-f", "-", stdin=json.dumps(made))
     assert re.search("checksum/settings: .*", text)[0] not in rendered({"web": web})
+
+
+@pytest.mark.parametrize(
+    ("web", "service", "note"),
+    [
+        ({"expose": "https", "radios": "all"}, "NodePort", "bluetooth invite NAME"),
+        ({"expose": "http"}, "NodePort", "web.radios=all"),
+        ({"enabled": True}, "ClusterIP", "web.expose=https"),
+        ({"enabled": True, "expose": "none"}, "ClusterIP", "web.expose=https"),
+        ({"enabled": False, "expose": "https"}, None, "The page is off"),
+        ({"expose": "none"}, None, "kubectl get adapters"),
+    ],
+    ids=str,
+)
+def test_only_the_value_expose_gives_the_page_a_port_of_the_nodes(deployed, web, service, note):
+    found = comparable(rendered({"web": web})).get(("Service", "bluetooth-web"))
+    assert (found and found["spec"].get("type", "ClusterIP")) == service
+    options = (f"--kubeconfig={deployed.kubeconfig}", "--dry-run=server", "--take-ownership")
+    assert (
+        note
+        in helm("install", "a", CHART, *options, values={"web": web}).stdout.partition("NOTES:")[2]
+    )
+
+
+@pytest.mark.parametrize("program", ["helm", "helm 3"])
+def test_the_page_moves_into_a_namespace_that_the_user_has_made(empty_cluster, program):
+    kubectl, own = empty_cluster.kubectl, "--namespace=bluetooth-web"
+    kubectl("create", "namespace", "bluetooth-web")
+    place = (
+        f"--kubeconfig={empty_cluster.kubeconfig}",
+        f"--namespace={NAMESPACE}",
+        "--create-namespace",
+    )
+    upgrade = partial(helm, "upgrade", "--install", "b", CHART, *place, program=program)
+    upgrade("--set=web.expose=https,web.radios=all")
+    kubectl("patch", "secret/bluetooth-web-certificate", own, '-p={"stringData": {"tls.crt": "a"}}')
+    port = partial(kubectl, "get", "service/bluetooth-web", own, "-o=jsonpath={..nodePort}")
+    first = port()
+    upgrade("--set=web.expose=https,web.allow={restart}")
+    assert port() == first != ""
+    assert "tls.crt" in kubectl("get", "secret/bluetooth-web-certificate", own, "-o=json")
+    assert "--tls" in kubectl("get", "deployment/bluetooth-web", own, "-o=json")
+    upgrade("--set=web.expose=http,web.port=30443")
+    assert port() == "30443"
+    upgrade("--set=web.enabled=true")
+    assert port() == ""
 
 
 @pytest.mark.parametrize("is_served", [True, False])

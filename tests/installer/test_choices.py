@@ -30,7 +30,9 @@ def applied(node):
     kinds = set(node.kubectl("api-resources", "--verbs=list,delete", "-o", "name").split())
     kinds -= {"namespaces", "endpoints", "endpointslices.discovery.k8s.io"}
     selection = ("-A", "-l", "bluetooth.liken.sh/applied", "-o", "name")
-    return set(node.kubectl("get", ",".join(kinds), *selection).split())
+    # The script deletes no Secret. This one stays with the logins, so that no phone warns again.
+    kept = {"secret/bluetooth-web-certificate"}
+    return set(node.kubectl("get", ",".join(kinds), *selection).split()) - kept
 
 
 def prometheus_crd(kind):
@@ -50,13 +52,16 @@ def prometheus_crd(kind):
 
 
 def test_the_settings_of_the_page_last_over_an_update_and_an_undo(node):
-    (command,) = re.findall(r"^    sudo (\./install .*)", (ROOT / "docs/web.md").read_text(), re.M)
+    (command,) = re.findall(
+        r"^    sudo (\./install .*ingress.*)", (ROOT / "docs/web.md").read_text(), re.M
+    )
     node.succeed(command)
     expected = {
         "RADIOS": "*",
         "ALLOW": "",
         "HOUSEHOLD": "default",
         "URL": "https://pads.home.example",
+        "EXPOSE": "",
     }
     assert page(node) == expected
 
@@ -72,15 +77,49 @@ def test_the_settings_of_the_page_last_over_an_update_and_an_undo(node):
     assert tls == [{"hosts": ["pads.home.example"], "secretName": "pads-tls"}]
 
 
+def test_one_command_gives_a_new_page_a_port_and_an_update_opens_none(node):
+    def exposure():
+        return page(node)["EXPOSE"], node.kubectl.get("service", "bluetooth-web", WEB)["spec"][
+            "type"
+        ]
+
+    said = node.succeed(
+        re.findall(r"^    sudo (\./install .*)", (ROOT / "docs/web.md").read_text(), re.M)[0]
+    )
+    assert ("bluetooth invite NAME" in said, "deprecated" in said) == (True, False)
+    assert (exposure(), page(node)["RADIOS"]) == (("https", "NodePort"), "*")
+    assert "Keeping" not in node.succeed("./install --set web.port=30443")
+    assert (
+        node.kubectl.get("service", "bluetooth-web", WEB)["spec"]["ports"][0]["nodePort"] == 30443
+    )
+    assert page_pod(node)["spec"]["containers"][0]["args"] == ["--tls"]
+    assert "No phone reaches" in node.succeed("./install --set web.expose=")
+    for command in ("./install", "./install --with web"):
+        node.succeed(command)
+        assert exposure() == ("", "ClusterIP")
+
+
 def test_an_edit_of_the_pages_configmap_is_kept_until_an_option_changes_it(node):
     node.succeed("./install --with web --set web.ingress.host=old.example")
     before = page_pod(node)
     edit = '{"data": {"RADIOS": "*", "ALLOW": "block"}}'
     node.kubectl("patch", "configmap", "bluetooth-web", WEB, "-p", edit)
-    node.succeed(
+    assert "Keeping web.radios=* from the ConfigMap" in node.succeed(
         "./install --set web.allow=unpair --set web.ingress.host= --set=web.household=kube-public"
     )
-    assert page(node) == {"RADIOS": "*", "ALLOW": "unpair", "HOUSEHOLD": "kube-public", "URL": ""}
+    assert page(node) == {
+        "RADIOS": "*",
+        "ALLOW": "unpair",
+        "HOUSEHOLD": "kube-public",
+        "URL": "",
+        "EXPOSE": "",
+    }
+    policy = node.kubectl.get("validatingadmissionpolicy", "web.bluetooth.liken.sh")["spec"]
+    assert [it["expression"].split("'")[1] for it in policy["variables"][:3]] == [
+        "*",
+        "unpair",
+        "kube-public",
+    ]
     assert page_pod(node) != before
     assert node.kubectl.get("ingresses", WEB)["items"] == []
     named = "--field-selector=metadata.name=bluetooth-web-household"

@@ -1,12 +1,13 @@
 {{- $web := .Values.web -}}
 {{- /* The namespace has the logins and the key for TLS. */ -}}
 {{- $keep := dict "helm.sh/resource-policy" "keep" -}}
-{{- if not $web.enabled -}}
-{{- /* Helm reads the annotation from the cluster, where a release of 0.2.0 has not set it. */ -}}
 {{- $found := (lookup "v1" "Namespace" "" "bluetooth-web").metadata | default dict -}}
 {{- $marks := $found.annotations | default dict -}}
 {{- $owner := list (get $marks "meta.helm.sh/release-namespace") (get $marks "meta.helm.sh/release-name") -}}
-{{- if and (deepEqual $owner (list .Release.Namespace .Release.Name)) (not $found.deletionTimestamp) (not (hasKey $marks "helm.sh/resource-policy")) -}}
+{{- $isOwn := deepEqual $owner (list .Release.Namespace .Release.Name) -}}
+{{- if not (include "bluetooth.hasWeb" .) -}}
+{{- /* Helm reads the annotation from the cluster, where a release of 0.2.0 has not set it. */ -}}
+{{- if and $isOwn (not $found.deletionTimestamp) (not (hasKey $marks "helm.sh/resource-policy")) -}}
 {{- $object := fromYaml (first (splitList "\n---\n" (.Files.Get "files/web-page.yaml"))) -}}
 {{- $_ := set $object.metadata "annotations" $keep -}}
 {{ toYaml $object }}
@@ -19,8 +20,13 @@
 {{- if and $web.ingress.host (not $url) -}}
 {{- $url = printf "%s://%s" (ternary "http" "https" (empty $web.ingress.tlsSecret)) $web.ingress.host -}}
 {{- end -}}
-{{- $data := dict "HOUSEHOLD" $web.household "RADIOS" (join "," $web.radios) "ALLOW" (join "," $web.allow) "URL" $url -}}
-{{- range $document := splitList "\n---\n" (print (.Files.Get "files/web-page.yaml") "---\n" (.Files.Get "files/web-access.yaml")) -}}
+{{- $expose := include "bluetooth.webExposure" . -}}
+{{- $data := dict "HOUSEHOLD" $web.household "RADIOS" (join "," $web.radios | replace "all" "*") "ALLOW" (join "," $web.allow) "URL" $url "EXPOSE" $expose -}}
+{{- $text := print (.Files.Get "files/web-page.yaml") "---\n" (.Files.Get "files/web-access.yaml") -}}
+{{- range $key, $value := $data -}}
+{{- $text = replace (printf "$(WEB_%s)" $key) $value $text -}}
+{{- end -}}
+{{- range $document := splitList "\n---\n" $text -}}
 {{- $object := fromYaml (print $document "\n") -}}
 {{- if eq $object.kind "Namespace" -}}
 {{- $_ := set $object.metadata "annotations" $keep -}}
@@ -28,19 +34,27 @@
 {{- $_ := set $object "data" $data -}}
 {{- else if and (eq $object.kind "RoleBinding") (eq $object.metadata.name "bluetooth-web-household") -}}
 {{- $_ := set $object.metadata "namespace" $web.household -}}
+{{- else if and (eq $object.kind "Service") $expose -}}
+{{- $_ := set $object.spec "type" "NodePort" -}}
+{{- with $web.port }}{{ $_ := set (first $object.spec.ports) "nodePort" (int .) }}{{ end -}}
 {{- else if eq $object.kind "Deployment" -}}
 {{- $pod := $object.spec.template -}}
 {{- $_ := set $pod.metadata "annotations" (dict "checksum/settings" (toJson $data | sha256sum)) -}}
 {{- include "bluetooth.podValues" (dict "template" $pod "values" $web "prefix" "web.") -}}
 {{- include "bluetooth.env" (dict "container" (first $pod.spec.containers) "variables" $web.env "path" "web.env" "shared" (keys $data)) -}}
+{{- /* The image of 0.2.0 ignores EXPOSE and would serve plain HTTP. With this option it does not start. */ -}}
+{{- if eq $expose "https" }}{{ $_ := set (first $pod.spec.containers) "args" (list "--tls") }}{{ end -}}
 {{- $tag := $.Values.images.tag | default $.Chart.AppVersion -}}
 {{- $_ := set (first $pod.spec.containers) "image" (printf "%s/bluetooth-operator:%s" $.Values.images.registry $tag) -}}
 {{- range $name := $.Values.images.pullSecrets -}}
 {{- $_ := set $pod.spec "imagePullSecrets" (append ($pod.spec.imagePullSecrets | default list) (dict "name" $name)) -}}
 {{- end -}}
 {{- end }}
+{{- /* Helm refuses a namespace that somebody else has made, such as for the Secret of TLS. */}}
+{{- if or (ne $object.kind "Namespace") (not $found) $isOwn }}
 ---
 {{ toYaml $object }}
+{{- end }}
 {{- end }}
 {{- with $web.ingress.host }}
 ---

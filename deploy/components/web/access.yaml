@@ -14,6 +14,12 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, update, delete]
+  # `kubectl bluetooth use` lets this second account patch a workload. The page's right to act as it is
+  # removed together with its policy, also by a rollback to a release that has neither.
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: [bluetooth-web-restarts]
+    verbs: [impersonate]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -64,6 +70,10 @@ rules:
   - apiGroups: [bluetooth.liken.sh]
     resources: [peripherals]
     verbs: [list, watch, patch, delete]
+  # They name the workloads that may be restarted, and say which controllers those take.
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaimtemplates]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -101,6 +111,9 @@ spec:
   variables:
     - name: fields
       expression: "request.resource.resource == 'peripherals' ? ['alias', 'trusted'] : ['device', 'confirm']"
+    # It may switch off a controller, but not one that the node's own user may be typing on.
+    - name: mayDisconnect
+      expression: request.resource.resource == 'peripherals' && !object.?spec.?sharedWithNode.orValue(false)
   validations:
     - expression: >-
         request.operation != 'CREATE' || object.spec.device == '' && object.spec.windowSeconds == 180 &&
@@ -111,7 +124,9 @@ spec:
         request.operation != 'UPDATE' || [object.?spec.orValue({}), oldObject.?spec.orValue({})].all(s,
         s.all(k, k in variables.fields || object.?spec[?k] == oldObject.?spec[?k])) &&
         object.metadata.?labels == oldObject.metadata.?labels &&
-        object.metadata.?annotations == oldObject.metadata.?annotations &&
+        [object.metadata.?annotations.orValue({}), oldObject.metadata.?annotations.orValue({})].all(a,
+        a.all(k, variables.mayDisconnect && k == 'bluetooth.liken.sh/disconnect' ||
+        object.metadata.?annotations[?k] == oldObject.metadata.?annotations[?k])) &&
         object.metadata.?finalizers == oldObject.metadata.?finalizers &&
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences
       messageExpression: "'the page may only change ' + variables.fields.join(' and ')"
@@ -125,16 +140,14 @@ spec:
   policyName: web-fields.bluetooth.liken.sh
   validationActions: [Deny]
 ---
-# What the administrator has allowed in the ConfigMap.
+# What the administrator has allowed. The values are rendered into it: a parameter can be deleted, and
+# Kubernetes 1.34 can stop following one (kubernetes #130887). Unrendered, it allows nothing.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: web.bluetooth.liken.sh
 spec:
   failurePolicy: Fail
-  paramKind:
-    apiVersion: v1
-    kind: ConfigMap
   matchConstraints:
     matchPolicy: Equivalent
     namespaceSelector: {}
@@ -150,20 +163,26 @@ spec:
       expression: request.userInfo.username == 'system:serviceaccount:bluetooth-web:bluetooth-web'
   variables:
     - name: radios
-      expression: params.data.RADIOS.replace(' ', ',').split(',')
+      expression: >-
+        '$(WEB_RADIOS)'.replace(' ', ',').split(',')
     - name: allowed
-      expression: params.data.ALLOW.replace(' ', ',').split(',')
+      expression: >-
+        '$(WEB_ALLOW)'.replace(' ', ',').split(',')
+    - name: household
+      expression: >-
+        '$(WEB_HOUSEHOLD)'
     - name: item
       expression: "oldObject == null ? object : oldObject"
     - name: isRequest
       expression: request.resource.resource == 'pairingrequests'
   validations:
     - expression: >-
-        '*' in variables.radios || (variables.isRequest ? variables.item.spec.adapter :
+        '*' in variables.radios || 'all' in variables.radios ||
+        (variables.isRequest ? variables.item.spec.adapter :
         variables.item.?status.?adapter.orValue('none')) in variables.radios
       message: the administrator has not listed this radio for the page
     - expression: >-
-        !variables.isRequest || request.namespace == params.data.HOUSEHOLD &&
+        !variables.isRequest || request.namespace == variables.household &&
         'bluetooth.liken.sh/web' in variables.item.metadata.?labels.orValue({})
       message: the page may only write its own requests, in the namespace of the household
     - expression: >-
@@ -180,12 +199,63 @@ metadata:
 spec:
   policyName: web.bluetooth.liken.sh
   validationActions: [Deny]
-  paramRef:
-    name: bluetooth-web
-    namespace: bluetooth-web
-    # Deny would refuse every user's writes, the operator's too, before matchConditions are read.
-    # The policy above holds without the ConfigMap, and the page's pod does not start without it.
-    parameterNotFoundAction: Allow
+---
+# Whoever may patch a workload can run any image. This leaves what `kubectl rollout restart` changes.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: web-restarts.bluetooth.liken.sh
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [deployments, statefulsets]
+        scope: "*"
+  matchConditions:
+    - name: is-the-page
+      expression: request.userInfo.username == 'system:serviceaccount:bluetooth-web:bluetooth-web-restarts'
+  variables:
+    # `kubectl bluetooth use` reads the first variable.
+    - name: allowed
+      expression: >-
+        '$(WEB_ALLOW)'.replace(' ', ',').split(',')
+    - name: stamp
+      expression: "'kubectl.kubernetes.io/restartedAt'"
+    # Each part before and after, and the members in which it may differ.
+    - name: parts
+      expression: >-
+        [[dyn(object.metadata), dyn(oldObject.metadata), dyn(['generation', 'managedFields'])],
+        [dyn(object.spec), dyn(oldObject.spec), dyn(['template'])],
+        [dyn(object.spec.template), dyn(oldObject.spec.template), dyn(['metadata'])],
+        [dyn(object.spec.template.metadata), dyn(oldObject.spec.template.metadata), dyn(['annotations'])],
+        [dyn(object.spec.template.metadata.?annotations.orValue({})),
+        dyn(oldObject.spec.template.metadata.?annotations.orValue({})), dyn([variables.stamp])]]
+  validations:
+    - expression: "'restart' in variables.allowed"
+      message: the administrator has not allowed the page to restart
+    - expression: >-
+        'bluetooth.liken.sh/before-use' in oldObject.metadata.?annotations.orValue({}) &&
+        (request.resource.resource != 'deployments' || dyn(oldObject.spec).strategy.type == 'Recreate')
+      message: the page may only restart what kubectl bluetooth use has marked, with the strategy Recreate
+    - expression: >-
+        variables.parts.all(p, [p[0], p[1]].all(side, side.all(k, k in p[2] ||
+        k in p[0] && k in p[1] && p[0][k] == p[1][k]))) &&
+        object.spec.template.metadata.?annotations[?variables.stamp].orValue('').matches('^[-0-9T:]{19}Z$')
+      message: the page may only change the time of the last restart
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: web-restarts.bluetooth.liken.sh
+spec:
+  policyName: web-restarts.bluetooth.liken.sh
+  validationActions: [Deny]
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -211,7 +281,9 @@ spec:
   validations:
     - expression: >-
         oldObject.type == 'bluetooth.liken.sh/login' && (request.operation == 'DELETE' ||
-        'invitation' in oldObject.data && !has(object.metadata.finalizers))
+        'invitation' in oldObject.data && !has(object.metadata.finalizers)) ||
+        request.operation == 'UPDATE' && request.name == 'bluetooth-web-certificate' &&
+        !has(object.metadata.finalizers)
       message: the page may only use an invitation, or delete a login
 ---
 apiVersion: admissionregistration.k8s.io/v1

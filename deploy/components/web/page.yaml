@@ -6,7 +6,7 @@ metadata:
   labels:
     pod-security.kubernetes.io/enforce: restricted
 ---
-# The page reads these values when it starts, the admission policy at once, and the plugin reads the URL.
+# The page reads these values when it starts, and kustomize copies them into the admission policies.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -15,12 +15,21 @@ metadata:
 data:
   # The namespace of the PairingRequests, and of the RoleBinding bluetooth-web-household.
   HOUSEHOLD: default
-  # Names from "kubectl get adapters" with commas between them, or "*" for all.
+  # Names from "kubectl get adapters" with commas between them, or "all".
   RADIOS: ""
-  # "block", "unpair", or "block,unpair".
+  # Any of "block", "unpair" and "restart", with commas between them.
   ALLOW: ""
   # Where a phone reaches the page.
   URL: ""
+  # "https" or "http" if the Service has the type NodePort. With "https" the page has its own certificate.
+  EXPOSE: ""
+---
+# The page keeps its own certificate here, because it cannot create a Secret.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: bluetooth-web-certificate
+  namespace: bluetooth-web
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -143,6 +143,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
         help="the DeviceClass; the default is %(default)s",
     )
     _add_wake_press_option(command)
+    add("--page-only", action="store_true", help="only let the web page restart it")
     add("--undo", action="store_true", help="take the controllers away again")
     add("--dry-run", action="store_true", help="only print the plan")
     add("--force", action="store_true", help="even if no such controller is free now")

@@ -19,6 +19,7 @@ from .finding import Finding
 from .keys.findings import elsewhere
 from .kubectl import Kubectl, KubectlError, Object
 from .migrate import go_operator
+from .page.findings import findings as of_the_page
 from .problem import OK, UNFINISHED
 from .shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition
 from .shared.text import readable
@@ -71,6 +72,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
             findings += found
         findings += about_keys
         findings += _workloads(kubectl)
+        findings += of_the_page(kubectl.without_namespace())
         for found in pool.map(lambda pod: _on_node(kubectl, pod), pods or ()):
             findings += found
     findings = [replace(it, command=at_place(it.command, kubectl.place)) for it in findings]

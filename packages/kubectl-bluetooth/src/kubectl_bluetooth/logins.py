@@ -8,7 +8,8 @@ import secrets
 from datetime import UTC, datetime
 from typing import NamedTuple
 
-from .kubectl import Kubectl, KubectlError, Object
+from .kubectl import Kubectl, Object
+from .page.address import address, fingerprint, found
 from .problem import OK, Problem
 from .shared import logins
 from .shared.logins import NAMESPACE
@@ -51,11 +52,12 @@ def invite(
     """Print a link and its QR code. Returns the exit status."""
     terminal.wait()
     kubectl = _in_own_namespace(kubectl)
-    url = (url or _configured_url(kubectl)).rstrip("/")
+    settings = {} if url else found(kubectl, "configmap", NAMESPACE).get("data", {})
+    url = (url or address(kubectl, settings)).rstrip("/")
     if not re.fullmatch(r"https?://[^\s/#?@]+", url):
         raise Problem(
             "Say where a phone reaches the page, such as --url https://pads.home.example, or set "
-            f"URL in the ConfigMap {NAMESPACE}."
+            f"URL in the ConfigMap {NAMESPACE}. With web.expose, wait until its pod runs."
         )
     code = secrets.token_urlsafe(16)
     kubectl.create(logins.invitation(name, code))
@@ -63,6 +65,9 @@ def invite(
     if not link_only:
         # The blocks are the light squares, whatever the colours of the terminal are.
         terminal.say(_qr_code(link), "bright_white on black")
+    if settings.get("EXPOSE") == "https" and not settings.get("URL"):
+        terminal.say("The browser warns once, because the page has made its own certificate.")
+        terminal.say(f"Its fingerprint is {fingerprint(kubectl) or 'not known yet'}.")
     terminal.say(f"This logs one browser of {readable(name)} in, within ten minutes:")
     print(link)
     return OK
@@ -76,22 +81,13 @@ def _qr_code(link: str) -> str:
     return picture.getvalue().rstrip("\n")
 
 
-def _configured_url(kubectl: Kubectl) -> str:
-    try:
-        return str(kubectl.get("configmap", NAMESPACE).get("data", {}).get("URL", ""))
-    except KubectlError as error:
-        if error.reason not in ("NotFound", "Forbidden"):
-            raise
-        return ""
-
-
 def list_logins(kubectl: Kubectl, terminal: Terminal) -> int:
     """Print the logins and invitations. Returns the exit status."""
     from .terminal.tables import NARROW, device_table
 
     terminal.wait()
-    if found := _logins(_in_own_namespace(kubectl)):
-        terminal.result(device_table(NARROW, ("ID", "NAME", "STATE", "INVITED"), found))
+    if known := _logins(_in_own_namespace(kubectl)):
+        terminal.result(device_table(NARROW, ("ID", "NAME", "STATE", "INVITED"), known))
     else:
         terminal.say(
             'Nobody is logged in. To invite somebody, run "kubectl bluetooth invite NAME".'
@@ -104,11 +100,11 @@ def revoke(kubectl: Kubectl, terminal: Terminal, name: str) -> int:
     terminal.wait()
     kubectl = _in_own_namespace(kubectl)
     known = _logins(kubectl)
-    found = [it for it in known if name.casefold() in (it.id, it.name.casefold())]
-    if not found:
+    named = [it for it in known if name.casefold() in (it.id, it.name.casefold())]
+    if not named:
         listed = ", ".join(sorted({it.name or it.id for it in known})) or "none"
         raise Problem(f"There is no login {name}. Logins: {listed}.")
-    for login in found:
+    for login in named:
         kubectl.delete("secret", login.id)
         terminal.say(f"The login {login.id} of {login.name} is revoked.")
     return OK

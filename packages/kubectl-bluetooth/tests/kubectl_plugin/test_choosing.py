@@ -13,7 +13,7 @@ from kubectl_bluetooth.devices.rename import rename
 from kubectl_bluetooth.devices.unpair import unpair
 from kubectl_bluetooth.kubectl import Event
 from kubectl_bluetooth.pair.command import Options, pair
-from kubectl_bluetooth.shared.objects import Peripheral
+from kubectl_bluetooth.shared.objects import PERIPHERALS, Peripheral
 
 from .conftest import RecordedKubectl, refused
 from .test_pair import ANSWERS, RADIO, REQUESTS
@@ -69,11 +69,27 @@ def test_what_names_no_device_lists_them(text):
 
 @pytest.mark.parametrize(("name", "alias"), [(" Den ", '"Den"'), ("", "null")])
 def test_rename_sets_or_removes_the_alias(name, alias, terminal):
-    kubectl = cluster()
+    kubectl = renaming({"items": []})
     assert rename(kubectl, terminal, PAD, name) == problem.OK
-    assert kubectl.calls[-1].endswith(
+    assert kubectl.calls[1].endswith(
         f'{NAME} --type=merge --patch={{"spec": {{"alias": {alias}}}}}'
     )
+
+
+def renaming(listed):
+    answers = {"get peripherals": listed, f"get {PERIPHERALS} {NAME}": READY, "patch": ""}
+    return RecordedKubectl(answers)
+
+
+@pytest.mark.parametrize(
+    ("holder", "is_warned"), [("00-00-00-00-00-01", True), (NAME, False), (None, False)]
+)
+def test_rename_warns_of_a_name_that_another_device_has(holder, is_warned, terminal, capsys):
+    items = [{"metadata": {"name": holder}, "spec": {"alias": "Player 1"}}]
+    rename(
+        renaming({"items": items} if holder else refused("Forbidden")), terminal, PAD, "player 1"
+    )
+    assert ("is called Player 1 too" in capsys.readouterr().err) is is_warned
 
 
 def test_a_speaker_gets_a_claim_for_the_media_bus_of_its_radio(terminal, capsys):

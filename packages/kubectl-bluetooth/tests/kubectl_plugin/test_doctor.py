@@ -140,7 +140,7 @@ def test_what_the_user_may_not_read_is_not_visible(
     assert doctor.doctor(cluster, terminal, "") == problem.OK
     first, *others = capsys.readouterr().out.splitlines()
     assert first == "ok: Kubernetes v1.37.1"
-    assert len(others) == len(doctor.CHECKS) + 2  # and the keys in other namespaces, and pods
+    assert len(others) == len(doctor.CHECKS) + 3  # keys in other namespaces, pods, and the page
     assert all(line.startswith("not visible here: ") for line in others)
 
 

@@ -2,6 +2,7 @@
 
 import base64
 import hashlib
+import ssl
 
 import pytest
 import segno
@@ -47,3 +48,29 @@ def test_an_old_invitation_is_listed_as_expired_and_an_unknown_name_revokes_noth
     assert "login-a  Anna  expired" in capsys.readouterr().out
     with pytest.raises(problem.Problem, match="Logins: Anna"):
         logins.revoke(kubectl, terminal, "Ann")
+
+
+@pytest.mark.parametrize(
+    ("expose", "host", "page"),
+    [
+        ("https", "192.0.2.7", "https://192.0.2.7:30080"),
+        ("http", "2001:db8::7", "http://[2001:db8::7]:30080"),
+    ],
+)
+def test_without_a_url_the_link_has_the_port_of_the_pages_node(
+    terminal, capsys, expose, host, page
+):
+    certificate = base64.b64encode(ssl.DER_cert_to_PEM_cert(b"a").encode()).decode()
+    answers = {
+        "get configmap": {"data": {"URL": "", "EXPOSE": expose}},
+        "get service": {"spec": {"ports": [{"nodePort": 30080}]}},
+        "get pods": {"items": [{"status": {}}, {"status": {"hostIP": host}}]},
+        "get secret": {"data": {"tls.crt": certificate}},
+        "create": {},
+    }
+    logins.invite(cluster(answers), terminal, "Anna", "", link_only=True)
+    link, said = capsys.readouterr()
+    assert link.startswith(f"{page}/login#")
+    assert (hashlib.sha256(b"a").hexdigest().upper() in "".join(said.split())) is (
+        expose == "https"
+    )

@@ -189,6 +189,7 @@ def test_watch_shows_a_changing_table(start: Start, columns: int) -> None:
 
 def test_a_user_who_may_is_asked_for_a_name(start: Start) -> None:
     named = [["auth can-i", {}, []], ["patch peripherals", {}, []]]
+    named.append(["get peripherals.bluetooth.liken.sh --output", {"items": []}, []])
     session = start([*named, after("create", SEEN), after(PAD, PAIRED), *END], "pair")
     session.expect("Wireless Controller")
     session.press("2")

@@ -7,11 +7,11 @@ from datetime import datetime
 import pytest
 from kubectl_bluetooth import __main__
 from kubectl_bluetooth.devices.claims import claim
-from kubectl_bluetooth.devices.disconnect import REQUEST, disconnect
+from kubectl_bluetooth.devices.disconnect import disconnect
 from kubectl_bluetooth.kubectl import Event
 from kubectl_bluetooth.pair.dialog import news
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.shared.objects import Peripheral
+from kubectl_bluetooth.shared.objects import DISCONNECT, Peripheral
 from kubectl_bluetooth.terminal import patience
 
 from .conftest import RecordedKubectl
@@ -19,8 +19,8 @@ from .test_dialog import APPROVED, HEARD
 from .test_peripherals import NAME, PAD, PERIPHERALS, READY, changed
 
 ASKED = copy.deepcopy(READY)
-ASKED["metadata"]["annotations"] = {REQUEST: "true"}
-NAMED = f"{REQUEST}=2027-01-15T08:00:00Z"
+ASKED["metadata"]["annotations"] = {DISCONNECT: "true"}
+NAMED = f"{DISCONNECT}=2027-01-15T08:00:00Z"
 
 
 def annotations(cluster):
@@ -40,7 +40,7 @@ def test_a_request_without_an_answer_is_taken_back(terminal, monkeypatch):
     cluster = RecordedKubectl({"get": READY, "annotate": ""}, [Event("ADDED", ASKED), None])
     with pytest.raises(Problem, match="Nothing was changed"):
         disconnect(cluster, terminal, PAD)
-    assert annotations(cluster) == [NAMED, f"{REQUEST}-"]
+    assert annotations(cluster) == [NAMED, f"{DISCONNECT}-"]
 
 
 def test_a_device_that_is_off_gets_no_request(terminal, capsys):

@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 from kubectl_bluetooth.problem import Problem
 from kubectl_bluetooth.shared.objects import Condition, Peripheral
+from kubectl_bluetooth.shared.selectors import may_match
 from kubectl_bluetooth.shared.workloads import workload_of
 from kubectl_bluetooth.workloads import patch
 from kubectl_bluetooth.workloads.annotations import mistakes
 from kubectl_bluetooth.workloads.cluster import Cluster, Workload
-from kubectl_bluetooth.workloads.selectors import may_match
 from kubectl_bluetooth.workloads.shortage import shortage
 from kubectl_bluetooth.workloads.template import Wishes, label, template
 

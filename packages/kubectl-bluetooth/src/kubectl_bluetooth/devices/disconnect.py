@@ -6,12 +6,11 @@ from contextlib import suppress
 
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
-from ..shared.objects import GROUP, PERIPHERALS
+from ..shared.objects import DISCONNECT, PERIPHERALS
 from ..terminal import Terminal
 from ..terminal.patience import Patience
 from .finding import find
 
-REQUEST = f"{GROUP}/disconnect"  # the operator removes this annotation when it is done
 TICK = 1.0  # seconds
 
 
@@ -24,13 +23,15 @@ def disconnect(kubectl: Kubectl, terminal: Terminal, device: str) -> int:
         terminal.say(f"{title} is not connected.")
         return OK
     # The time names this connection, so that a request that is left behind ends no later one.
-    request = f"{REQUEST}={known.connected.since if known.connected.status == 'True' else 'true'}"
+    request = (
+        f"{DISCONNECT}={known.connected.since if known.connected.status == 'True' else 'true'}"
+    )
     kubectl.run("annotate", "--overwrite", PERIPHERALS, known.name, request)
     try:
         _wait(kubectl, terminal, known.name, title)
     except (Problem, KubectlError, KeyboardInterrupt):
         with suppress(KubectlError):
-            kubectl.run("annotate", PERIPHERALS, known.name, f"{REQUEST}-")
+            kubectl.run("annotate", PERIPHERALS, known.name, f"{DISCONNECT}-")
         raise
     terminal.say(f"{title} is disconnected.")
     if known.users:
@@ -44,6 +45,6 @@ def _wait(kubectl: Kubectl, terminal: Terminal, name: str, title: str) -> None:
         if event is not None and event.type == "DELETED":
             raise Problem(f"{title} was unpaired meanwhile.", UNFINISHED)
         metadata = event.object.get("metadata") if event is not None else None
-        if metadata and REQUEST not in metadata.get("annotations", {}):
+        if metadata and DISCONNECT not in metadata.get("annotations", {}):
             return
         patience.check(False)

@@ -7,6 +7,7 @@ from dataclasses import replace
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK
 from ..shared.objects import PERIPHERALS, Peripheral
+from ..shared.text import readable
 from ..terminal import Terminal
 from .finding import find
 
@@ -20,6 +21,7 @@ def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str) -> int:
         f"{known.label} ({known.address}) has {f'the name {name}' if name else 'its own name'} now."
     )
     terminal.say("A claim that selects it by its old name no longer matches.")
+    _warn_if_taken(kubectl, terminal, known, name)
     return OK
 
 
@@ -35,5 +37,17 @@ def ask_for_name(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> Per
         except KubectlError as error:
             terminal.say(str(error))
         else:
+            _warn_if_taken(kubectl, terminal, known, name)
             return replace(known, label=name, alias=name)
     return known
+
+
+def _warn_if_taken(kubectl: Kubectl, terminal: Terminal, known: Peripheral, name: str) -> None:
+    try:
+        items = kubectl.items(PERIPHERALS) if name else []
+    except KubectlError:  # the name is set, and the user may not list
+        return
+    for other in map(Peripheral.parse, items):
+        if other.name != known.name and other.label.casefold() == readable(name).casefold():
+            text = f"{other.address} is called {other.label} too."
+            terminal.say(f"{text} A claim for this name can get either, so rename one.", "yellow")

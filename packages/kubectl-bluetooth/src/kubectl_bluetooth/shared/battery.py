@@ -9,6 +9,13 @@ from typing import Any, Self
 _UNITS = (("d", 86_400), ("h", 3600), ("min", 60))
 
 
+def ago(seconds: float) -> str:
+    """Return a text such as "3 h ago"; an empty one for less than a minute."""
+    return next(
+        (f"{seconds // size:.0f} {unit} ago" for unit, size in _UNITS if seconds >= size), ""
+    )
+
+
 @dataclass(frozen=True)
 class Charge:
     """`at` is when the device last had it, in seconds since the epoch; None while it reports it."""
@@ -27,7 +34,6 @@ class Charge:
 
     def text(self, now: float) -> str:
         """Return a text such as "4 % (low, 3 h ago)"."""
-        age = 0 if self.at is None else now - self.at
-        ago = next((f"{age // size:.0f} {unit} ago" for unit, size in _UNITS if age >= size), "")
-        notes = ", ".join(filter(None, ("low" if self.is_low else "", ago)))
+        age = "" if self.at is None else ago(now - self.at)
+        notes = ", ".join(filter(None, ("low" if self.is_low else "", age)))
         return f"{self.percentage} %{notes and f' ({notes})'}"

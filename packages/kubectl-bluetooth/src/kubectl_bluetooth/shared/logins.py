@@ -15,6 +15,7 @@ from .text import readable
 
 NAMESPACE, TYPE = "bluetooth-web", f"{GROUP}/login"
 INVITATION, SESSION = "invitation", "session"
+CERTIFICATE = "bluetooth-web-certificate"  # the Secret in which the page keeps its own
 VALID_FOR = 600  # seconds
 _NAME = f"{GROUP}/name"
 # A Secret without the marker is from 0.2.0, and has the same format.

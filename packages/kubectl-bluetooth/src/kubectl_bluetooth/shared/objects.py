@@ -20,6 +20,8 @@ ADAPTERS = f"adapters.{GROUP}"
 PERIPHERALS = f"peripherals.{GROUP}"
 REQUESTS = f"pairingrequests.{GROUP}"
 OPEN, PAIRED = "Open", "Paired"
+# The annotation that asks the operator to disconnect a device. It removes it when it is done.
+DISCONNECT = f"{GROUP}/disconnect"
 NO_NAME = "Unnamed device"
 
 
@@ -89,6 +91,7 @@ class Peripheral:
     is_answered: bool = False
     is_shared: bool = False
     charge: Charge | None = None
+    last_connected_at: str = ""
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -119,6 +122,7 @@ class Peripheral:
             _is_answered(item),
             spec.get("sharedWithNode", False),
             Charge.of(status.get("lastBattery"), percentage),
+            status.get("lastConnectedAt", ""),
         )
 
     @property

@@ -8,14 +8,8 @@ from difflib import SequenceMatcher
 from ..finding import Finding
 from ..kubectl import Object
 from ..shared.objects import GROUP
-from .cluster import (
-    CLAIM_ANNOTATION,
-    CONTAINER_ANNOTATION,
-    OWN_CLAIM,
-    Workload,
-    annotations_of,
-    claims_of,
-)
+from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
+from .cluster import CONTAINER_ANNOTATION, Workload, annotations_of, claims_of
 
 
 def mistakes(pod: Object) -> Iterator[Finding]:

@@ -16,12 +16,7 @@ CLAIMS, TEMPLATES, CLASSES, SLICES = (
     f"{plural}.resource.k8s.io"
     for plural in ("resourceclaims", "resourceclaimtemplates", "deviceclasses", "resourceslices")
 )
-# The annotations of a pod for deploy/components/claim-by-annotation, and the name of its claim.
-CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM = (
-    f"{GROUP}/claim",
-    f"{GROUP}/container",
-    "bluetooth",
-)
+CONTAINER_ANNOTATION = f"{GROUP}/container"  # beside CLAIM_ANNOTATION
 
 
 class Workload(NamedTuple):

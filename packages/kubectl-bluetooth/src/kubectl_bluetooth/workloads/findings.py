@@ -11,10 +11,9 @@ from ..finding import Finding
 from ..kubectl import Object
 from ..shared.objects import GROUP
 from ..shared.text import readable
+from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .annotations import mistakes
 from .cluster import (
-    CLAIM_ANNOTATION,
-    OWN_CLAIM,
     Cluster,
     Controller,
     Workload,

@@ -8,7 +8,8 @@ from contextlib import suppress
 from ..kubectl import Object
 from ..problem import USAGE, Problem
 from ..shared.objects import GROUP
-from .cluster import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM, Workload, annotations_of
+from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
+from .cluster import CONTAINER_ANNOTATION, Workload, annotations_of
 from .template import is_made_for
 
 # On the workload: its strategy before the first `use`, as JSON.

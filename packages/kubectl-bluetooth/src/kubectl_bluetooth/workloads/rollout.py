@@ -8,9 +8,10 @@ from collections.abc import Iterator
 from ..finding import Finding
 from ..kubectl import Kubectl, Object
 from ..problem import OK, UNFINISHED, Problem
+from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from ..terminal import Terminal
 from . import cluster
-from .cluster import CLAIM_ANNOTATION, OWN_CLAIM, Cluster, Workload, claims_of, describing
+from .cluster import Cluster, Workload, claims_of, describing
 from .findings import is_live, of_pod
 
 INTERVAL = 2.0  # seconds

@@ -8,8 +8,8 @@ from collections.abc import Collection
 from ..finding import Finding
 from ..kubectl import Object
 from ..shared.objects import GROUP, address_of
+from ..shared.selectors import may_match
 from .cluster import Cluster, Controller, Workload, options, requests
-from .selectors import may_match
 
 RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
 

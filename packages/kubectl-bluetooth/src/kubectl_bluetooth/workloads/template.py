@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from ..devices.claims import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, request_name
 from ..kubectl import Object
 from ..shared.objects import GROUP, Peripheral
+from ..shared.workloads import LABEL
 from .cluster import Workload
 
-LABEL = f"{GROUP}/workload"
 _HAS = f'device.attributes["{GROUP}"]'
 _ICON = f'{_HAS}.?icon.orValue("")'
 # Like those of the classes game and kiosk in deploy/samples, which say why.

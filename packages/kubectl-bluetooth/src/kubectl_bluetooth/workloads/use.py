@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -12,27 +12,19 @@ from ..devices.finding import address_in, find
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..shared.objects import GROUP, Peripheral
+from ..shared.workloads import CLAIM_ANNOTATION, LABEL, OWN_CLAIM
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
-from . import cluster, patch, rollout
-from .cluster import (
-    CLAIM_ANNOTATION,
-    OWN_CLAIM,
-    TEMPLATES,
-    Cluster,
-    Workload,
-    claims_of,
-    devices_of,
-    key_of,
-)
+from . import cluster, grant, patch, rollout
+from .cluster import TEMPLATES, Cluster, Workload, claims_of, devices_of, key_of
+from .grant import Step
 from .shortage import shortage
-from .template import LABEL, Wishes, label, template
+from .template import Wishes, label, template
 
 _KINDS = {
     **dict.fromkeys(("deployment", "deployments", "deploy"), "deployment"),
     **dict.fromkeys(("statefulset", "statefulsets", "sts"), "statefulset"),
 }
-Step = tuple[str, Callable[[], object]]
 
 
 @dataclass(frozen=True)
@@ -51,16 +43,23 @@ class Options:
     output: str = ""
     timeout: int = 120
     wake_press: bool = True
+    page_only: bool = False
 
 
 def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     """Returns the exit status."""
     if options.undo and (options.devices or options.players or options.preset or options.output):
         raise Problem("--undo takes all controllers away, so it needs only the workload.", USAGE)
+    if options.page_only and (
+        options.devices or options.players or options.preset or options.output
+    ):
+        raise Problem("--page-only changes no controllers, so it needs only the workload.", USAGE)
     terminal.wait()
     item = _workload(kubectl, options.workload)
     workload = Workload.of(item)
     kubectl = kubectl.without_namespace().with_namespace(workload.namespace)
+    if options.page_only:
+        return _for_the_page(kubectl, terminal, item, options)
     if options.undo:
         return _undo(kubectl, terminal, item, options.dry_run)
     host_users = item["spec"]["template"]["spec"].get("hostUsers") is not False
@@ -80,8 +79,9 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         *_creations(kubectl, now, wanted, options.device_class),
         *_changes(kubectl, now, item, change),
     ]
+    restarts, steps = bool(steps), [*steps, *grant.granting(kubectl, workload)]
     _show(terminal, steps, _notes(now, item))
-    if steps and not options.force:
+    if restarts and not options.force:
         _refuse_in_vain(now, workload, wanted)
     if options.dry_run:
         terminal.say("Nothing was changed, because of --dry-run.")
@@ -214,7 +214,7 @@ def _refuse_in_vain(now: Cluster, workload: Workload, wanted: Object) -> None:
 def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> int:
     workload = Workload.of(item)
     now = cluster.read(kubectl, workload.namespace)
-    steps = list(_changes(kubectl, now, item, patch.taking(item)))
+    steps = [*grant.revoking(kubectl, workload), *_changes(kubectl, now, item, patch.taking(item))]
     for found in now.templates.values():
         metadata = found["metadata"]
         if (metadata["namespace"], metadata.get("labels", {}).get(LABEL)) == (
@@ -232,6 +232,21 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
             if dry_run
             else f"The controllers of {workload} are free when its pod has ended."
         )
+    return OK
+
+
+def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: Options) -> int:
+    workload = Workload.of(item)
+    if not options.undo and patch.BEFORE not in item["metadata"].get("annotations", {}):
+        raise Problem(f'First give it controllers: "{workload.use}".')
+    if not options.undo and (problem := grant.obstacle(kubectl, grant.guards(kubectl))):
+        raise Problem(problem)
+    steps = list((grant.revoking if options.undo else grant.granting)(kubectl, workload))
+    _show(terminal, steps, iter(()))
+    for _, run in () if options.dry_run else steps:
+        run()
+    if steps and options.dry_run:
+        terminal.say("Nothing was changed, because of --dry-run.")
     return OK
 
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Any
 
-from ..shared.objects import GROUP
+from .objects import GROUP
 
 _TOKEN = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|&&|\|\||!(?!=)|\.\?|//[^\n]*""")
 _IN_PYTHON = {"&&": " and ", "||": " or ", "!": " not ", ".?": "."}

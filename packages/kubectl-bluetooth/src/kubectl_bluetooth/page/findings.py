@@ -1,0 +1,116 @@
+"""What doctor says about the web page. Without the page that is nothing."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from ..finding import Finding
+from ..kubectl import Kubectl, KubectlError, Object
+from ..shared.logins import NAMESPACE
+from ..shared.objects import ADAPTERS, GROUP
+from ..shared.workloads import RESTART_POLICY
+from ..workloads import grant
+from ..workloads.cluster import Workload
+from ..workloads.patch import BEFORE
+from .address import address, found
+
+_IN = f"--namespace={NAMESPACE}"
+_SET = "Set it with Helm, or with:"
+_POLICIES = tuple(f"{name}.{GROUP}" for name in ("web", "web-fields", "logins"))
+
+
+def findings(kubectl: Kubectl) -> list[Finding]:
+    """Return the findings. `kubectl` has no namespace."""
+    own = kubectl.with_namespace(NAMESPACE)
+    try:
+        pages = own.items("deployments", f"--field-selector=metadata.name={NAMESPACE}")
+        if not pages:
+            return []
+        settings = found(own, "configmap", NAMESPACE).get("data", {})
+        radios = {it["metadata"]["name"] for it in kubectl.items(ADAPTERS)}
+        url = address(own, settings)
+        result = [
+            *_pod(pages[0]),
+            *_radios(settings, radios),
+            *_reach(own, url),
+            *_guards(kubectl, settings),
+            *_grants(kubectl, settings),
+        ]
+    except KubectlError as error:
+        return [Finding("not visible here", f"The web page: {error}")]
+    return result or [Finding("ok", f"The web page is ready at {url}.")]
+
+
+def _words(text: str) -> set[str]:
+    return set(text.replace(",", " ").split())
+
+
+def _pod(deployment: Object) -> Iterator[Finding]:
+    if not deployment["status"].get("availableReplicas"):
+        text = "The web page is not ready. Its log or the events of its pod say why:"
+        yield Finding("problem", text, f"kubectl logs deployment/{NAMESPACE} {_IN}")
+
+
+def _radios(settings: Object, known: set[str]) -> Iterator[Finding]:
+    listed = _words(settings.get("RADIOS", ""))
+    if not listed & {"*", "all", *known}:
+        text = f"The web page has no radio, because web.radios names none that exists. {_SET}"
+        yield Finding("problem", text, "sudo ./install --set web.radios=all")
+
+
+def _reach(kubectl: Kubectl, url: str) -> Iterator[Finding]:
+    if not url:
+        text = f"The web page has no address for a phone. web.expose gives it one. {_SET}"
+        yield Finding("warning", text, "sudo ./install --set web.expose=https")
+    elif url.startswith("http://"):
+        text = f"The web page at {url} has no TLS, so others in the network can take a login over."
+        yield Finding("warning", text)
+    for tls in found(kubectl, "ingress", NAMESPACE).get("spec", {}).get("tls", ()):
+        name = tls.get("secretName")
+        if name and not kubectl.run("get", "secret", name, "--ignore-not-found", "--output=name"):
+            text = f"The Ingress of the web page lacks its Secret {name}."
+            yield Finding(
+                "problem", text, f"kubectl create secret tls {name} --cert=FILE --key=FILE {_IN}"
+            )
+
+
+def _guards(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
+    bindings = (it["spec"] for it in kubectl.items("validatingadmissionpolicybindings"))
+    bound = {it["policyName"] for it in bindings if "Deny" in it["validationActions"]}
+    policies = {it["metadata"]["name"]: it for it in kubectl.items("validatingadmissionpolicies")}
+    if missing := ", ".join(it for it in _POLICIES if it not in bound & policies.keys()):
+        text = f"The web page has no effective admission policy {missing}. Install it again."
+        yield Finding("problem", text)
+        return
+    variables = {it["name"]: it["expression"] for it in policies[_POLICIES[0]]["spec"]["variables"]}
+    for name, key in (("radios", "RADIOS"), ("allowed", "ALLOW"), ("household", "HOUSEHOLD")):
+        value = re.match("'(.*?)'", variables.get(name, ""))  # 0.2.0 has none
+        if value and _words(value[1]) != _words(settings.get(key, "")):
+            text = (
+                f"{key} of the ConfigMap {NAMESPACE} differs from the admission policy, which has"
+                f" {value[0]}. Install the page again with the value that you want."
+            )
+            yield Finding("problem", text)
+
+
+def _grants(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
+    bindings = (it["metadata"] for it in kubectl.items("rolebindings", "--all-namespaces"))
+    granted = {
+        (it["namespace"], it["name"]) for it in bindings if it["name"].startswith(grant.PREFIX)
+    }
+    if granted and not grant.guards(kubectl):
+        namespace = ", ".join(sorted({place for place, _ in granted}))
+        text = (
+            f"Without the policy {RESTART_POLICY}, the web page can run any image in {namespace}."
+        )
+        yield Finding(
+            "problem", text, f"kubectl describe validatingadmissionpolicybinding {RESTART_POLICY}"
+        )
+    if "restart" not in _words(settings.get("ALLOW", "")):
+        return
+    for item in kubectl.items("deployments.apps,statefulsets.apps", "--all-namespaces"):
+        workload, is_marked = Workload.of(item), BEFORE in item["metadata"].get("annotations", {})
+        if is_marked and (workload.namespace, grant.name_for(workload)) not in granted:
+            text = f"The web page cannot restart {workload}. This lets it:"
+            yield Finding("warning", text, f"{workload.use} --page-only")

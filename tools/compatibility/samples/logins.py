@@ -29,6 +29,7 @@ def write(folder: Path) -> None:
 def cluster_with(secret: dict[str, Any]) -> mock.AsyncMock:
     """Return a stand-in for the page's cluster, which lists the Secret if its type is selected."""
     cluster = mock.AsyncMock(clock=lambda: NOW)
+    cluster.settings.url, cluster.settings.has_own_tls = "", False
     selector = f"type={secret['type']}"
     cluster.api.list.side_effect = lambda *_, field_selector: (
         [secret] if field_selector == selector else []

@@ -10,10 +10,12 @@ import re
 import signal
 import sys
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 
-from draplugin.kube import Api, ApiError
+from draplugin.kube import Api, ApiError, Unavailable
 
 from . import __version__
+from .account import check_account
 from .server import serve
 from .settings import ACTIONS, ALL_RADIOS, Settings
 
@@ -34,13 +36,25 @@ def parser() -> argparse.ArgumentParser:
     add("--namespace", default=Settings.namespace, help=text)
     text = "the namespace of the PairingRequests (default: $HOUSEHOLD, else that of the context)"
     add("--household", default=variable("HOUSEHOLD"), metavar="NAMESPACE", help=text)
-    radios = _words(r"\*|([0-9a-f]{2}-){5}[0-9a-f]{2}", "* or a name from: kubectl get adapters")
+    radios = _words(
+        r"all|\*|([0-9a-f]{2}-){5}[0-9a-f]{2}", "all, or a name from: kubectl get adapters"
+    )
     text = "the Adapters to offer (default: $RADIOS, else all)"
     # An empty variable is an empty list here, as it is for the admission policy.
     add("--radios", type=radios, default=variable("RADIOS", ALL_RADIOS), help=text)
     actions = _words("|".join(ACTIONS), " or ".join(ACTIONS))
     text = "what to offer besides pairing and renaming (default: $ALLOW)"
-    add("--allow", type=actions, default=variable("ALLOW", ""), metavar="block,unpair", help=text)
+    add(
+        "--allow",
+        type=actions,
+        default=variable("ALLOW", ""),
+        metavar="block,unpair,restart",
+        help=text,
+    )
+    text = "where a phone reaches the page; with https, plain HTTP is sent there (default: $URL)"
+    add("--url", default=variable("URL", ""), help=text)
+    text = "serve TLS with the page's own certificate (default: if $EXPOSE is https)"
+    add("--tls", action="store_true", default=variable("EXPOSE") == "https", help=text)
     return result
 
 
@@ -75,11 +89,25 @@ async def _run(options: argparse.Namespace) -> None:
             namespace=options.namespace,
             radios=options.radios,
             allowed=options.allow,
+            url=options.url,
+            has_own_tls=options.tls,
         )
+        is_checked = await _is_checked(api, settings)
         async with serve(api, settings, *options.listen) as url:
             print(f"The page for {api.origin} is at {url}. To log in, run:", flush=True)
             print(f"kubectl bluetooth invite NAME --url {url}", flush=True)
+            while not (is_checked or stop.is_set()):
+                await asyncio.sleep(1)
+                is_checked = await _is_checked(api, settings)
             await stop.wait()
+
+
+async def _is_checked(api: Api, settings: Settings) -> bool:
+    """Without the cluster the page starts, to say that."""
+    with suppress(Unavailable):
+        await check_account(api, settings.namespace)
+        return True
+    return False
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -16,7 +16,7 @@ from .settings import Settings
 ADAPTERS = Resource(GROUP, "v1alpha1", "adapters", "Adapter", namespaced=False)
 PERIPHERALS = Resource(GROUP, "v1alpha1", "peripherals", "Peripheral", namespaced=False)
 REQUESTS = Resource(GROUP, "v1alpha1", "pairingrequests", "PairingRequest", namespaced=True)
-#: The label of the requests that the page has created.
+#: The label of the requests that the page has created. Its value says for which login.
 OWN = f"{GROUP}/web"
 # Seconds. A watch stays silent for minutes if the server has lost power, so the page asks.
 _ASK_EVERY = 3.0
@@ -36,6 +36,8 @@ class Cluster:
             api, SECRETS, settings.namespace, field_selector=f"type={logins.TYPE}"
         )
         self._copies = (self.adapters, self.peripherals, self.requests, self.logins)
+        #: Held from a look at the requests until the copy has what was written because of it.
+        self.deciding = asyncio.Lock()
         self._changed = asyncio.Event()
         self._is_silent = False
         self._seen_at: dict[tuple[str, int], float] = {}

@@ -5,21 +5,24 @@ from __future__ import annotations
 import logging
 from collections import deque
 from dataclasses import dataclass, field
-from urllib.parse import urlsplit
 
 from aiohttp import web
 from aiohttp.typedefs import Handler
 from draplugin.kube import ApiError, Forbidden, Invalid, NotFound, Object
 
 from . import logins
+from .origins import check_origin, encrypted_address
 from .pages import CLUSTER, Refusal, page
 
 COOKIE = "bluetooth-login"
+# Without TLS a page cannot replace a cookie that it has set with TLS (RFC 6265bis, 5.7).
+PLAIN_COOKIE = f"{COOKIE}-plain"
 MAX_BODY = 4096  # bytes
 HEADERS = {
     "Content-Security-Policy": (
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
-        "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+        "connect-src 'self'; manifest-src 'self'; form-action 'self'; base-uri 'none'; "
+        "frame-ancestors 'none'"
     ),
     "X-Content-Type-Options": "nosniff",
     # With no-referrer, browsers send "Origin: null" for forms (Fetch standard, 3.2).
@@ -50,15 +53,22 @@ class Limit:
 ATTEMPTS, WRITES = web.AppKey("attempts", Limit), web.AppKey("writes", Limit)
 
 
+def _session(request: web.Request) -> str:
+    return request.cookies.get(COOKIE) or request.cookies.get(PLAIN_COOKIE, "")
+
+
 def login_of(request: web.Request) -> Object | None:
     """Return the Secret of the request's cookie, as long as it exists."""
     known = request.app[CLUSTER].logins.items.values()
-    return logins.find(known, "session", request.cookies.get(COOKIE, ""))
+    return logins.find(known, "session", _session(request))
 
 
 @web.middleware
 async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
     """Let a request through, and turn each error into a page."""
+    address = encrypted_address(request, request.app[CLUSTER].settings)
+    if address and request.path != "/healthz":
+        return web.Response(status=303, headers={"Location": address})
     try:
         await _check(request)
         return await handler(request)
@@ -74,8 +84,8 @@ async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
 
 async def _check(request: web.Request) -> None:
     cluster, is_write = request.app[CLUSTER], request.method not in ("GET", "HEAD")
-    if is_write and not _is_same_origin(request):
-        raise Refusal(403, "This came from another site", "Open the page itself, and try again.")
+    if is_write:
+        check_origin(request, cluster.settings)
     if (request.match_info.route.name or "").startswith("public"):
         if is_write:
             request.app[ATTEMPTS].count(request.remote or "", cluster.clock())
@@ -85,28 +95,17 @@ async def _check(request: web.Request) -> None:
         raise Refusal(503, "The cluster does not answer", "This page tries again by itself.")
     if login is not None and is_write:
         request.app[WRITES].count(login["metadata"]["name"], cluster.clock())
-        if await logins.is_still_valid(cluster, login, request.cookies[COOKIE]):
+        if await logins.is_still_valid(cluster, login, _session(request)):
             _log.info("%s: %s %s", login["metadata"]["name"], request.method, request.raw_path)
             return
     if login is None or is_write:
-        session = request.cookies.get(COOKIE, "")
-        logins.refuse_later_format(cluster.logins.items.values(), "session", session)
+        logins.refuse_later_format(cluster.logins.items.values(), "session", _session(request))
         raise Refusal(401, "You need an invitation", "")
-
-
-def _is_same_origin(request: web.Request) -> bool:
-    try:
-        origin = urlsplit(request.headers.get("Origin", ""))
-    except ValueError:
-        return False
-    is_secure = request.secure or request.headers.get("X-Forwarded-Proto") == "https"
-    schemes = ("https",) if is_secure else ("http", "https")
-    return origin.scheme in schemes and origin.netloc.lower() == request.host.lower()
 
 
 def _explained(error: ApiError) -> Refusal:
     if isinstance(error, NotFound):
         return Refusal(404, "It is gone", "Somebody has removed it in the meantime.")
     if isinstance(error, Forbidden | Invalid):
-        return Refusal(403, "The cluster has refused this", str(error))
+        return Refusal(403, "The cluster has refused this", "Ask the administrator.", str(error))
     return Refusal(502, "The cluster does not answer", "Go back, and try again in a moment.")

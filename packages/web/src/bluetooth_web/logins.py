@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import hmac
 import secrets
 from collections.abc import Iterable
@@ -18,6 +19,8 @@ from kubectl_bluetooth.shared.logins import (
 
 from .cluster import Cluster
 from .pages import Refusal
+
+_NONCE_LENGTH = 32
 
 
 def find(logins: Iterable[Object], key: str, value: str) -> Object | None:
@@ -41,27 +44,44 @@ def _matching(logins: Iterable[Object], key: str, value: str) -> Object | None:
     return None
 
 
-async def exchange(cluster: Cluster, code: str) -> str | None:
+def mark_of(login: Object | None) -> str:
+    """Return a value for a label that stands for one login."""
+    name = login["metadata"]["name"] if login else ""
+    return hashlib.sha256(name.encode()).hexdigest()[:16]
+
+
+async def exchange(cluster: Cluster, code: str, nonce: str = "") -> str | None:
     """Use an invitation up, and return the value of the cookie; None if it is not valid.
 
+    The browser drops the answer to its first tap when it sends a second one. So the cookie follows
+    from the code and the random `nonce` of the form, and only that form gets it again.
     Raises Refusal if the invitation has a later format.
     """
-    api, namespace = cluster.api, cluster.settings.namespace
-    known = await api.list(SECRETS, namespace, field_selector=f"type={TYPE}")
-    login = find(known, INVITATION, code)
-    if login is None:
+    session = secrets.token_urlsafe(32)
+    if len(nonce) >= _NONCE_LENGTH:
+        key, text = (it.encode(errors="replace") for it in (nonce, code))
+        session = hmac.new(key, text, "sha256").hexdigest()
+    known = await _read(cluster)
+    if (login := find(known, INVITATION, code)) and not has_expired(login, cluster.clock()):
+        try:
+            # With its resourceVersion, so that only one of two simultaneous attempts succeeds.
+            used = {**login, "data": {SESSION: stored(session)}}
+            await cluster.shown(cluster.logins, await cluster.api.replace(SECRETS, used))
+        except (Conflict, NotFound):
+            known = await _read(cluster)
+        else:
+            return session
+    login = find(known, SESSION, session)
+    if login is None or has_expired(login, cluster.clock()):
         refuse_later_format(known, INVITATION, code)
         return None
-    if has_expired(login, cluster.clock()):
-        return None
-    session = secrets.token_urlsafe(32)
-    try:
-        # With its resourceVersion, so that only one of two simultaneous attempts succeeds.
-        written = await api.replace(SECRETS, {**login, "data": {SESSION: stored(session)}})
-    except (Conflict, NotFound):
-        return None
-    await cluster.shown(cluster.logins, written)
+    await cluster.shown(cluster.logins, login)
     return session
+
+
+async def _read(cluster: Cluster) -> list[Object]:
+    namespace = cluster.settings.namespace
+    return await cluster.api.list(SECRETS, namespace, field_selector=f"type={TYPE}")
 
 
 async def is_still_valid(cluster: Cluster, login: Object, session: str) -> bool:

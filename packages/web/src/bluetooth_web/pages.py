@@ -9,8 +9,8 @@ from typing import Any
 from aiohttp import web
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
-from .cluster import Cluster
-from .views import Controller, Pairing, Radio
+from .cluster import OWN, Cluster
+from .views import Controller, Pairing, Radio, taken_by_others
 
 CLUSTER = web.AppKey("cluster", Cluster)
 Values = Mapping[str, Any]
@@ -26,19 +26,23 @@ _TEMPLATES = Environment(
 
 @dataclass
 class Refusal(Exception):  # noqa: N818 - an answer
-    """A page that says why a request has failed."""
+    """A page that says why a request has failed. `detail` is for the administrator."""
 
     status: int
     title: str
     text: str
+    detail: str = ""
 
 
-def household(cluster: Cluster) -> dict[str, Any]:
-    """Return everything that a logged-in user may see, by the names that the templates use."""
+def household(cluster: Cluster, mark: str) -> dict[str, Any]:
+    """Return everything that the login with this mark may see, by the templates' names."""
     has_radio, now = cluster.settings.has_radio, cluster.clock()
-    controllers = sorted(map(Controller.of, cluster.peripherals.items.values()), key=_order)
+    controllers = sorted(Controller.all_of(cluster.peripherals.items.values(), now), key=_order)
     radios = sorted(map(Radio.of, cluster.adapters.items.values()), key=_order)
-    pairings = (Pairing.of(item, now) for item in cluster.requests.items.values())
+    requests = cluster.requests.items.values()
+    # A request of 0.2.0 has no mark.
+    own = (item for item in requests if item["metadata"]["labels"][OWN] in (mark, ""))
+    pairings = (Pairing.of(item, now, taken_by_others(item, requests)) for item in own)
     return {
         "radios": {it.name: it for it in radios if has_radio(it.name)},
         "controllers": {it.name: it for it in controllers if has_radio(it.radio)},
@@ -55,7 +59,7 @@ def _order(item: Radio | Controller) -> tuple[str, str]:
 
 def page(request: web.Request, name: str, values: Values, status: int = 200) -> web.Response:
     """Return a whole page."""
-    text = _TEMPLATES.get_template(f"{name}.html").render(values, path=request.path)
+    text = _TEMPLATES.get_template(f"{name}.html").render(values, is_read=request.method == "GET")
     return web.Response(text=text, status=status, content_type="text/html")
 
 

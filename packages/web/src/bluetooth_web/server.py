@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 
 from aiohttp import web
 from draplugin.kube import Api
@@ -12,6 +12,7 @@ from draplugin.kube import Api
 from .cluster import Cluster
 from .guard import ATTEMPTS, HEADERS, MAX_BODY, WRITES, Limit, guard
 from .pages import CLUSTER
+from .programs import PROGRAMS, Programs
 from .routes import routes
 from .settings import Settings
 from .streams import STREAMS
@@ -20,7 +21,7 @@ from .streams import STREAMS
 def application(cluster: Cluster) -> web.Application:
     """Return every route behind the guard."""
     app = web.Application(middlewares=[guard], client_max_size=MAX_BODY)
-    app[CLUSTER] = cluster
+    app[CLUSTER], app[PROGRAMS] = cluster, Programs(cluster)
     app[ATTEMPTS], app[WRITES], app[STREAMS] = Limit(10, 100), Limit(60, 300), {}
     app.add_routes(routes)
     app.on_response_prepare.append(_add_headers)
@@ -37,11 +38,21 @@ async def serve(
     runner = web.AppRunner(app, access_log=None, shutdown_timeout=0.2, keepalive_timeout=75)
     await runner.setup()
     try:
-        async with cluster.running():
+        async with cluster.running(), AsyncExitStack() as stack:
             await cluster.until(lambda: cluster.answers)
-            await web.TCPSite(runner, host or None, port).start()
+            if settings.has_own_tls:
+                from . import tls  # only then is the library cryptography loaded
+
+                assert runner.server is not None
+                context = await tls.own_certificate(api, settings.namespace, clock())
+                port = await stack.enter_async_context(
+                    tls.listen(host, port, runner.server, context)
+                )
+            else:
+                await web.TCPSite(runner, host or None, port).start()
+                port = runner.addresses[0][1]
             shown = f"[{host}]" if ":" in host else host or "localhost"
-            yield f"http://{shown}:{runner.addresses[0][1]}"
+            yield f"{'https' if settings.has_own_tls else 'http'}://{shown}:{port}"
     finally:
         await runner.cleanup()
 

@@ -1,21 +1,26 @@
-"""What the administrator allows. In a cluster, the admission policy reads the same values."""
+"""What the administrator allows. In a cluster, the admission policies have the same values."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
 ALL_RADIOS = "*"
-ACTIONS = ("block", "unpair")
+ACTIONS = ("block", "unpair", "restart")
 
 
 @dataclass(frozen=True, kw_only=True)
 class Settings:
-    """`namespace` has the logins, and `household` the PairingRequests."""
+    """`namespace` has the logins, and `household` the PairingRequests.
+
+    `url` is where a phone reaches the page, if that is known.
+    """
 
     household: str
     namespace: str = "bluetooth-web"
     radios: frozenset[str] = frozenset({ALL_RADIOS})
     allowed: frozenset[str] = frozenset()
+    url: str = ""
+    has_own_tls: bool = False
 
     def __post_init__(self) -> None:
         if self.household == self.namespace:
@@ -24,4 +29,4 @@ class Settings:
 
     def has_radio(self, name: str) -> bool:
         """Whether the page may show and use the Adapter with this name."""
-        return bool(self.radios & {name, ALL_RADIOS})
+        return bool(self.radios & {name, ALL_RADIOS, "all"})

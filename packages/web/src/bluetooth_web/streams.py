@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 
 from aiohttp import web
@@ -19,7 +19,7 @@ _TICK = 1.0
 
 
 async def stream(
-    request: web.Request, parts: Callable[[], Mapping[str, str]]
+    request: web.Request, parts: Callable[[], Awaitable[Mapping[str, str]]]
 ) -> web.StreamResponse:
     """Send events until the browser leaves, the login ends, or it has too many newer streams."""
     login = login_of(request)
@@ -34,7 +34,7 @@ async def stream(
         with suppress(ConnectionError):
             await response.prepare(request)
             while own in streams and login_of(request) is not None:
-                known, sent = sent, parts()
+                known, sent = sent, await parts()
                 changed = {name: html for name, html in sent.items() if known.get(name) != html}
                 await response.write(f"data: {json.dumps(changed)}\n\n".encode())
                 await request.app[CLUSTER].changed(_TICK)

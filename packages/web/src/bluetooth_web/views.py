@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 import time
-from dataclasses import dataclass
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 
 from draplugin.kube import Object
+from kubectl_bluetooth.shared.battery import ago
 from kubectl_bluetooth.shared.objects import Adapter, Peripheral, Request, SeenDevice, name_of
+
+from .words import for_household
 
 # The first input class that a device has -> its picture. A gamepad can also have a touchpad.
 _PICTURES = {
@@ -24,6 +29,8 @@ _KINDS = {
     "pointing": "mouse",
     **dict.fromkeys(("head", "audio", "hands"), "speaker"),
 }
+# The kinds of input devices that have no picture.
+_OTHER_INPUT = ("hid", "input", "peripheral", "barcode-scanner", "card-reader", "digit")
 # The operator's reason -> the step. For the others, the page shows the operator's own message.
 _STEPS = {
     "WindowOpen": "choose",
@@ -47,12 +54,15 @@ class Radio:
     def of(cls, item: Object) -> Radio:
         """Describe an Adapter."""
         known = Adapter.parse(item)
-        return cls(known.name, known.label, known.advice)
+        return cls(known.name, known.label, for_household(known.ready.reason, known.advice))
 
 
 @dataclass(frozen=True)
 class Controller:
-    """`look` is the class for the style sheet: connected, quiet or attention."""
+    """`look` is the class for the style sheet: connected, quiet or attention.
+
+    `attributes` are those of its device that the Peripheral shows; None is not known.
+    """
 
     name: str
     label: str
@@ -67,11 +77,26 @@ class Controller:
     problem: str
     charge: str = ""
     is_low: bool = False
+    last_seen: str = ""
+    pods: tuple[str, ...] = ()
+    attributes: Mapping[str, object] = field(default_factory=dict)
+    is_free: bool = False
+    can_switch_off: bool = False
+    is_name_taken: bool = False
 
     @classmethod
-    def of(cls, item: Object) -> Controller:
+    def all_of(cls, items: Iterable[Object], now: float) -> list[Controller]:
+        """Describe these Peripherals. A claim selects by name on all radios."""
+        known = [cls.of(item, now) for item in items]
+        count = Counter(it.label.casefold() for it in known)
+        return [replace(it, is_name_taken=count[it.alias.casefold()] > 1) for it in known]
+
+    @classmethod
+    def of(cls, item: Object, now: float | None = None) -> Controller:
         """Describe a Peripheral."""
-        known = Peripheral.parse(item)
+        known, now = Peripheral.parse(item), time.time() if now is None else now
+        is_on, seen = known.connected.status == "True", known.last_connected_at
+        attributes = {"address": known.address, "name": known.alias or None, "icon": None}
         look = "attention" if known.advice or known.is_deleted else "quiet"
         workloads = tuple(user.partition("/")[2] for user in known.users)
         return cls(
@@ -83,17 +108,26 @@ class Controller:
             state=known.state,
             look="connected" if known.state == "connected" else look,
             battery=known.charge.percentage if known.charge else None,
-            charge=known.charge.text(time.time()) if known.charge else "",
+            charge=known.charge.text(now) if known.charge else "",
             is_low=known.charge is not None and known.charge.is_low,
             radio=name_of(known.radio),
             users=workloads if known.pods else known.claims,
-            problem=known.advice,
+            problem=for_household(known.shown.reason, known.advice),
+            last_seen="" if is_on or not seen else ago(now - _seconds(seen)) or "just now",
+            pods=known.pods,
+            attributes={**attributes, **dict.fromkeys((*known.inputs, "connected"), True)},
+            is_free=bool(known.inputs) and not (known.claims or known.advice or known.is_deleted),
+            can_switch_off=known.state == "connected" and not known.is_shared,
         )
+
+
+def _seconds(text: str) -> float:
+    return datetime.fromisoformat(text).timestamp()
 
 
 @dataclass(frozen=True)
 class Heard:
-    """A device in pairing mode."""
+    """A device in pairing mode. `is_taken`: another phone has chosen it."""
 
     address: str
     label: str
@@ -101,13 +135,17 @@ class Heard:
     picture: str
     signal: str
     is_used: bool = False
+    is_controller: bool = False
+    is_taken: bool = False
 
     @classmethod
-    def of(cls, seen: SeenDevice) -> Heard:
+    def of(cls, seen: SeenDevice, taken: Collection[str] = ()) -> Heard:
         """Describe an item of status.seen."""
         picture = next((it for word, it in _KINDS.items() if word in seen.kind), "other")
         label, kind = seen.name or "A device without a name", seen.kind.replace("-", " ")
-        return cls(seen.address, label, kind, picture, seen.signal, bool(seen.used_on))
+        is_controller = picture not in ("other", "speaker") or seen.kind.startswith(_OTHER_INPUT)
+        marks = bool(seen.used_on), is_controller, seen.address in taken
+        return cls(seen.address, label, kind, picture, seen.signal, *marks)
 
 
 @dataclass(frozen=True)
@@ -132,18 +170,16 @@ class Pairing:
         return self.step in ("paired", "failed")
 
     @classmethod
-    def of(cls, item: Object, now: float) -> Pairing:
+    def of(cls, item: Object, now: float, taken: Collection[str] = ()) -> Pairing:
         """Describe a PairingRequest."""
         known = Request.parse(item)
-        heard, closes = tuple(map(Heard.of, known.seen)), known.closes_at
-        seconds = (
-            max(0, round(datetime.fromisoformat(closes).timestamp() - now)) if closes else None
-        )
+        heard, closes = tuple(Heard.of(it, taken) for it in known.seen), known.closes_at
+        seconds = max(0, round(_seconds(closes) - now)) if closes else None
         return cls(
             name=known.name,
             radio=known.adapter,
             step=_step(known),
-            message=known.sentence,
+            message=for_household(known.reason, known.sentence),
             heard=heard,
             chosen=next((it.label for it in heard if it.address == known.device), known.device),
             digits=known.digits,
@@ -152,6 +188,17 @@ class Pairing:
             peripheral=known.peripheral,
             likely_cause=known.likely_cause,
         )
+
+
+def taken_by_others(item: Object, requests: Iterable[Object]) -> set[str]:
+    """Return the devices that other requests are pairing, or have paired since this one began."""
+    began, taken = item["metadata"]["creationTimestamp"], set()
+    for other in requests:
+        known, ended = Request.parse(other), other.get("status", {}).get("finishedAt", "")
+        is_theirs = not known.finished or (known.phase == "Paired" and ended >= began)
+        if other is not item and is_theirs:
+            taken.add(known.device)
+    return taken
 
 
 def _step(request: Request) -> str:

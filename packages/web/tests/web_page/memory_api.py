@@ -22,6 +22,14 @@ def _is_selected(item, namespace, query):
     )
 
 
+def _merged(old, patch):
+    new = {
+        key: _merged(old.get(key, {}), it) if isinstance(it, dict) else it
+        for key, it in patch.items()
+    }
+    return {key: it for key, it in (old | new).items() if it is not None}
+
+
 class MemoryApi:
     def __init__(self):
         self.objects, self.version = {}, 0
@@ -56,6 +64,9 @@ class MemoryApi:
         if self.error:
             raise self.error
 
+    def impersonating(self, _):
+        return self
+
     async def server_version(self):
         await self._call()
         return 1, 37
@@ -71,8 +82,8 @@ class MemoryApi:
         of_kind = (item for key, item in self.objects.items() if key[0] == resource.kind)
         return [it for it in of_kind if _is_selected(it, namespace, query)], str(self.version)
 
-    async def list(self, resource, namespace=None, *, field_selector=None):
-        query = [("fieldSelector", field_selector)]
+    async def list(self, resource, namespace=None, *, field_selector=None, label_selector=None):
+        query = [("fieldSelector", field_selector), ("labelSelector", label_selector)]
         return (await self.list_with_version(resource, namespace, query))[0]
 
     @asynccontextmanager
@@ -101,9 +112,8 @@ class MemoryApi:
 
     async def patch(self, resource, name, patch, namespace=None):
         old = await self.get(resource, name, namespace)
-        spec = {key: it for key, it in (old["spec"] | patch["spec"]).items() if it is not None}
         self.writes.append(("patch", resource.kind, name))
-        return self.put(resource, old | {"spec": spec})
+        return self.put(resource, _merged(old, patch))
 
     async def delete(self, resource, name, namespace=None):
         await self._call()

@@ -2,6 +2,7 @@
 
 import logging
 import re
+from functools import partial
 
 import pytest
 from bluetooth_web.cluster import Cluster
@@ -25,7 +26,8 @@ def addresses():
         info = route.get_info()
         path = f"{info['prefix']}/page.css" if "prefix" in info else route.resource.canonical
         path = path.replace("{name}", PAD if "controllers" in path else "own")
-        choices = re.search(r"\(\?P<\w+>([\w|]+)\)", getattr(info.get("pattern"), "pattern", ""))
+        path = path.replace("{program}", "games.deployment.game")
+        choices = re.search(r"\(\?P<\w+>([-\w|]+)\)", getattr(info.get("pattern"), "pattern", ""))
         for word in choices[1].split("|") if choices else [""]:
             yield f"{route.method} {re.sub(r'{.+}', word, path)}"
 
@@ -43,7 +45,9 @@ async def test_a_route_answers_with_a_login_and_never_without(browser, api, addr
             answer = await browser.call(method, path + query, session=session, data=FORM)
             assert (answer.status, DEN in answer.page, api.writes) == (401, False, [])
     form = FORM | {"value": "1234"} if "confirm" in path else FORM
-    assert (await browser.call(method, path, data=form)).status in (200, 303)
+    # test_programs.py has a program to restart.
+    expected = (404,) if address.startswith("POST") and "programs" in path else (200, 303)
+    assert (await browser.call(method, path, data=form)).status in expected
 
 
 @pytest.mark.parametrize("address", sorted(PUBLIC))
@@ -143,9 +147,10 @@ async def test_each_write_is_logged_with_its_login_and_no_secret(browser, api, c
 
 @pytest.mark.parametrize(("path", "most", "status"), [("/session", 10, 401), (RENAME, 60, 303)])
 async def test_attempts_and_writes_are_limited_for_a_minute(browser, path, most, status):
+    browser.post = partial(browser.post, session=None if path == "/session" else SESSION)
     statuses = [(await browser.post(path)).status for _ in range(most + 1)]
     assert statuses == [status] * most + [429]
-    assert {(await browser.call("GET", it)).status for it in ("/", "/login")} == {200}
+    assert {(await browser.call("GET", it)).status for it in ("/", "/pair")} == {200}
     browser.age = 59
     assert (await browser.post(path)).status == 429
     browser.age = 60

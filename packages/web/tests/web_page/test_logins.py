@@ -97,3 +97,29 @@ async def test_the_seventh_stream_of_a_login_ends_its_oldest_one(closed, api):
     api.put(SECRETS, login("cat", "session", "a change wakes all streams"))
     await asyncio.wait_for(streams[0].read(), 10)
     assert [it.content.is_eof() for it in (others, *streams[1:])] == [False] * 7
+
+
+async def test_a_phone_that_is_logged_in_stays_in(browser, api):
+    again = await browser.post("/session", code="its used invitation")
+    question = await browser.call("GET", "/logout")
+    assert again.headers["Location"] == "/"
+    assert ("Log out?" in question.page, api.writes) == (True, [])
+
+
+async def test_two_taps_of_one_form_get_the_same_cookie_and_no_other_form_does(invited, browser):
+    answers = await asyncio.gather(*(log_in(browser, nonce="n" * 43) for _ in range(2)))
+    answers.append(await log_in(browser, nonce="n" * 43))
+    assert len({it.cookies["bluetooth-login"].value for it in answers}) == 1
+    others = [await log_in(browser, nonce="m" * 43), await log_in(browser, "b", nonce="n" * 43)]
+    browser.age = 601
+    assert {it.status for it in (*others, await log_in(browser, nonce="n" * 43))} == {401}
+
+
+async def test_a_nonce_that_could_be_guessed_is_not_used(invited, browser):
+    assert [(await log_in(browser, nonce="n")).status for _ in range(2)] == [303, 401]
+
+
+async def test_a_login_without_tls_works_beside_a_cookie_from_the_time_with_it(invited, browser):
+    cookie = (await log_in(browser)).cookies["bluetooth-login-plain"]
+    headers = {"Cookie": f"{cookie.key}={cookie.value}"}
+    assert (await browser.post("/logout", headers=headers)).status == 303

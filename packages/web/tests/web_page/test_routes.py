@@ -107,7 +107,7 @@ async def test_a_new_window_belongs_to_the_household_and_approves_no_device(clos
     answer = await (await closed.open(radios=frozenset("*"))).post("/pair", radio=DEN, device=HEARD)
     created = await api.get(REQUESTS, answer.headers["Location"].removeprefix("/pair/"), "home")
     assert created["spec"] == {"adapter": DEN, "ttlSecondsAfterFinished": 3600}
-    assert created["metadata"]["labels"] == {OWN: ""}
+    assert [*created["metadata"]["labels"]] == [OWN]
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ PAD, ATTACK = "A0:AB:51:33:B7:12", "<img src=x onerror=alert(1)>\u202e"
 def shown(template, **values):
     empty = {"radios": {}, "controllers": {}, "pairings": {}, "allowed": {"unpair"}, "name": "it"}
     answers = {"cluster_answers": True, "operator_answers": True}
-    html = "".join(live_parts(template, empty | answers | values).values())
+    html = "".join(live_parts(template, empty | answers | {"programs": {}} | values).values())
     assert "<img" not in html
     assert "\u202e" not in html
     return html
@@ -22,7 +22,7 @@ def shown(template, **values):
     ("phase", "reason", "device", "words"),
     [
         ("Pending", "AdapterBlocked", "", "It says why."),
-        ("Open", "WindowOpen", "", "Which one is yours?"),
+        ("Open", "WindowOpen", "", "Hold its pairing buttons"),
         ("Open", "WindowOpen", "", "1:05"),
         ("Open", "Pairing", PAD, "This takes a few seconds."),
         ("Open", "PasskeyShown", PAD, "2 of 6 digits are typed."),

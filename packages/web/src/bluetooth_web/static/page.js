@@ -1,18 +1,32 @@
 // The server renders everything. This takes the code from an invitation, and swaps changed parts.
+import { guarded, merge } from "./rows.js";
+
 const byId = (id) => document.getElementById(id);
 
 function readInvitation() {
-  if (!byId("code") || location.hash.length < 2) return;
   // The code is in the fragment, which no server or proxy sees. It leaves the history too.
-  byId("code").value = location.hash.slice(1);
-  history.replaceState(null, "", location.pathname);
-  byId("invited").hidden = false;
+  const code = location.hash.slice(1);
+  if (code || location.search) history.replaceState(null, "", location.pathname);
+  if (!code || !byId("code")) return;
+  byId("code").value = code;
+  byId("invited").hidden = !byId("known").hidden;
   byId("uninvited").hidden = true;
+}
+
+// After a link from another site the browser keeps its cookie back (SameSite), but not from us.
+async function findLogin(path) {
+  const answer = await fetch("/", { method: "HEAD" }).catch(() => null);
+  if (!answer?.ok) return;
+  if (!byId("code")?.value) return location.replace(path);
+  // The invitation may be its own old one, or a new one for somebody else.
+  byId("invited").hidden = true;
+  byId("known").hidden = false;
 }
 
 function swap(part, html) {
   const fresh = part.cloneNode(false);
   fresh.innerHTML = html;
+  if (part.id === "live_heard") return merge(part, fresh);
   if (fresh.innerHTML === part.innerHTML) return;
   const focused = part.contains(document.activeElement) && document.activeElement.id;
   const typed = [...part.querySelectorAll("input")].filter((it) => it.value !== it.defaultValue);
@@ -34,8 +48,10 @@ function connect() {
   };
   source = new EventSource(`${location.pathname}?live`);
   source.onmessage = (event) => {
-    for (const [id, html] of Object.entries(JSON.parse(event.data))) swap(byId(id), html);
-    byId("offline").hidden = true;
+    guarded(() => {
+      for (const [id, html] of Object.entries(JSON.parse(event.data))) swap(byId(id), html);
+      byId("offline").hidden = true;
+    });
     later(6);
   };
   source.onerror = () => {
@@ -49,7 +65,7 @@ async function recover() {
   const options = { method: "HEAD", signal: AbortSignal.timeout(4000) };
   const answer = await fetch(location.pathname, options).catch(() => null);
   if (answer?.status === 401) return location.reload();
-  byId("offline").hidden = Boolean(answer?.ok);
+  guarded(() => (byId("offline").hidden = Boolean(answer?.ok)));
   connect();
 }
 
@@ -59,4 +75,6 @@ if (document.querySelector("[data-live]")) {
   connect();
   document.addEventListener("visibilitychange", connect);
 }
+if (byId("uninvited")) findLogin("/");
+if (document.querySelector("[data-anonymous]")) findLogin(location.href);
 if (document.querySelector("[data-retry]")) setTimeout(() => location.replace("/"), 3000);

@@ -1,0 +1,53 @@
+"""Keeps the page from running with an account that can read the Bluetooth keys."""
+
+from __future__ import annotations
+
+from draplugin.kube import SECRETS, Api, Object, Resource
+from kubectl_bluetooth.shared.objects import GROUP
+
+_WHO = Resource(
+    "authentication.k8s.io", "v1", "selfsubjectreviews", "SelfSubjectReview", namespaced=False
+)
+_MAY = Resource(
+    "authorization.k8s.io",
+    "v1",
+    "selfsubjectaccessreviews",
+    "SelfSubjectAccessReview",
+    namespaced=False,
+)
+_USUAL = "bluetooth-system"
+
+
+async def check_account(api: Api, logins: str) -> None:
+    """Raise ValueError if a service account can read bonds, or ApiError. `logins` is a namespace.
+
+    An administrator who tries the page on a laptop has other rights, and knows that.
+    """
+    user = (await _ask(api, _WHO, {}))["userInfo"]["username"]
+    if not user.startswith("system:serviceaccount:"):
+        return
+    # kustomize can have moved the account into the operator's namespace.
+    places = {_USUAL, user.split(":")[2]} - {logins}
+    readable = [place for place in sorted(places) if await _may_read(api, place)]
+    if not readable and await api.list(SECRETS, logins, field_selector=f"type={GROUP}/bond"):
+        readable = [logins]
+    if readable:
+        raise ValueError(
+            f"the account {user} can read the Secrets of {readable[0]}, where the Bluetooth keys"
+            f" are. Run the page in the namespace {logins}, with only the rights of the component"
+            " web, and the operator in another one."
+        )
+
+
+async def _may_read(api: Api, namespace: str) -> bool:
+    for verb in ("get", "list", "watch"):
+        attributes = {"namespace": namespace, "verb": verb, "resource": "secrets"}
+        if (await _ask(api, _MAY, {"spec": {"resourceAttributes": attributes}}))["allowed"]:
+            return True
+    return False
+
+
+async def _ask(api: Api, review: Resource, body: Object) -> Object:
+    head = {"apiVersion": f"{review.group}/v1", "kind": review.kind, "metadata": {}}
+    status: Object = (await api.create(review, head | body))["status"]
+    return status

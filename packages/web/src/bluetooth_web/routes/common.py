@@ -1,0 +1,74 @@
+"""The table of routes, and what their handlers share."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from aiohttp import web
+
+from ..guard import login_of
+from ..logins import mark_of
+from ..pages import CLUSTER, Refusal, household, live_parts, page
+from ..programs import PROGRAMS
+from ..streams import stream
+
+routes = web.RouteTableDef()
+routes.static("/static", Path(__file__).parent.with_name("static"), name="public-files")
+
+
+@routes.get("/healthz", name="public-health")
+async def _health(_: web.Request) -> web.Response:
+    """Also without the cluster, because the page has to say that."""
+    return web.Response(text="ok")
+
+
+def go(location: str) -> web.Response:
+    """Send the browser to another address of the page."""
+    return web.Response(status=303, headers={"Location": location})
+
+
+async def field(request: web.Request, name: str) -> str:
+    """Return a field of the form, or an empty text."""
+    if request.content_type != "application/x-www-form-urlencoded":
+        raise web.HTTPUnsupportedMediaType
+    try:
+        return str((await request.post()).get(name, "")).strip()
+    except (ValueError, LookupError):
+        raise web.HTTPBadRequest from None
+
+
+def visible(request: web.Request) -> dict[str, Any]:
+    """Return what the browser of this request may see."""
+    return household(request.app[CLUSTER], mark_of(login_of(request)))
+
+
+def named(request: web.Request, kind: str) -> Any:
+    """Return the controller or the pairing of the address, if the page may show it."""
+    found = visible(request)[kind].get(request.match_info["name"])
+    if found is None:
+        raise Refusal(404, "It is gone", "Somebody has removed it in the meantime.")
+    return found
+
+
+def require(request: web.Request, action: str) -> None:
+    """Raise Refusal unless the administrator allows this."""
+    if action not in request.app[CLUSTER].settings.allowed:
+        raise Refusal(403, "This is not allowed here", "Ask the administrator of the cluster.")
+
+
+async def show(
+    request: web.Request, template: str, *, with_programs: bool = False
+) -> web.StreamResponse:
+    """Answer with the page, or with its changes if the browser asks for them."""
+
+    async def values() -> dict[str, Any]:
+        programs = await request.app[PROGRAMS].read() if with_programs else {}
+        return {**visible(request), **request.match_info, "programs": programs}
+
+    async def parts() -> dict[str, str]:
+        return live_parts(template, await values())
+
+    if "live" in request.query:
+        return await stream(request, parts)
+    return page(request, template, await values())

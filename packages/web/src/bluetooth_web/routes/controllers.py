@@ -1,0 +1,79 @@
+"""The paired controllers."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from aiohttp import web
+from kubectl_bluetooth.shared.objects import DISCONNECT, Peripheral
+
+from ..cluster import PERIPHERALS
+from ..pages import CLUSTER, Refusal
+from .common import field, go, named, require, routes, show, visible
+
+_ALIAS_BYTES = 248
+
+
+def _action(request: web.Request) -> str:
+    action = request.match_info["action"]
+    if action != "switch-off":
+        require(request, "block" if action == "unblock" else action)
+    return action
+
+
+@routes.get("/")
+async def _controllers(request: web.Request) -> web.StreamResponse:
+    return await show(request, "controllers")
+
+
+@routes.get("/controllers/{name}")
+async def _controller(request: web.Request) -> web.StreamResponse:
+    return await show(request, "controller", with_programs=True)
+
+
+@routes.post("/controllers/{name}/name")
+async def _rename(request: web.Request) -> web.Response:
+    name, alias = named(request, "controllers").name, await field(request, "alias")
+    if len(alias.encode(errors="replace")) > _ALIAS_BYTES or re.search("[\x00-\x1f\x7f]", alias):
+        raise Refusal(400, "This name is not possible", "Choose a shorter one, in one line.")
+    await _change(request, name, {"spec": {"alias": alias or None}})
+    # Its own page warns of a name that is taken, and offers the programs.
+    known, is_new = visible(request), await field(request, "new")
+    is_taken = name in known["controllers"] and known["controllers"][name].is_name_taken
+    has_more = is_taken or (is_new and "restart" in known["allowed"])
+    return go(f"/controllers/{name}" if has_more else "/")
+
+
+@routes.get("/controllers/{name}/{action:block|unpair|switch-off}")
+async def _question(request: web.Request) -> web.StreamResponse:
+    _action(request)
+    return await show(request, "question")
+
+
+@routes.post("/controllers/{name}/{action:block|unblock|unpair}")
+async def _act(request: web.Request) -> web.Response:
+    cluster, name = request.app[CLUSTER], named(request, "controllers").name
+    if (action := _action(request)) != "unpair":
+        await _change(request, name, {"spec": {"trusted": action == "unblock"}})
+        return go("/")
+    before = cluster.peripherals.items[name]
+    await cluster.api.delete(PERIPHERALS, name)
+    await cluster.until(lambda: cluster.peripherals.items.get(name) is not before)
+    return go("/")
+
+
+@routes.post("/controllers/{name}/switch-off")
+async def _switch_off(request: web.Request) -> web.Response:
+    controller = named(request, "controllers")
+    if controller.can_switch_off:
+        since = Peripheral.parse(
+            request.app[CLUSTER].peripherals.items[controller.name]
+        ).connected.since
+        await _change(request, controller.name, {"metadata": {"annotations": {DISCONNECT: since}}})
+    return go(f"/controllers/{controller.name}")
+
+
+async def _change(request: web.Request, name: str, patch: dict[str, Any]) -> None:
+    cluster = request.app[CLUSTER]
+    await cluster.shown(cluster.peripherals, await cluster.api.patch(PERIPHERALS, name, patch))

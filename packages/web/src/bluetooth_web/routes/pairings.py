@@ -1,0 +1,76 @@
+"""Pairing. Each login has its own window, so that several people can pair at once."""
+
+from __future__ import annotations
+
+import re
+import secrets
+
+from aiohttp import web
+from kubectl_bluetooth.shared.objects import GROUP
+
+from ..cluster import OWN, REQUESTS
+from ..guard import login_of
+from ..logins import mark_of
+from ..pages import CLUSTER, Refusal
+from .common import field, go, named, routes, show, visible
+
+
+@routes.get("/pair")
+async def _radios(request: web.Request) -> web.StreamResponse:
+    return await show(request, "radios")
+
+
+@routes.post("/pair")
+async def _open_window(request: web.Request) -> web.Response:
+    cluster, radio = request.app[CLUSTER], await field(request, "radio")
+    async with cluster.deciding:
+        known = visible(request)
+        if radio not in known["radios"]:
+            raise Refusal(404, "This radio is not there", "Go back, and choose another one.")
+        # A second tap joins the window that is open.
+        for pairing in known["pairings"].values():
+            if pairing.radio == radio and not pairing.has_ended:
+                return go(f"/pair/{pairing.name}")
+        name, labels = f"web-{secrets.token_hex(4)}", {OWN: mark_of(login_of(request))}
+        body = {
+            "apiVersion": f"{GROUP}/v1alpha1",
+            "kind": REQUESTS.kind,
+            "metadata": {"name": name, "namespace": cluster.settings.household, "labels": labels},
+            "spec": {"adapter": radio, "ttlSecondsAfterFinished": 3600},
+        }
+        await cluster.shown(cluster.requests, await cluster.api.create(REQUESTS, body))
+    return go(f"/pair/{name}")
+
+
+@routes.get("/pair/{name}")
+async def _pairing(request: web.Request) -> web.StreamResponse:
+    return await show(request, "pairing")
+
+
+@routes.post("/pair/{name}/{field:device|confirm}")
+async def _answer(request: web.Request) -> web.Response:
+    cluster, key = request.app[CLUSTER], request.match_info["field"]
+    value = await field(request, "value")
+    async with cluster.deciding:
+        pairing = named(request, "pairings")
+        heard = next((it for it in pairing.heard if it.address == value), None)
+        if key == "device" and heard is None:
+            raise Refusal(
+                400, "The radio has not heard this device", "Go back, and choose another."
+            )
+        if key == "confirm" and not re.fullmatch("[0-9]{1,16}", value):
+            raise Refusal(400, "This is not a number", "Go back, and type only digits.")
+        is_too_late = key == "device" and heard is not None and (pairing.chosen or heard.is_taken)
+        if not (pairing.has_ended or is_too_late):
+            patch, namespace = {"spec": {key: value}}, cluster.settings.household
+            written = await cluster.api.patch(REQUESTS, pairing.name, patch, namespace)
+            await cluster.shown(cluster.requests, written)
+    return go(f"/pair/{pairing.name}")
+
+
+@routes.post("/pair/{name}/cancel")
+async def _cancel(request: web.Request) -> web.Response:
+    cluster, name = request.app[CLUSTER], named(request, "pairings").name
+    await cluster.api.delete(REQUESTS, name, cluster.settings.household)
+    await cluster.until(lambda: name not in visible(request)["pairings"])
+    return go("/")

@@ -1,0 +1,36 @@
+"""Restarting a program, so that it takes a controller."""
+
+from __future__ import annotations
+
+from aiohttp import web
+
+from ..pages import Refusal
+from ..programs import PROGRAMS
+from .common import go, named, require, routes, show
+
+
+@routes.get("/controllers/{name}/programs/{program}")
+async def _question(request: web.Request) -> web.StreamResponse:
+    require(request, "restart")
+    return await show(request, "restart", with_programs=True)
+
+
+@routes.post("/controllers/{name}/programs/{program}")
+async def _restart(request: web.Request) -> web.Response:
+    require(request, "restart")
+    programs = request.app[PROGRAMS]
+    async with programs.restarting:
+        program = (await programs.read(is_fresh=True)).get(request.match_info["program"])
+        controller = named(request, "controllers")
+        if program is None or not (program.wants(controller) or program.has(controller)):
+            raise Refusal(404, "This program cannot take it", "Go back, and look again.")
+        # A second tap must not end the game again.
+        if not (controller.users or program.has_just_restarted):
+            await programs.restart(program)
+    return go(f"/controllers/{controller.name}/programs/{program.key}/result")
+
+
+@routes.get("/controllers/{name}/programs/{program}/result")
+async def _result(request: web.Request) -> web.StreamResponse:
+    require(request, "restart")
+    return await show(request, "restarted", with_programs=True)

@@ -1,0 +1,60 @@
+"""Logging in and out."""
+
+from __future__ import annotations
+
+import secrets
+
+from aiohttp import web
+from draplugin.kube import SECRETS
+
+from .. import logins
+from ..guard import COOKIE, PLAIN_COOKIE, login_of
+from ..origins import is_encrypted
+from ..pages import CLUSTER, Refusal, page
+from .common import field, go, routes, show
+
+_COOKIE_SECONDS = 400 * 24 * 3600  # the most that browsers accept (RFC 6265bis)
+
+
+@routes.get("/login", name="public-login")
+async def _login_page(request: web.Request) -> web.Response:
+    """Also for a browser that is logged in, because only its script sees an invitation."""
+    return page(request, "login", {"nonce": secrets.token_urlsafe(32)})
+
+
+@routes.post("/session", name="public-session")
+async def _log_in(request: web.Request) -> web.Response:
+    code, nonce = await field(request, "code"), await field(request, "nonce")
+    session = await logins.exchange(request.app[CLUSTER], code, nonce)
+    if session is None and login_of(request):
+        return go("/")
+    if session is None:
+        text = "An invitation works once, and for ten minutes."
+        raise Refusal(401, "This invitation is used up", text)
+    response, is_secure = go("/"), is_encrypted(request)
+    for name in (COOKIE,) if is_secure else (COOKIE, PLAIN_COOKIE):
+        response.set_cookie(
+            name,
+            session,
+            max_age=_COOKIE_SECONDS,
+            httponly=True,
+            samesite="Strict",
+            secure=is_secure,
+        )
+    return response
+
+
+@routes.get("/logout")
+async def _question(request: web.Request) -> web.StreamResponse:
+    return await show(request, "logout")
+
+
+@routes.post("/logout")
+async def _log_out(request: web.Request) -> web.Response:
+    cluster = request.app[CLUSTER]
+    if login := login_of(request):
+        await cluster.api.delete(SECRETS, login["metadata"]["name"], cluster.settings.namespace)
+    response = go("/login")
+    for name in (COOKIE, PLAIN_COOKIE):
+        response.del_cookie(name)
+    return response

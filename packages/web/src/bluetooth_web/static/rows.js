@@ -1,0 +1,51 @@
+// The devices that the radio hears. A tap pairs one, so no row may move under a finger.
+const SETTLING = 700; // milliseconds in which a row that is new at its place ignores taps
+const rows = (list) => [...list.querySelectorAll("button")];
+const since = new WeakMap();
+let latest;
+
+// A row keeps its place even if it is gone or has become a controller. While the fold is open,
+// nothing is added above it.
+export function merge(list, fresh) {
+  const fold = list.querySelector("details");
+  latest = fresh;
+  if (!fold || !fresh.querySelector("details")) return list.replaceChildren(...fresh.cloneNode(true).childNodes);
+  const wanted = new Map(rows(fresh).map((row) => [row.id, row]));
+  const controllers = new Set(rows(fresh.querySelector("#first")).map((row) => row.id));
+  for (const row of rows(list)) {
+    const next = wanted.get(row.id);
+    row.disabled = next?.disabled ?? true;
+    if (next && next.innerHTML !== row.innerHTML) row.innerHTML = next.innerHTML;
+    wanted.delete(row.id);
+  }
+  for (const row of wanted.values()) {
+    const isFolded = fold.open || row.closest("details");
+    list.querySelector(isFolded ? "#others" : "#first").append(row.cloneNode(true));
+  }
+  const hasController = rows(fold).some((row) => controllers.has(row.id));
+  const usual = fresh.querySelector("summary").textContent;
+  fold.querySelector("summary").textContent = hasController ? "New controller: tap here" : usual;
+}
+
+// Whatever else has changed the page, such as a notice at its top.
+export function guarded(change) {
+  const controls = () => [...document.querySelectorAll("#live_heard button, #cancel")];
+  const before = new Map(controls().map((it) => [it.id, it.getBoundingClientRect().top]));
+  change();
+  for (const it of controls()) {
+    if (before.get(it.id) !== it.getBoundingClientRect().top) since.set(it, performance.now());
+  }
+}
+
+addEventListener("click", (event) => {
+  const button = event.target.closest("button");
+  const isTap = event.detail > 0;
+  if (isTap && performance.now() - since.get(button) < SETTLING) event.preventDefault();
+});
+
+// Closing the fold brings the controllers in it to the top.
+addEventListener("toggle", ({ target }) => {
+  if (target.open || !latest || !target.isConnected) return;
+  guarded(() => target.closest("form").replaceChildren(...latest.cloneNode(true).childNodes));
+  document.querySelector("summary")?.focus();
+}, true);

@@ -1,0 +1,118 @@
+"""TLS for a home without a name or a certificate for the page."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import socket
+import ssl
+import tempfile
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager, suppress
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.x509.oid import ExtendedKeyUsageOID
+from draplugin.kube import SECRETS, Api, Conflict
+from kubectl_bluetooth.shared.logins import CERTIFICATE
+
+_VALID_FOR = timedelta(days=820)  # Apple's systems refuse more than 825 (support.apple.com/103769)
+_RENEW_BEFORE = timedelta(days=30)
+_HANDSHAKE = b"\x16"  # the first byte of TLS (RFC 8446, 5.1), and of no HTTP request
+_PATIENCE = 10.0  # seconds
+
+
+async def own_certificate(api: Api, namespace: str, now: float) -> ssl.SSLContext:
+    """Use the stored one, so that a browser warns only once. Raises ApiError."""
+    secret = await api.get(SECRETS, CERTIFICATE, namespace)
+    today, stored = datetime.fromtimestamp(now, UTC), secret.get("data", {})
+    with suppress(KeyError, ValueError, ssl.SSLError):
+        certificate, key = (base64.b64decode(stored[name]) for name in ("tls.crt", "tls.key"))
+        if today + _RENEW_BEFORE < x509.load_pem_x509_certificate(certificate).not_valid_after_utc:
+            return _context(certificate, key)
+    made = _self_signed(today)
+    data = {
+        name: base64.b64encode(it).decode()
+        for name, it in zip(("tls.crt", "tls.key"), made, strict=True)
+    }
+    try:
+        await api.replace(SECRETS, {**secret, "data": data})
+    except Conflict:  # another pod of the page was faster
+        return await own_certificate(api, namespace, now)
+    return _context(*made)
+
+
+def _self_signed(today: datetime) -> tuple[bytes, bytes]:
+    key = ec.generate_private_key(ec.SECP256R1())
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "bluetooth-web")])
+    serial, start = x509.random_serial_number(), today - timedelta(days=1)
+    certificate = (
+        x509.CertificateBuilder(name, name, key.public_key(), serial, start, today + _VALID_FOR)
+        .add_extension(x509.SubjectAlternativeName([x509.DNSName("bluetooth-web")]), False)
+        .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), False)
+        .add_extension(x509.BasicConstraints(ca=False, path_length=None), True)
+        .sign(key, hashes.SHA256())
+    )
+    pem, plain = serialization.Encoding.PEM, serialization.NoEncryption()
+    private = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, plain)
+    return certificate.public_bytes(pem), private
+
+
+def _context(certificate: bytes, key: bytes) -> ssl.SSLContext:
+    """Python reads a key only from a file, and a pod can write only to /dev/shm."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    memory = Path("/dev/shm")  # noqa: S108 - the file has a random name and the mode 600
+    with tempfile.NamedTemporaryFile(dir=memory if memory.is_dir() else None) as file:
+        file.write(certificate + b"\n" + key)
+        file.flush()
+        context.load_cert_chain(file.name)
+    return context
+
+
+@asynccontextmanager
+async def listen(
+    host: str, port: int, protocol: Callable[[], asyncio.Protocol], context: ssl.SSLContext
+) -> AsyncIterator[int]:
+    """Serve TLS and plain HTTP on one port, which is yielded, so that http:// can be redirected."""
+    is_dual = not host and socket.has_dualstack_ipv6()
+    family = socket.AF_INET6 if is_dual or ":" in host else socket.AF_INET
+    with socket.create_server((host, port), family=family, dualstack_ipv6=is_dual) as server:
+        server.setblocking(False)
+        accepting = asyncio.create_task(_accept(server, protocol, context))
+        try:
+            yield server.getsockname()[1]
+        finally:
+            accepting.cancel()
+            await asyncio.gather(accepting, return_exceptions=True)
+
+
+async def _accept(
+    server: socket.socket, protocol: Callable[[], asyncio.Protocol], context: ssl.SSLContext
+) -> None:
+    async with asyncio.TaskGroup() as group:
+        while True:
+            try:
+                client, _ = await asyncio.get_running_loop().sock_accept(server)
+            except OSError:  # no descriptor is free, or the client has left
+                await asyncio.sleep(0.1)
+            else:
+                group.create_task(_hand_over(client, protocol, context))
+
+
+async def _hand_over(
+    client: socket.socket, protocol: Callable[[], asyncio.Protocol], context: ssl.SSLContext
+) -> None:
+    loop, has_spoken = asyncio.get_running_loop(), asyncio.Event()
+    # A browser that distrusts the certificate ends the handshake, so that is not logged.
+    with client, suppress(OSError):
+        async with asyncio.timeout(_PATIENCE):
+            loop.add_reader(client, has_spoken.set)
+            try:
+                await has_spoken.wait()
+            finally:
+                loop.remove_reader(client)
+            tls = context if client.recv(1, socket.MSG_PEEK) == _HANDSHAKE else None
+            await loop.connect_accepted_socket(protocol, client.dup(), ssl=tls)

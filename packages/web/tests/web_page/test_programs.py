@@ -1,0 +1,98 @@
+"""The page offers the programs that could take a controller, and says what came of a restart."""
+
+import asyncio
+
+import pytest
+from bluetooth_web.cluster import PERIPHERALS
+from bluetooth_web.programs import _KINDS
+from draplugin.kube import RESOURCECLAIMTEMPLATES
+from kubectl_bluetooth.shared.objects import Peripheral
+from kubectl_bluetooth.workloads.cluster import Workload
+from kubectl_bluetooth.workloads.template import Wishes, template
+
+from .conftest import DEN, OTHER_PAD, PAD
+
+OWN = f"/controllers/{PAD}"
+GAME = f"{OWN}/programs/games.deployment.game"
+READY = {"observedGeneration": 1, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1}
+
+
+def put_game(api, wishes=None, kind="deployment", status=READY, uses=None, **spec):
+    made = api.put(
+        RESOURCECLAIMTEMPLATES, template(Workload("games", kind, "game"), wishes or Wishes())
+    )
+    claim = {"name": "bluetooth", "resourceClaimTemplateName": uses or made["metadata"]["name"]}
+    spec = {"replicas": 1, "template": {"spec": {"resourceClaims": [claim]}}} | spec
+    metadata = {"name": "game", "namespace": "games"}
+    api.put(
+        _KINDS[kind], {"kind": kind.title(), "metadata": metadata, "spec": spec, "status": status}
+    )
+
+
+def put_pad(api, pod="", inputs=("joystick",)):
+    conditions = [{"type": it, "status": "True", "reason": it} for it in ("Ready", "Connected")]
+    users = {"pods": [pod], "claims": ["games/claim"]} if pod else {}
+    status = {"adapter": DEN, "inputs": inputs, "conditions": conditions, **users}
+    api.put(PERIPHERALS, {"metadata": {"name": PAD}, "spec": {"alias": "Mine"}, "status": status})
+
+
+def named(name, alias=""):
+    known = Peripheral.parse({"metadata": {"name": name}, "spec": {"alias": alias}})
+    return Wishes([(known, True)])
+
+
+OFFERS = {
+    "a game and a pad": ({}, {}, True),
+    "a game and a remote": ({}, {"inputs": ["key"]}, False),
+    "a kiosk and a remote": ({"wishes": Wishes(preset="kiosk")}, {"inputs": ["key"]}, True),
+    "four players": ({"wishes": Wishes(players=4)}, {}, True),
+    "its name": ({"wishes": named(OTHER_PAD, "Mine")}, {}, True),
+    "another name": ({"wishes": named(OTHER_PAD, "Yours")}, {}, False),
+    "another address": ({"wishes": named(OTHER_PAD)}, {}, False),
+    "a pad in use": ({}, {"pod": "games/other"}, False),
+    "a template of an earlier use": ({"uses": "game-00000000"}, {}, False),
+    "a game without pods": ({"replicas": 0}, {}, False),
+    "a rolling update": ({"strategy": {"type": "RollingUpdate"}}, {}, False),
+    "OnDelete": ({"updateStrategy": {"type": "OnDelete"}}, {}, False),
+    "a paused game": ({"paused": True}, {}, False),
+}
+
+
+@pytest.mark.parametrize(("game", "pad", "is_offered"), OFFERS.values(), ids=OFFERS)
+async def test_only_what_is_offered_is_restarted_and_two_taps_do_it_once(
+    closed, api, game, pad, is_offered
+):
+    put_game(api, **game)
+    put_pad(api, **pad)
+    browser = await closed.open()
+    assert ("Restart game to use it" in (await browser.call("GET", OWN)).page) is is_offered
+    await asyncio.gather(browser.post(GAME), browser.post(GAME))
+    assert api.writes == [("patch", "Deployment", "game")] * is_offered
+
+
+async def test_nothing_is_restarted_unless_the_administrator_allows_it(closed, api):
+    put_game(api)
+    put_pad(api)
+    browser = await closed.open(allowed=frozenset({"block", "unpair"}))
+    assert "Restart" not in (await browser.call("GET", OWN)).page
+    assert ((await browser.post(GAME)).status, api.writes) == (403, [])
+
+
+@pytest.mark.parametrize(
+    ("kind", "status", "pod", "text"),
+    [
+        ("deployment", READY | {"observedGeneration": 0}, "", "game is restarting"),
+        ("deployment", READY | {"readyReplicas": 0}, "", "game is restarting"),
+        ("deployment", READY, "", "room for fewer"),
+        ("deployment", {}, "games/game-5d9f7c8b64-x7k2p", "It is still starting"),
+        ("deployment", READY, "games/game-5d9f7c8b64-x7k2p", "You can use it now"),
+        ("deployment", {}, "games/game-two-5d9f7c8b64-x7k2p", "Used by game-two"),
+        ("deployment", {}, "others/game-5d9f7c8b64-x7k2p", "has not taken"),
+        ("statefulset", READY, "games/game-0", "You can use it now"),
+    ],
+)
+async def test_the_result_of_a_restart(closed, api, kind, status, pod, text):
+    put_game(api, kind=kind, status=status)
+    put_pad(api, pod)
+    path = f"{GAME.replace('deployment', kind)}/result"
+    assert text in (await (await closed.open()).call("GET", path)).page

@@ -21,6 +21,7 @@ PROGRAMS = {
     "helm": "kubernetes-helm 4.*",
     "helm 3": "kubernetes-helm 3.*",
     "actionlint": "actionlint 1.*",
+    "traefik": "traefik 3.*",
     # An exact version, because a new release of a linter may fail on unchanged code.
     "shellcheck": "shellcheck ==0.11.0",
 }

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
+import shutil
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from harness.cluster.controlplane import ControlPlane
+from tools.manifests import DEPLOY
 
 
 def plugin(kubeconfig: Path, *arguments: str, binaries: Path | None = None) -> str:
@@ -18,6 +22,17 @@ def plugin(kubeconfig: Path, *arguments: str, binaries: Path | None = None) -> s
     command = [sys.executable, "-m", "kubectl_bluetooth", *arguments, f"--kubeconfig={kubeconfig}"]
     path = f"{binaries or Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     return subprocess.check_output(command, text=True, env=os.environ | {"PATH": path})
+
+
+def component(kubectl: Callable[..., str], **settings: str) -> str:
+    """Return the objects of the component web, with its ConfigMap patched as the manual says."""
+    metadata = {"name": "bluetooth-web", "namespace": "bluetooth-web"}
+    patch = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": settings}
+    content = {"components": ["components/web"], "patches": [{"patch": json.dumps(patch)}]}
+    with TemporaryDirectory() as folder:
+        shutil.copytree(DEPLOY / "components", Path(folder, "components"))
+        Path(folder, "kustomization.yaml").write_text(json.dumps(content))
+        return kubectl("kustomize", folder)
 
 
 def invite(kubeconfig: Path, name: str, url: str, binaries: Path | None = None) -> str:

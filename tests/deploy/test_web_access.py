@@ -12,11 +12,12 @@ from bluetooth_web.routes import routes
 from bluetooth_web.server import serve
 from bluetooth_web.settings import Settings
 from draplugin.kube import Api
+from kubectl_bluetooth.shared.logins import CERTIFICATE
+from kubectl_bluetooth.shared.objects import DISCONNECT
 
 from harness.cluster.client import DRY_RUN
 from harness.scenario import web
 from harness.waiting import wait_until
-from tools.manifests import DEPLOY
 
 from .conftest import APPLY
 
@@ -24,13 +25,14 @@ pytestmark = [pytest.mark.api, pytest.mark.timeout(300)]
 GROUP = "/apis/bluetooth.liken.sh/v1alpha1"
 DEN, ATTIC = "04-00-00-00-00-01", "04-00-00-00-00-02"
 PAD, OTHER = f"{GROUP}/peripherals/a0-00-00-00-00-01", f"{GROUP}/peripherals/a0-00-00-00-00-02"
+SHARED = f"{GROUP}/peripherals/a0-00-00-00-00-09"
 REQUESTS, ELSEWHERE = (
     f"{GROUP}/namespaces/{it}/pairingrequests" for it in ("default", "kube-public")
 )
 SECRETS, BONDS = (f"/api/v1/namespaces/bluetooth-{it}/secrets" for it in ("web", "system"))
 SETTINGS = "/api/v1/namespaces/bluetooth-web/configmaps/bluetooth-web"
+UNCHANGED = {"HOUSEHOLD": "default", "RADIOS": f"00-00-00-00-00-00, {DEN}", "URL": "", "EXPOSE": ""}
 MERGE = {"Content-Type": "application/merge-patch+json"}
-FILES = [f"--filename={DEPLOY}/components/web/{name}.yaml" for name in ("page", "access")]
 
 
 def manifest(kind, name, spec, **metadata):
@@ -48,8 +50,12 @@ def until(call, is_expected):
     wait_until(lambda: call().error, "another answer", accept=is_expected)
 
 
-def allow(client, account, actions):
-    client.patch(SETTINGS, {"data": {"RADIOS": f"00-00-00-00-00-00, {DEN}", "ALLOW": actions}})
+def allow(deployed, account, actions):
+    deployed.kubectl(
+        *APPLY,
+        "-f-",
+        stdin=web.component(deployed.kubectl, RADIOS=UNCHANGED["RADIOS"], ALLOW=actions),
+    )
     expected = None if actions else "not allowed the page to unpair"
     until(
         lambda: account.call("DELETE", f"{PAD}?dryRun=All"),
@@ -59,11 +65,15 @@ def allow(client, account, actions):
 
 @pytest.fixture(scope="module")
 def account(client, deployed):
-    deployed.kubectl(*APPLY, *FILES)
+    deployed.kubectl(*APPLY, "-f-", stdin=web.component(deployed.kubectl))
     for path, radio in ((PAD, DEN), (OTHER, ATTIC)):
         client.create(f"{GROUP}/adapters", manifest("Adapter", radio, {}))
         client.create(f"{GROUP}/peripherals", manifest("Peripheral", path.rpartition("/")[2], {}))
         client.patch(f"{path}/status", {"status": {"adapter": radio, "claims": ["play/pad"]}})
+    client.create(
+        f"{GROUP}/peripherals", manifest("Peripheral", SHARED[-17:], {"sharedWithNode": True})
+    )
+    client.patch(f"{SHARED}/status", {"status": {"adapter": DEN}})
     client.create(REQUESTS, request("own"))
     client.create(REQUESTS, request("foreign", {}))
     client.create(SECRETS, {"metadata": {"name": "tls"}})
@@ -72,9 +82,16 @@ def account(client, deployed):
         lambda: made.call("DELETE", f"{SECRETS}/tls?dryRun=All"), lambda it: "only use" in str(it)
     )
     yield made
-    for path in (PAD, OTHER, f"{GROUP}/adapters/{DEN}", f"{GROUP}/adapters/{ATTIC}", REQUESTS):
+    for path in (
+        PAD,
+        OTHER,
+        SHARED,
+        f"{GROUP}/adapters/{DEN}",
+        f"{GROUP}/adapters/{ATTIC}",
+        REQUESTS,
+    ):
         client.delete(path)
-    deployed.kubectl("delete", *FILES, "--wait=false")
+    deployed.kubectl("delete", "-f-", stdin=web.component(deployed.kubectl), timeout=120)
 
 
 FORBIDDEN, RADIO, FIELD = "cannot", "has not listed this radio", "may only change"
@@ -83,6 +100,17 @@ ROWS = [
     ("", "GET", f"{GROUP}/peripherals", None, None),
     ("", "PATCH", f"{GROUP}/adapters/{DEN}", {"spec": {"alias": "a"}}, FORBIDDEN),
     ("", "PATCH", PAD, {"spec": {"alias": "a"}}, None),
+    ("", "PATCH", PAD, {"metadata": {"annotations": {DISCONNECT: "true"}}}, None),
+    ("", "PATCH", f"{REQUESTS}/own", {"metadata": {"annotations": {DISCONNECT: "true"}}}, FIELD),
+    ("", "PATCH", SHARED, {"metadata": {"annotations": {DISCONNECT: "true"}}}, FIELD),
+    (
+        "",
+        "PUT",
+        f"{SECRETS}/{CERTIFICATE}",
+        {"metadata": {"name": CERTIFICATE}, "data": {"a": ""}},
+        None,
+    ),
+    ("", "PUT", f"{SECRETS}/tls", {"metadata": {"name": "tls"}, "data": {"a": ""}}, "only use an"),
     ("", "PATCH", OTHER, {"spec": {"alias": "a"}}, RADIO),
     ("", "PATCH", PAD, {"spec": {"trusted": False}}, "not allowed the page to block"),
     ("", "DELETE", PAD, None, "not allowed the page to unpair"),
@@ -123,8 +151,9 @@ ROWS = [
 
 @pytest.mark.quick
 @pytest.mark.parametrize(("actions", "method", "path", "body", "error"), ROWS)
-def test_what_the_account_may_do(client, account, actions, method, path, body, error):
-    allow(client, account, actions)
+def test_what_the_account_may_do(client, deployed, account, actions, method, path, body, error):
+    if client.call("GET", SETTINGS).body["data"] != {**UNCHANGED, "ALLOW": actions}:
+        allow(deployed, account, actions)
     query = {"GET": "", "DELETE": "?dryRun=All"}.get(method, DRY_RUN)
     answer = account.call(method, path + query, body, MERGE if method == "PATCH" else None)
     assert error in str(answer.error) if error else answer.error is None, answer.error
@@ -151,7 +180,7 @@ class Browser:
 
 @pytest.fixture
 async def browser(client, account, deployed, tmp_path):
-    allow(client, account, "")
+    allow(deployed, account, "")
     config = json.loads(deployed.kubeconfig.read_text())
     config["users"][0]["user"]["as"] = "system:serviceaccount:bluetooth-web:bluetooth-web"
     (tmp_path / "config").write_text(json.dumps(config))
@@ -174,6 +203,7 @@ def addresses():
     for route in routes:
         if not route.kwargs.get("name", "").startswith("public"):
             path = route.path.replace("{name}", PAD[-17:] if "contr" in route.path else "own")
+            path = path.replace("{program}", "default.deployment.game")
             choice = re.search(r"\{\w+:(.*)\}", path)
             for word in choice[1].split("|") if choice else [""]:
                 yield route.method, path.replace(choice[0], word) if choice else path
@@ -207,6 +237,7 @@ async def test_an_invitation_works_once_and_only_its_hash_is_stored(browser, cli
     before = client.call("GET", SECRETS).body
     answers = await asyncio.gather(*(browser.log_in(code) for _ in range(3)))
     assert sorted(answer.status for answer in answers) == [303, 401, 401]
+    browser.session.cookie_jar.clear()
     assert (await browser.log_in(code)).status == 401
     (cookie,) = (answer.cookies["bluetooth-login"] for answer in answers if answer.cookies)
     assert (cookie["httponly"], cookie["samesite"], cookie["secure"]) == (True, "Strict", "")

@@ -37,6 +37,8 @@ PAD_NODE = Snapshot(
     types={0: (), 1: (0x130, 0x131), 3: (0, 1, 3, 4)},
     absinfo={code: AbsInfo(128, 0, 255) for code in (0, 1, 3, 4)},
 )
+KEYBOARD = Address("DC:2C:26:00:11:22")
+KEYS_NODE = Snapshot("Keys", 5, 0x05AC, 0x0255, 1, types={0: (), 1: tuple(range(1, 89))})
 
 T = TypeVar("T")
 
@@ -59,7 +61,11 @@ class FakeRelay:
     def submit(self, desired: DesiredState) -> None:
         self.desired = desired
         mirror = NodeState(PAD_NODE, "/dev/input/event7", 13, 71, connected=True)
-        states = tuple(PeripheralState(wanted.address, (mirror,)) for wanted in desired.peripherals)
+        keys = NodeState(KEYS_NODE, "/dev/input/event8", 13, 72, connected=True)
+        states = tuple(
+            PeripheralState(it.address, (keys if it.address == KEYBOARD.colons else mirror,))
+            for it in desired.peripherals
+        )
         self._publish(Observed(states, desired_digest=desired.digest))
 
     def ping(self, respond: Callable[[], None]) -> None:

@@ -21,11 +21,11 @@ from draplugin.kube import Unavailable
 from harness.cluster.plugin import new_namespace
 from harness.scenario import web
 
-from .conftest import PAD, RADIO
+from .conftest import KEYBOARD, PAD, RADIO
 from .test_operator import DEVICE
 
 pytestmark = [pytest.mark.api, pytest.mark.long("web"), pytest.mark.timeout(900)]
-KEYBOARD, ATTACK = Address("DC:2C:26:00:11:22"), "<img src=x onerror=alert(1)>"
+ATTACK = "<img src=x onerror=alert(1)>"
 
 
 class Phone:
@@ -42,7 +42,7 @@ class Phone:
     async def press(self, text):
         """With the keyboard alone."""
         await self.sees(text)
-        focus = "document.activeElement.matches('a, button') && document.activeElement.innerText"
+        focus = "document.activeElement.matches('a, button, summary') && document.activeElement.innerText"
         for _ in range(40):
             await self.page.keyboard.press("Tab")
             if text in (await self.page.evaluate(focus) or ""):
@@ -111,6 +111,8 @@ async def pair_the_gamepad(system, phone):
     await phone.sees("The radio listens for")
     await phone.press("Controllers")
     await phone.press("Continue pairing")
+    await phone.sees("Gamepad · strong signal")
+    await phone.press("Other devices")
     await phone.screen("heard", ATTACK)
     await phone.press("Gamepad · strong signal")
     await system.bluez_property(DEVICE, "Bonded", True)
@@ -208,7 +210,6 @@ async def test_it_says_what_does_not_answer_and_recovers(system, phone, api, log
         await phone.screen("radios", "Where will you use it?")
         system.turn_on().outcomes = ["AuthenticationRejected"] * 9
         await phone.press(RADIO.dashes)
-        await phone.sees("Which one is yours?")
         await phone.press("Gamepad")
         await phone.screen("rejected", "failed: AuthenticationRejected")
         await phone.press("Cancel")

@@ -22,6 +22,7 @@ from bluetooth_operator.bonds import restore
 from bluetooth_operator.config import Config
 from bluetooth_operator.observe.clock import Clock
 from bluezclient import Address, Client, reconnect
+from bluezclient.storage import KernelAdapter
 from bluezclient.testing import LoopbackBroker
 from draplugin.driver.claimservice import ClaimService
 from draplugin.kube import SECRETS, Api, reflector
@@ -136,8 +137,9 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(os, "fsync", lambda _: None)
 
 
-def _kernel_adapters() -> list[SimpleNamespace]:
-    return [SimpleNamespace(address=radio) for radio in PROCESS.get().node.bluetoothd.radios]
+def _kernel_adapters() -> list[KernelAdapter]:
+    radios = PROCESS.get().node.bluetoothd.radios
+    return [KernelAdapter(index, radio) for radio, index in radios.items()]
 
 
 class Node:

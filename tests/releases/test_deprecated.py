@@ -29,7 +29,7 @@ from draplugin.parameters import decode
 from inputid import cli as inputid_cli
 from uinputrelay.inputs._discovery import InputNode
 
-from tools.compatibility.python_names import LIBRARIES, resolve
+from tools.compatibility.python_names import LIBRARIES, old_parameters, resolve
 from tools.compatibility.values import GAMEPAD, PAD, RADIO
 
 ROOT = Path(__file__).parents[2]
@@ -135,7 +135,7 @@ def test_a_call_that_fits_both_forms_has_its_present_meaning() -> None:
 
 
 def test_a_package_can_be_imported_a_second_time() -> None:
-    """pytest's own test helper restores sys.modules, and leaves the finders in place."""
+    """pytest's own test helper restores sys.modules."""
     code = """if True:
         import sys, inputid
         for name in [name for name in sys.modules if name.startswith("inputid")]:
@@ -153,23 +153,43 @@ def quietly():
         yield
 
 
-@pytest.mark.parametrize("library", LIBRARIES)
+@pytest.mark.parametrize("library", ["bluezclient", "uinputrelay", "draplugin"])
 def test_each_row_of_a_table_leads_to_something_that_exists(library, quietly) -> None:
     aliases = importlib.import_module(f"{library}._deprecated").ALIASES
-    for old, new in aliases.modules.items():
-        assert importlib.import_module(old) is importlib.import_module(new)
     for module, names in aliases.names.items():
         assert all(hasattr(importlib.import_module(module), name) for name in names)
     for place, members in aliases.members.items():
         for old, new in members.items():
+            assert old in vars(resolve(place.replace(":", "."))), "The decorator is missing."
             resolve(f"{place.replace(':', '.')}.{new if isinstance(new, str) else old}")
     for place in aliases.calls:
-        assert resolve(place.replace(":", "."))._old_signature().parameters
+        assert old_parameters(resolve(place.replace(":", ".")))
 
 
-def test_the_libraries_have_the_same_copy_of_the_mechanism() -> None:
-    copies = {(ROOT / f"packages/{name}/src/{name}/_aliases.py").read_text() for name in LIBRARIES}
-    assert len(copies) == 1
+@pytest.mark.parametrize(
+    "file",
+    sorted(ROOT.glob("packages/*/src/*/_deprecated/modules/**/*.py")),
+    ids=lambda file: file.stem,
+)
+def test_an_old_path_gives_the_same_module_and_is_an_attribute_of_its_package(
+    file, quietly
+) -> None:
+    path = str(file.with_suffix("")).rpartition("/src/")[2].replace("/_deprecated/modules", "")
+    package, _, name = path.replace("/", ".").rpartition(".")
+    new = importlib.import_module(file.read_text().split('"')[1])
+    assert getattr(importlib.import_module(package), name) is new
+    assert importlib.import_module(f"{package}.{name}") is new
+
+
+def test_no_library_changes_how_python_finds_modules() -> None:
+    code = f"import sys; before = [*sys.meta_path]; import {', '.join(LIBRARIES)}; assert sys.meta_path == before"
+    subprocess.run([sys.executable, "-c", code], check=True)
+
+
+def test_an_old_module_as_an_attribute_warns_at_the_line_of_the_program() -> None:
+    code = "import bluezclient; bluezclient.mgmt"
+    done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    assert done.stderr.startswith("<string>:1: DeprecationWarning: bluezclient.mgmt is deprecated")
 
 
 def test_a_moved_module_warns_at_the_import_and_new_programs_load_no_old_code() -> None:

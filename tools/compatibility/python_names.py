@@ -36,7 +36,8 @@ def public_modules() -> Iterator[ModuleType]:
         package = importlib.import_module(library)
         yield package
         for found in pkgutil.walk_packages(package.__path__, f"{library}."):
-            if "._" not in found.name and found.name != _C_LIBRARY:
+            is_old = "_deprecated" in getattr(found.module_finder, "path", "")
+            if "._" not in found.name and found.name != _C_LIBRARY and not is_old:
                 yield importlib.import_module(found.name)
 
 
@@ -176,6 +177,17 @@ def _forms(value: Any) -> Iterator[inspect.Signature]:
     """Yield the signature of a function or class, and the one that `_deprecated` adds to it."""
     yield inspect.signature(value)
     function = value.__init__ if inspect.isclass(value) else value
-    if hasattr(function, "_old_signature"):
-        old = list(function._old_signature().parameters.values())
-        yield inspect.Signature(old[inspect.isclass(value) :])
+    if hasattr(function, "_old_arguments"):
+        yield inspect.Signature(old_parameters(function)[inspect.isclass(value) :])
+
+
+def old_parameters(function: Any) -> list[inspect.Parameter]:
+    """Return the other arguments that a function accepts because of its row in `_deprecated`."""
+    row = function._old_arguments
+    if not isinstance(row, dict):
+        return list(inspect.signature(pkgutil.resolve_name(row.place)).parameters.values())[1:]
+    names = {new: old for old, new in row.items()}
+    present = inspect.signature(function).parameters.values()
+    keyword = inspect.Parameter.KEYWORD_ONLY
+    ignored = (inspect.Parameter(old, keyword, default=None) for old in row if not row[old])
+    return [*(it.replace(name=names.get(it.name, it.name)) for it in present), *ignored]

@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable
 
 from bluezclient import Address, Client
-from bluezclient.bus import BLUEZ
+from bluezclient._connection.bus import BLUEZ
 from bluezclient.properties import DEVICE, OBJECT_MANAGER, PROPERTIES
 from bluezclient.testing import FakeBluez, LoopbackBroker
 from dbus_fast import Message, Variant

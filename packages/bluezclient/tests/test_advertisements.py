@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 from bluezclient import Address, Client, SeenDevice
-from bluezclient.layered_map import MAX_CHANGES
+from bluezclient._connection.layered_map import MAX_CHANGES
+from bluezclient._pairing.seen_devices import most_relevant
 from bluezclient.properties import DEVICE, OBJECT_MANAGER, PROPERTIES
-from bluezclient.seen_devices import most_relevant
 from bluezclient.testing import FakeBluez
 from dbus_fast import Message, Variant
 

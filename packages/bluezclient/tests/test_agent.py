@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 from bluezclient import Address, Device
-from bluezclient.agent import AGENT_PATH, Agent, Approval, PromptKind
+from bluezclient._pairing.agent import AGENT_PATH, Agent, Approval, PromptKind
 from dbus_fast import Message, MessageType
 
 from harness.waiting import until

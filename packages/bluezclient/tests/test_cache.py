@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from bluezclient.cache import ObjectCache
-from bluezclient.layered_map import LayeredMap
+from bluezclient._connection.cache import ObjectCache
+from bluezclient._connection.layered_map import LayeredMap
 from bluezclient.model import decode_objects
 from bluezclient.properties import ADAPTER as ADAPTER1
 from bluezclient.properties import BATTERY, DEVICE, INPUT

@@ -36,7 +36,7 @@ from bluezclient import (
     readable,
     sleeps_when_idle,
 )
-from bluezclient.mgmt import Disconnection, parse
+from bluezclient._connection.mgmt import Disconnection, parse
 from bluezclient.model import decode_device, decode_objects
 from bluezclient.properties import (
     ADAPTER_PROPERTIES,

@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 from bluezclient import Address, Client, Link, Reason
-from bluezclient.mgmt import Disconnection
+from bluezclient._connection.mgmt import Disconnection
 from bluezclient.properties import DEVICE
 from bluezclient.reasons import DisconnectCause
 from bluezclient.testing import FakeBluez, LoopbackBroker

@@ -2,7 +2,7 @@
 
 import pytest
 from bluezclient import Address
-from bluezclient.private_address import identity_key, resolves
+from bluezclient._pairing.private_address import identity_key, resolves
 
 KEY = bytes.fromhex("ec0234a357c8ad05341010a60a397d9b")
 ADAPTER, DEVICE = Address("04:4A:69:66:92:27"), Address("F0:F1:F2:F3:F4:F5")

@@ -3,7 +3,8 @@
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from bluezclient._deprecated import ALIASES as _ALIASES
+from bluezclient._deprecated import old_modules, old_names
+from bluezclient._pairing.seen_devices import SeenDevice
 from bluezclient.address import Address, AddressError
 from bluezclient.battery import kernel_battery
 from bluezclient.classify import sleeps_when_idle
@@ -46,32 +47,32 @@ from bluezclient.reasons import (
     is_benign,
     is_flapping,
 )
-from bluezclient.seen_devices import SeenDevice
 
 if TYPE_CHECKING:
-    from bluezclient.agent import Capability, Prompt, PromptKind
-    from bluezclient.agent_registration import AgentRegistration
+    from bluezclient._pairing.agent import Capability, Prompt, PromptKind
+    from bluezclient._pairing.agent_registration import AgentRegistration
+    from bluezclient._pairing.pairing_window import PairingWindow
     from bluezclient.client import Client
-    from bluezclient.pairing_window import PairingWindow
 else:
     # These names need dbus-fast, which takes half of the time to import this package. Everything
     # else, `bluezclient.storage` for one, works without it.
     _MODULES = {
-        "AgentRegistration": "agent_registration",
-        "Capability": "agent",
+        "AgentRegistration": "_pairing.agent_registration",
+        "Capability": "_pairing.agent",
         "Client": "client",
-        "PairingWindow": "pairing_window",
-        "Prompt": "agent",
-        "PromptKind": "agent",
+        "PairingWindow": "_pairing.pairing_window",
+        "Prompt": "_pairing.agent",
+        "PromptKind": "_pairing.agent",
     }
 
     def __getattr__(name: str) -> object:
         """Import a name of `_MODULES` when it is first used."""
         if name not in _MODULES:
-            return _ALIASES.lookup(__name__, name)
+            return old_names(__name__)(name)
         return getattr(import_module(f"{__name__}.{_MODULES[name]}"), name)
 
 
+__path__.append(old_modules(__name__))
 __version__ = "0.3.0"
 
 __all__ = [

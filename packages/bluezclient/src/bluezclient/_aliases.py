@@ -1,19 +1,16 @@
-"""Make the tables of `_deprecated` work, so that the other modules need not know any old name.
+"""Make the tables of `_deprecated` work.
 
-Each library has an identical copy of this file, because none depends on all the others. A module
-is changed right after it was executed, and nothing is imported for an old name before a program
-uses it. This module imports only `sys`, because functools and inspect would double the time to
-import inputid, and the memory of the relay's parent process would grow.
+This module imports only `sys`, so that old names cost a program no time until it uses one.
 
 A place is written `module:name`. The tables map:
 
-* modules: an old module to the present one.
-* names: a module to its old names, and each to its present place.
+* names: a module to its old names, and each to its present place. The module's `__getattr__` is
+  `old_names(__name__)`.
 * members: the place of a class to its old members, and each to its present name.
-* calls: the place of a function to its old keywords, and each to its present name, or to "" if it
-  is ignored.
+* calls: the place of a function to its old keywords, and each to its present name.
 
-Where another name is not enough, the value is a `Code`.
+A class or function of the last two tables has the decorator `with_old_names`. Where another name is
+not enough, the value is a `Code`. An old module is a file in `_deprecated/modules`.
 """
 
 from __future__ import annotations
@@ -22,12 +19,10 @@ import sys
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
-    from importlib.machinery import ModuleSpec
-    from inspect import Signature
-    from types import ModuleType
-    from typing import Any
+    from collections.abc import Callable, Mapping
+    from typing import Any, TypeVar
 
+    T = TypeVar("T", bound=Callable[..., Any])
     Arguments = tuple[Any, ...]
     Keywords = dict[str, Any]
 
@@ -48,98 +43,58 @@ class Code:
 
 
 class Aliases:
-    """The old names of one package. After `install` this is the first finder of modules."""
+    """The old names of one package."""
 
     def __init__(
         self,
-        modules: Mapping[str, str],
         names: Mapping[str, Mapping[str, str | Code]],
         members: Mapping[str, Mapping[str, str | Code]],
         calls: Mapping[str, Mapping[str, str] | Code],
     ) -> None:
-        self.modules, self.names, self.members, self.calls = modules, names, members, calls
-        places = (*names, *members, *calls, *(old.rpartition(".")[0] for old in modules))
-        self._changed = {place.partition(":")[0] for place in places}
+        self.names, self.members, self.calls = names, members, calls
 
-    def install(self) -> None:
-        """Call this before the package imports any of its modules."""
-        sys.meta_path.insert(0, self)
+    def old_names(self, module: str) -> Callable[[str], Any]:
+        """Return a module's `__getattr__`, which raises AttributeError unless a name is old."""
 
-    def lookup(self, module: str, name: str) -> Any:
-        """Return an old name of a module. Raises AttributeError for any other."""
-        if f"{module}.{name}" in self.modules:
-            return _load(f"{module}.{name}")
-        new = self.names.get(module, {}).get(name)
-        if new is None:
+        def lookup(name: str) -> Any:
+            from os.path import exists
+
+            if new := self.names.get(module, {}).get(name):
+                _warn(f"{module}.{name}", new)
+                return _load(new.place if isinstance(new, Code) else new)
+            if exists(f"{old_modules(module)}/{name}.py"):  # noqa: PTH110 - pathlib is slow to load
+                return _load(f"{module}.{name}")
             raise AttributeError(f"module {module!r} has no attribute {name!r}")
-        _warn(f"{module}.{name}", new)
-        return _load(new.place if isinstance(new, Code) else new)
 
-    def find_spec(
-        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
-    ) -> ModuleSpec | None:
-        """Find an old module, or a present one with old names (importlib.abc.MetaPathFinder)."""
-        if name not in self.modules and name not in self._changed:
-            return None
-        if name in self.modules:
-            from importlib.machinery import ModuleSpec
+        return lookup
 
-            loader: Any = _Moved(self.modules[name])
-            return ModuleSpec(name, loader)
-        # pytest has a finder of its own for packages with a plugin.
-        others = [
-            f for f in sys.meta_path[sys.meta_path.index(self) + 1 :] if hasattr(f, "find_spec")
-        ]
-        found = (other.find_spec(name, path, target) for other in others)
-        spec = next(filter(None, found), None)
-        if spec is not None:
-            spec.loader = _Changing(spec.loader, self._change)  # type: ignore[assignment]
-        return spec
-
-    def _change(self, module: ModuleType) -> None:
-        prefix = f"{module.__name__}:"
-        if "__getattr__" not in vars(module):  # a module that has one calls `lookup` itself
-            vars(module)["__getattr__"] = lambda name: self.lookup(module.__name__, name)
-        for place in (place for place in self.members if place.startswith(prefix)):
-            owner = getattr(module, place.removeprefix(prefix))
-            for old, new in self.members[place].items():
-                kind = _WrittenMember if isinstance(new, Code) else _RenamedMember
-                setattr(owner, old, kind(f"{owner.__name__}.{old}", new))
-        for place in (place for place in self.calls if place.startswith(prefix)):
-            path = place.removeprefix(prefix)
-            class_name, _, name = path.rpartition(".")
-            owner = getattr(module, class_name) if class_name else module
-            label = path.removesuffix(".__init__")
-            setattr(owner, name, _accepting(label, getattr(owner, name), self.calls[place]))
+    def with_old_names(self, owner: T) -> T:
+        """Decorate a class or function with the members and keywords that the tables list."""
+        name = owner.__name__
+        place = f"{owner.__module__}:{name}"
+        for old, new in self.members.get(place, {}).items():
+            kind = _WrittenMember if isinstance(new, Code) else _RenamedMember
+            setattr(owner, old, kind(f"{name}.{old}", new))
+        for path, row in self.calls.items():
+            if path == place:
+                owner = _accepting(name, owner, row)
+            elif path.startswith(f"{place}."):
+                method = path.rpartition(".")[2]
+                label = f"{name}.{method}".removesuffix(".__init__")
+                setattr(owner, method, _accepting(label, getattr(owner, method), row))
+        return owner
 
 
-class _Moved:
-    """Loads an old module as the same object as the present one."""
-
-    def __init__(self, new: str) -> None:
-        self._new = new
-
-    def create_module(self, _spec: ModuleSpec) -> None:
-        return None
-
-    def exec_module(self, module: ModuleType) -> None:
-        _warn(module.__name__, self._new)
-        sys.modules[module.__name__] = _load(self._new)
+def old_modules(package: str) -> str:
+    """Return the folder with the old modules of a package, for its `__path__`."""
+    library, *folders = package.split(".")
+    return "/".join([sys.modules[library].__path__[0], "_deprecated", "modules", *folders])
 
 
-class _Changing:
-    """Loads a module with its own loader, and then adds its old names."""
-
-    def __init__(self, loader: Any, change: Callable[[ModuleType], None]) -> None:
-        self._loader, self._change = loader, change
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._loader, name)
-
-    def exec_module(self, module: Any) -> None:
-        module.__loader__ = module.__spec__.loader = self._loader
-        self._loader.exec_module(module)
-        self._change(module)
+def moved(old: str, new: str) -> None:
+    """Make the module that is being imported the same object as the present one."""
+    _warn(old, new)
+    sys.modules[old] = _load(new)
 
 
 class _WrittenMember:
@@ -186,7 +141,7 @@ def _accepting(label: str, function: Any, old: Mapping[str, str] | Code) -> Any:
     for name in ("__module__", "__name__", "__qualname__", "__doc__", "__annotations__"):
         setattr(wrapper, name, getattr(function, name))
     wrapper.__wrapped__ = function
-    wrapper._old_signature = lambda: _old_signature(function, old)
+    wrapper._old_arguments = old  # for the test of the promise
     return wrapper
 
 
@@ -194,24 +149,8 @@ def _renamed(label: str, kwargs: Keywords, old: Mapping[str, str]) -> Keywords:
     """An old keyword wins, because `dataclasses.replace` passes all present fields too."""
     for name in kwargs.keys() & old.keys():
         _warn(f"the argument {name} of {label}", old[name])
-        value = kwargs.pop(name)
-        if old[name]:
-            kwargs[old[name]] = value
+        kwargs[old[name]] = kwargs.pop(name)
     return kwargs
-
-
-def _old_signature(function: Any, old: Mapping[str, str] | Code) -> Signature:
-    """Return the other arguments that a wrapped function accepts, for the test of the promise."""
-    from inspect import Parameter, Signature, signature
-
-    if isinstance(old, Code):
-        return Signature(list(signature(_load(old.place)).parameters.values())[1:])
-    names = {new: name for name, new in old.items()}
-    present = signature(function).parameters.values()
-    ignored = (
-        Parameter(name, Parameter.KEYWORD_ONLY, default=None) for name in old if not old[name]
-    )
-    return Signature([*(p.replace(name=names.get(p.name, p.name)) for p in present), *ignored])
 
 
 def _load(place: str) -> Any:
@@ -221,12 +160,16 @@ def _load(place: str) -> Any:
 
 
 def _warn(old: str, new: str | Code) -> None:
-    """Warn at the line of the program. `warnings` itself skips the frames of importlib."""
+    """Warn at the line of the program. `warnings` does not count the frames of importlib."""
     import warnings
 
     instead = new.instead if isinstance(new, Code) else new.replace(":", ".")
     frame, level = sys._getframe(), 1
-    while frame.f_back and (frame.f_globals is globals() or frame.f_code.co_name == "__getattr__"):
-        frame, level = frame.f_back, level + 1
-    advice = f"use {instead}" if instead else "it has no effect"
-    warnings.warn(f"{old} is deprecated; {advice}", DeprecationWarning, stacklevel=level)
+    while frame.f_back:
+        module = frame.f_globals.get("__name__", "")
+        if module in (__name__, old) or frame.f_code.co_name == "__getattr__":
+            level += 1
+        elif "importlib._bootstrap" not in frame.f_code.co_filename:
+            break
+        frame = frame.f_back
+    warnings.warn(f"{old} is deprecated; use {instead}", DeprecationWarning, stacklevel=level)

@@ -8,11 +8,17 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppres
 from functools import partial
 from pathlib import Path
 
+from bluezclient._connection.bus import Connector, open_connection, system_bus
+from bluezclient._connection.links import LinkTracker
+from bluezclient._connection.reconnect import ReconnectingClient
+from bluezclient._deprecated import with_old_names
+from bluezclient._pairing.agent import Capability, PromptHandler
+from bluezclient._pairing.agent_registration import AgentRegistration, agent_registration
+from bluezclient._pairing.discovery import Discovery
+from bluezclient._pairing.pairing_window import PairingWindow, pairing_window
+from bluezclient._pairing.private_address import identity_key
+from bluezclient._pairing.unpair import remove_device
 from bluezclient.address import Address
-from bluezclient.agent import Capability, PromptHandler
-from bluezclient.agent_registration import AgentRegistration, agent_registration
-from bluezclient.bus import Connector, open_connection, system_bus
-from bluezclient.discovery import Discovery
 from bluezclient.errors import (
     AdapterUnpowered,
     BluezError,
@@ -21,18 +27,14 @@ from bluezclient.errors import (
     DeviceInitiatesConnection,
     NotBonded,
 )
-from bluezclient.links import LinkTracker
 from bluezclient.model import Adapter, Device, State
-from bluezclient.pairing_window import PairingWindow, pairing_window
-from bluezclient.private_address import identity_key
 from bluezclient.properties import ADAPTER, DEVICE
-from bluezclient.reconnect import ReconnectingClient
-from bluezclient.unpair import remove_device
 
 _CHANGING_POWER = ("off-enabling", "on-disabling")
 _POWER_PAUSE = 1.0  # seconds between two attempts to change the power
 
 
+@with_old_names
 class Client(ReconnectingClient):
     """A client of bluetoothd that reconnects after bluetoothd or the message bus restarts.
 

@@ -13,6 +13,7 @@ from enum import StrEnum
 from types import MappingProxyType
 from typing import Any
 
+from bluezclient._deprecated import with_old_names
 from bluezclient.address import Address, AddressError
 from bluezclient.errors import AdapterMissing, DeviceAmbiguous, DeviceUnknown
 from bluezclient.properties import (
@@ -86,6 +87,7 @@ class Adapter:
         return (int(match[1], 16), int(match[2], 16)) if match else None
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Device:
     """`org.bluez.Device1` with its `Battery1` and `Input1`.
@@ -158,6 +160,7 @@ class Link:
     ended: float | None = field(default=None, compare=False, kw_only=True)
 
 
+@with_old_names
 class Availability(StrEnum):
     """Whether bluetoothd is available, or the reason why not; usable in a Kubernetes condition."""
 
@@ -168,6 +171,7 @@ class Availability(StrEnum):
     PERMISSION_DENIED = "PermissionDenied"
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True, kw_only=True)
 class State:
     """The state of bluetoothd at one instant.

@@ -15,7 +15,7 @@ command `draplugin` needs neither the time nor the memory for gRPC.
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from ._deprecated import ALIASES as _ALIASES
+from ._deprecated import old_modules, old_names
 
 if TYPE_CHECKING:
     from . import kube, parameters
@@ -67,10 +67,11 @@ else:
         if name in _MODULES:
             return import_module(f"{__name__}.{_MODULES[name]}")
         if name not in _MODULE_OF:
-            return _ALIASES.lookup(__name__, name)
+            return old_names(__name__)(name)
         return getattr(import_module(f"{__name__}.{_MODULE_OF[name]}"), name)
 
 
+__path__.append(old_modules(__name__))
 __version__ = "0.3.0"
 
 __all__ = [

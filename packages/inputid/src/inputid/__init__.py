@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-from . import _deprecated  # noqa: F401 - before the modules that it changes
 from .capabilities import Capabilities
 from .eventtypes import event_types
 from .names import AXES, code_of, name_of

@@ -8,6 +8,7 @@ the same table of rules.
 
 from __future__ import annotations
 
+from ._deprecated import with_old_names
 from .codes import (
     ABS_MT_POSITION_X,
     ABS_MT_POSITION_Y,
@@ -334,6 +335,7 @@ def _switch(facts: Facts, found: set[str]) -> None:
         found.add("switch")
 
 
+@with_old_names
 class Rule:
     """One rule with its documentation.
 
@@ -509,6 +511,7 @@ def classes(capabilities: Capabilities, systemd: int = NEWEST_CHANGE) -> tuple[s
     return _ordered(found)
 
 
+@with_old_names
 class Step:
     """The effect of one rule on one device.
 

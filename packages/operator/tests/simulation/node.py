@@ -21,7 +21,8 @@ from bluetooth_operator import names, run
 from bluetooth_operator.bonds import restore
 from bluetooth_operator.config import Config
 from bluetooth_operator.observe.clock import Clock
-from bluezclient import Address, Client, reconnect
+from bluezclient import Address, Client
+from bluezclient._connection import reconnect
 from bluezclient.storage import KernelAdapter
 from bluezclient.testing import LoopbackBroker
 from draplugin.driver.claimservice import ClaimService

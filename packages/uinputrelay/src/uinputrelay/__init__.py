@@ -1,6 +1,6 @@
 """Virtual evdev nodes that keep their device number while the real device disconnects."""
 
-from ._deprecated import ALIASES as _ALIASES
+from ._deprecated import old_modules, old_names
 
 TYPE_CHECKING = False  # without the module typing, see handover._store.Kept
 if TYPE_CHECKING:
@@ -43,12 +43,13 @@ else:
     def __getattr__(name: str) -> object:
         """Import a public name when it is first used."""
         if name not in _MODULES:
-            return _ALIASES.lookup(__name__, name)
+            return old_names(__name__)(name)
         from importlib import import_module
 
         return getattr(import_module(f"{__name__}.{_MODULES[name]}"), name)
 
 
+__path__.append(old_modules(__name__))
 __version__ = "0.3.0"
 
 __all__ = [

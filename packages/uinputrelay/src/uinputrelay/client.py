@@ -9,6 +9,7 @@ from contextlib import suppress
 from types import TracebackType
 
 from . import protocol
+from ._deprecated import with_old_names
 from .model import DesiredState, Observed
 
 _log = logging.getLogger(__name__)
@@ -24,6 +25,7 @@ class SupersededError(RuntimeError):
     """
 
 
+@with_old_names
 class Client:
     """A connection to the relay at ``path``, restored whenever it is lost.
 

@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from inputid import codes
 
 from . import _formats, checks, limits
+from ._deprecated import with_old_names
 from .checks import InvalidValueError
 from .lights import Lights
 from .snapshot import Snapshot, read_axis_code, read_codes
@@ -62,6 +63,7 @@ def _maximum(numbers: Iterable[int | None]) -> int | None:
     return max((number for number in numbers if number is not None), default=None)
 
 
+@with_old_names
 @dataclass(frozen=True)
 class DesiredPeripheral:
     """A device to mirror.
@@ -122,6 +124,7 @@ class ReservedNumber(NamedTuple):
     fingerprint: str
 
 
+@with_old_names
 @dataclass(frozen=True)
 class DesiredState:
     """The whole desired state. The relay removes all mirrors that it does not contain.
@@ -164,6 +167,7 @@ class DesiredState:
         return json.dumps(members, sort_keys=True, separators=(",", ":")).encode()
 
 
+@with_old_names
 @dataclass(frozen=True)
 class NodeState:
     """The observed state of one mirror and its input node.
@@ -221,6 +225,7 @@ class PeripheralState:
     on_usb: bool = field(default=False, kw_only=True)
 
 
+@with_old_names
 @dataclass(frozen=True)
 class Observed:
     """The whole observed state.

@@ -14,6 +14,7 @@ import inputid
 from inputid import codes
 
 from . import _formats, checks, limits
+from ._deprecated import with_old_names
 from .checks import InvalidValueError
 
 MAX_NAME = 256  # characters; HID drivers cut names to 128, and no other driver has longer names
@@ -31,6 +32,7 @@ class AbsInfo(NamedTuple):
     resolution: int = 0
 
 
+@with_old_names
 @dataclass(frozen=True, eq=False)
 class Snapshot:
     """The capabilities of one input node as the device first reported them.

@@ -1,12 +1,12 @@
 """The names of earlier releases. `_aliases` explains the tables."""
 
 from bluezclient._aliases import Aliases, Code
+from bluezclient._aliases import old_modules as old_modules
 
 _CODE = "bluezclient._deprecated.code"
 _EVIDENCE = {"wire": "cause", "sleeper": "sleeps"}
 _PEER = {"heard_after": "seen_after", "asks": "agent_calls", "on_air": "in_range"}
 
-MODULES = {"bluezclient.pairing": "bluezclient._deprecated.pairing"}
 NAMES: dict[str, dict[str, str | Code]] = {
     "bluezclient": {
         "AdapterFate": "bluezclient:AdapterStatus",
@@ -21,7 +21,9 @@ MEMBERS: dict[str, dict[str, str | Code]] = {
     "bluezclient.model:Availability": {"NO_OWNER": "NOT_RUNNING"},
     "bluezclient.model:Device": {"known": "has_bond"},
     "bluezclient.model:State": {"reason": Code(f"{_CODE}:State", "availability")},
-    "bluezclient.pairing_window:PairingWindow": {"hold": Code(f"{_CODE}:PairingWindow", "run")},
+    "bluezclient._pairing.pairing_window:PairingWindow": {
+        "hold": Code(f"{_CODE}:PairingWindow", "run")
+    },
     "bluezclient.reasons:Evidence": {**_EVIDENCE},
     "bluezclient.reasons:Session": {"wire": "cause"},
     "bluezclient.storage.bond:Bond": {"sealed": "complete"},
@@ -42,13 +44,16 @@ CALLS: dict[str, dict[str, str] | Code] = {
     ),
     "bluezclient.client:Client.pairing_window": {"capability": "agent"},
     "bluezclient.host:host_problems": {"bluez": "bluez_version"},
-    "bluezclient.live_state:LiveState.until": {"through_loss": "allow_unavailable"},
-    "bluezclient.pairing_window:PairingWindow.__init__": Code(
+    "bluezclient._connection.live_state:LiveState.until": {"through_loss": "allow_unavailable"},
+    "bluezclient._pairing.pairing_window:PairingWindow.__init__": Code(
         f"{_CODE}:window",
         "Client.pairing_window",
         lambda args, kwargs: "capability" in kwargs or (len(args) > 3 and isinstance(args[3], str)),
     ),
-    "bluezclient.pairing_window:pairing_window": {"client": "bluez", "capability": "agent"},
+    "bluezclient._pairing.pairing_window:pairing_window": {
+        "client": "bluez",
+        "capability": "agent",
+    },
     "bluezclient.reasons:Evidence.__init__": _EVIDENCE,
     "bluezclient.reasons:Session.__init__": {"wire": "cause"},
     "bluezclient.storage.watch:watch_bonds": {"cap": "max_wait", "churn": "min_interval"},
@@ -58,5 +63,5 @@ CALLS: dict[str, dict[str, str] | Code] = {
     "bluezclient.testing.fakebluez:Peer.__init__": _PEER,
 }
 
-ALIASES = Aliases(MODULES, NAMES, MEMBERS, CALLS)
-ALIASES.install()
+ALIASES = Aliases(NAMES, MEMBERS, CALLS)
+old_names, with_old_names = ALIASES.old_names, ALIASES.with_old_names

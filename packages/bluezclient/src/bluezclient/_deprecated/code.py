@@ -50,7 +50,7 @@ def window(
     on_prompt: object,
     transport: str,
 ) -> None:
-    from bluezclient.agent_registration import AgentRegistration
+    from bluezclient._pairing.agent_registration import AgentRegistration
 
     self._own_agent = AgentRegistration(client, capability)
     new(self, client, adapter, self._own_agent, on_prompt, transport)

@@ -12,8 +12,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import bluezclient
+from bluezclient._pairing.agent import Capability
 from bluezclient.address import Address, AddressError
-from bluezclient.agent import Capability
 from bluezclient.cli import commands
 from bluezclient.cli.output import Output
 from bluezclient.errors import BluezError

@@ -14,8 +14,9 @@ from rich.console import Group
 from rich.live import Live
 from rich.text import Text
 
+from bluezclient._connection.bus import cancel
+from bluezclient._pairing.pairing_window import PairingWindow
 from bluezclient.address import Address, AddressError
-from bluezclient.bus import cancel
 from bluezclient.classify import kind
 from bluezclient.cli.output import Output, plain, table
 from bluezclient.cli.prompts import TerminalPrompts
@@ -23,7 +24,6 @@ from bluezclient.client import Client
 from bluezclient.description import DeviceDescription
 from bluezclient.errors import AdapterMissing, BluezError, PermissionDenied
 from bluezclient.model import Adapter, Availability, Device, Link, State
-from bluezclient.pairing_window import PairingWindow
 from bluezclient.storage import Bond, read_bonds
 
 Command = Callable[[argparse.Namespace, Output], Coroutine[None, None, int]]

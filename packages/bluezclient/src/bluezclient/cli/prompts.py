@@ -11,7 +11,7 @@ import sys
 
 from rich.live import Live
 
-from bluezclient.agent import Prompt, PromptKind
+from bluezclient._pairing.agent import Prompt, PromptKind
 from bluezclient.cli.output import Output
 
 

@@ -19,8 +19,9 @@ from typing import Any, ClassVar
 from dbus_fast import Message, MessageType
 from dbus_fast.aio import MessageBus
 
+from bluezclient._connection.bus import BLUEZ, DAEMON, DAEMON_PATH, Bus
+from bluezclient._deprecated import with_old_names
 from bluezclient.address import Address
-from bluezclient.bus import BLUEZ, DAEMON, DAEMON_PATH, Bus
 from bluezclient.properties import (
     ADAPTER,
     AGENT,
@@ -31,6 +32,7 @@ from bluezclient.properties import (
 from bluezclient.testing.fakeobjects import TABLE, Failure, FakeObjects
 
 
+@with_old_names
 @dataclass(slots=True)
 class Peer:
     """A device in range, and how it behaves when it is paired.
@@ -64,6 +66,7 @@ class Peer:
     in_range: bool = True
 
 
+@with_old_names
 class FakeBluez(FakeObjects):
     """A fake bluetoothd on a bus connection. To restart it, call `crash` or `stop`, then `move_to`.
 

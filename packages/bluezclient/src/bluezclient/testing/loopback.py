@@ -13,12 +13,13 @@ from dataclasses import dataclass, field
 
 from dbus_fast import Message, MessageType
 
-from bluezclient.bus import DAEMON, DAEMON_PATH, Handler
+from bluezclient._connection.bus import DAEMON, DAEMON_PATH, Handler
+from bluezclient._deprecated import with_old_names
 
 
 @dataclass(eq=False)
 class LoopbackBus:
-    """One connection, with the methods of `bluezclient.bus.Bus`."""
+    """One connection, with the methods of `bluezclient._connection.bus.Bus`."""
 
     broker: LoopbackBroker
     unique_name: str | None
@@ -84,6 +85,7 @@ class LoopbackBus:
             self.send(_error(message, "UnknownMethod", f"there is no method {message.member}"))
 
 
+@with_old_names
 class LoopbackBroker:
     """The message bus itself, which tests can stop (`stop`) and restart (`start`)."""
 

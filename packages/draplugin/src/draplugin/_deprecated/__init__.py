@@ -4,6 +4,7 @@ A call that is valid in both its old and its present form has the present meanin
 """
 
 from draplugin._aliases import Aliases, Code
+from draplugin._aliases import old_modules as old_modules
 
 _HERE = "draplugin._deprecated"
 _DRIVER, _VALUES, _EXPLAIN = f"{_HERE}.driver", f"{_HERE}.values", f"{_HERE}.explain"
@@ -28,13 +29,6 @@ _TIMINGS = {
     "health_redial": "health_reconnect",
 }
 
-MODULES = {
-    "draplugin.api.validation": "draplugin.validation",
-    "draplugin.cdi": "draplugin.driver.cdi",
-    "draplugin.kube.versions": "draplugin.api.versions",
-    "draplugin.metrics": "draplugin.driver.metrics",
-    "draplugin.slices": "draplugin.driver.slices",
-}
 NAMES: dict[str, dict[str, str | Code]] = {
     "draplugin": {
         "Drop": "draplugin:Omission",
@@ -245,5 +239,5 @@ CALLS: dict[str, dict[str, str] | Code] = {
     "draplugin.testing.kubelet:Timings.__init__": _TIMINGS,
 }
 
-ALIASES = Aliases(MODULES, NAMES, MEMBERS, CALLS)
-ALIASES.install()
+ALIASES = Aliases(NAMES, MEMBERS, CALLS)
+old_names, with_old_names = ALIASES.old_names, ALIASES.with_old_names

@@ -7,6 +7,10 @@ The classes follow v1, with additional fields for what only v1alpha3 has. The mo
 objects from files, `draplugin.validation` checks them.
 """
 
+from typing import TYPE_CHECKING
+
+from draplugin._deprecated import old_modules, old_names
+
 from .claim import ResourceClaim, ResourceClaimTemplate
 from .codec import DecodeError, DecodeProblem
 from .deviceclass import DeviceClass, DeviceClassList
@@ -29,3 +33,7 @@ __all__ = [
     "read",
     "write",
 ]
+
+__path__.append(old_modules(__name__))
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

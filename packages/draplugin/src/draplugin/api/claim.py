@@ -10,6 +10,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from draplugin._deprecated import with_old_names
+
 from .codec import REQUIRED, QuantityText, RawJson, named, required
 from .deviceclass import DeviceSelector, OpaqueDeviceConfiguration
 from .meta import Condition, ListMeta, ObjectMeta
@@ -17,6 +19,7 @@ from .nodes import NodeSelector
 from .slice import DeviceTaint
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True)
 class DeviceToleration:
     """Taints that a request tolerates.
@@ -71,6 +74,7 @@ class RequestSpec:
     derived_attributes: tuple[DeviceDerivedAttribute, ...] = ()
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True)
 class ExactDeviceRequest(RequestSpec):
     """A request without alternatives; `admin_access` is for devices that other claims use."""
@@ -78,6 +82,7 @@ class ExactDeviceRequest(RequestSpec):
     admin_access: bool | None = None
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True)
 class DeviceSubRequest(RequestSpec):
     """One of several alternatives of a request, which are listed in order of preference."""
@@ -154,6 +159,7 @@ class ResourceClaimSpec:
     controller: str = ""
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True)
 class DeviceRequestAllocationResult:
     """A device that the scheduler allocated to the `request` or `request/subrequest` of a claim."""

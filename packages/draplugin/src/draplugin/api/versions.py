@@ -16,7 +16,9 @@ from __future__ import annotations
 import copy
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+from draplugin._deprecated import old_names
 
 GROUP = "resource.k8s.io"
 #: In order of preference.
@@ -242,3 +244,7 @@ def _unwrapped(item: Mapping[str, Any], name: str) -> Object:
     flat = {**item, **(inner if isinstance(inner, Mapping) else {})}
     flat.pop(name, None)
     return flat
+
+
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

@@ -8,6 +8,10 @@ object, with more limits. The functions `matches()`, `find()` and `findAll()` ne
 the extra `draplugin[cel]` installs; without it they raise `UnavailableError`.
 """
 
+from typing import TYPE_CHECKING
+
+from draplugin._deprecated import old_names
+
 from .environment import COST_LIMIT, LENGTH_LIMIT, NEWEST, OLDEST, Version, parse_version
 from .errors import (
     AbortedError,
@@ -36,3 +40,6 @@ __all__ = [
     "compile_stored",
     "parse_version",
 ]
+
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

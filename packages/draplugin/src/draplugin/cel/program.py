@@ -7,8 +7,9 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import lru_cache
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from draplugin._deprecated import old_names, with_old_names
 from draplugin.api import quantity, semver
 
 from . import types
@@ -27,6 +28,7 @@ from .values import Map, Value, type_name
 _RECURSION = 20_000
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True, eq=False)
 class Selector:
     """A compiled expression."""
@@ -161,3 +163,7 @@ def _parsed(parse: Callable[[str], Value], text: str, problem: str) -> Value:
         return parse(text)
     except ValueError as error:
         raise EvaluationError(f"{problem}: {error}") from None
+
+
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

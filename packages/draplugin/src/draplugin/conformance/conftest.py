@@ -6,9 +6,11 @@ import pkgutil
 import sys
 from collections.abc import AsyncIterator
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import pytest
 
+from draplugin._deprecated import old_names
 from draplugin.testing.fixtures import api_server, kubelet_root
 
 from .harness import DriverFactory, Harness, start_harness
@@ -53,3 +55,7 @@ async def harness(
     """A node with a kubelet, on which the test starts the driver."""
     async with start_harness(kubeconfig, kubelet_root, make) as ready:
         yield ready
+
+
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

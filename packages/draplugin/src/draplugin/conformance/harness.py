@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeVar
 
+from draplugin._deprecated import with_old_names
 from draplugin.driver.environment import NodeEnvironment
 from draplugin.driver.model import ClaimRef
 from draplugin.kube import NODES, RESOURCECLAIMS, RESOURCESLICES, Api, Object
@@ -62,6 +63,7 @@ class BlockableCredentials(Kubeconfig):
         return await super().endpoint(refused)
 
 
+@with_old_names
 @dataclass
 class Harness:
     """A node with a fake kubelet; `running()` starts the driver on it."""

@@ -22,8 +22,9 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import asdict
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from draplugin._deprecated import old_names, with_old_names
 from draplugin.api.codec import decode, encode
 
 from .model import ClaimRef, Prepared, PreparedClaim
@@ -86,6 +87,7 @@ def runtime_problem(runtime: str) -> str:
 _Stamp = tuple[int, int, int]
 
 
+@with_old_names
 class Store:
     """The CDI files of one driver in one directory.
 
@@ -366,3 +368,7 @@ def _sync_directory(directory: Path) -> None:
         os.fsync(descriptor)
     finally:
         os.close(descriptor)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

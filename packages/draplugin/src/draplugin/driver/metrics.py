@@ -8,10 +8,13 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
+from draplugin._deprecated import old_names, with_old_names
+
 if TYPE_CHECKING:
     from prometheus_client import CollectorRegistry
 
 
+@with_old_names
 class Recorder:
     """Receives the measurements of a driver; this class ignores them."""
 
@@ -98,3 +101,7 @@ class PrometheusRecorder(Recorder):
         """See Recorder."""
         self._gauges["omitted_items"].set(items)
         self._gauges["dropped_items"].set(items)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

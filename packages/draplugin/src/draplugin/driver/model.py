@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, Protocol, runtime_checkable
 
+from draplugin._deprecated import with_old_names
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceRequestAllocationResult, DeviceToleration
 from draplugin.api.codec import named
@@ -57,6 +58,7 @@ class OpaqueConfig:
     requests: tuple[str, ...] = ()
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True)
 class Claim:
     """A ResourceClaim, reduced to what one driver needs.

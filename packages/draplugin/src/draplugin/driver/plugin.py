@@ -16,6 +16,7 @@ from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any, Literal
 
+from draplugin._deprecated import with_old_names
 from draplugin.kube import RESOURCECLAIMS
 
 from . import cdi, wire
@@ -49,6 +50,7 @@ class Registration:
     since: float = 0.0
 
 
+@with_old_names
 class Plugin:
     """The kubelet plugin of a DRA driver on the node of `environment`.
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import reduce
 from typing import Any
 
+from draplugin._deprecated import with_old_names
 from draplugin.api import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice, read
 from draplugin.api.claim import DeviceToleration, RequestOption
 from draplugin.api.codec import decode
@@ -75,6 +76,7 @@ class Pod:
 _Pools = dict[tuple[str, str], list[ResourceSlice]]
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True)
 class ClusterState:
     """The objects that an explanation is based on; `classes` are keyed by name."""

@@ -16,6 +16,7 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
 
+from draplugin._deprecated import with_old_names
 from draplugin.api import versions
 from draplugin.api.formats import cut
 from draplugin.api.versions import GROUP, Object
@@ -34,6 +35,7 @@ MAX_NOTE_BYTES = 1024
 Objects = list[Object]  # In the class Api, `list` is a method.
 
 
+@with_old_names
 class Api:
     """A client for one API server.
 

@@ -25,6 +25,7 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Literal
 
+from draplugin._deprecated import with_old_names
 from draplugin.api.versions import Object
 
 from .api import Api, selectors
@@ -50,6 +51,7 @@ class Change:
     object: Object
 
 
+@with_old_names
 class Backoff:
     """Random waits between `minimum` and a limit that doubles up to `maximum` seconds."""
 

@@ -3,6 +3,9 @@
 `pytest_plugins = ["draplugin.testing.fixtures"]` gives tests `fake_kubelet` and `api_server`.
 """
 
+from typing import TYPE_CHECKING
+
+from draplugin._deprecated import old_names
 from draplugin.driver.wire import PreparedDevice, PrepareResult
 
 from .kubelet import FakeKubelet, PrepareFailed, Timings, UnprepareFailed
@@ -18,3 +21,6 @@ __all__ = [
     "Timings",
     "UnprepareFailed",
 ]
+
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

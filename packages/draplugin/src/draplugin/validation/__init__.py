@@ -9,8 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from draplugin._deprecated import old_names
 from draplugin.api import versions
 from draplugin.api.codec import DecodeProblem
 from draplugin.api.reading import KINDS, read_lenient
@@ -83,3 +84,6 @@ def _cause(version: str, problem: DecodeProblem) -> Cause:
 
 
 __all__ = ["SERVED", "Cause", "ValidationResult", "validate"]
+
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

@@ -1,37 +1,10 @@
 """The names of earlier releases. `_aliases` explains the tables."""
 
 from .._aliases import Aliases, Code
+from .._aliases import old_modules as old_modules
 
 _CODE = "uinputrelay._deprecated.code"
 
-MODULES = {
-    "uinputrelay.mirrorednode": "uinputrelay.engine._node",
-    "uinputrelay.mirrorfactory": "uinputrelay.engine._factory",
-    "uinputrelay.keptdevices": "uinputrelay.engine._kept",
-    "uinputrelay.wakepress": "uinputrelay.engine._wakepress",
-    "uinputrelay.eventloop": "uinputrelay.engine._eventloop",
-    "uinputrelay.forwarder": "uinputrelay.forwarding._forwarder",
-    "uinputrelay.forwardingthread": "uinputrelay.forwarding._thread",
-    "uinputrelay.deadzones": "uinputrelay.forwarding._deadzones",
-    "uinputrelay.discovery": "uinputrelay.inputs._discovery",
-    "uinputrelay.hiddevices": "uinputrelay.inputs._addresses",
-    "uinputrelay.hidparents": "uinputrelay.inputs._ownership",
-    "uinputrelay.matching": "uinputrelay.inputs._matching",
-    "uinputrelay.source": "uinputrelay.inputs._source",
-    "uinputrelay.inputsnapshots": "uinputrelay.inputs._snapshots",
-    "uinputrelay.mirror": "uinputrelay.mirrors._uinput",
-    "uinputrelay.hidmirror": "uinputrelay.mirrors._keyboard",
-    "uinputrelay.hiddescriptor": "uinputrelay.mirrors._hiddescriptor",
-    "uinputrelay.mirrorspec": "uinputrelay.mirrors._spec",
-    "uinputrelay.minors": "uinputrelay.mirrors._numbers",
-    "uinputrelay.udevrule": "uinputrelay.mirrors._udevrule",
-    "uinputrelay.state": "uinputrelay.kernel._state",
-    "uinputrelay.statereader": "uinputrelay.kernel._statereader",
-    "uinputrelay.restpositions": "uinputrelay.kernel._restpositions",
-    "uinputrelay.supervisor": "uinputrelay.handover._supervisor",
-    "uinputrelay.descriptorstore": "uinputrelay.handover._store",
-    "uinputrelay.privileges": "uinputrelay.handover._privileges",
-}
 NAMES: dict[str, dict[str, str | Code]] = {
     "uinputrelay": {
         "Held": "uinputrelay:ReservedNumber",
@@ -89,5 +62,5 @@ CALLS: dict[str, dict[str, str] | Code] = {
     "uinputrelay.snapshot:Snapshot.codes": {"kind": "event_type"},
 }
 
-ALIASES = Aliases(MODULES, NAMES, MEMBERS, CALLS)
-ALIASES.install()
+ALIASES = Aliases(NAMES, MEMBERS, CALLS)
+old_names, with_old_names = ALIASES.old_names, ALIASES.with_old_names

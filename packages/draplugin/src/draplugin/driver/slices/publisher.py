@@ -15,6 +15,7 @@ import logging
 from collections.abc import Awaitable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
+from draplugin._deprecated import with_old_names
 from draplugin.api.limits import MAX_DEVICES_WITH_TAINTS
 from draplugin.api.versions import Object
 from draplugin.kube import NODES, RESOURCESLICES, Api, ApiError, Backoff, Change, Reflector
@@ -35,6 +36,7 @@ MAX_PASSES = 10
 RECREATE_RESET = 60.0
 
 
+@with_old_names
 @dataclass(frozen=True, slots=True)
 class Publication:
     """The result of the last attempt to publish.
@@ -56,6 +58,7 @@ class Publication:
     runtime_problem: str = ""
 
 
+@with_old_names
 class SlicePublisher(BackgroundTask):
     """Publishes the devices of one driver on one node, as the slices of one pool.
 

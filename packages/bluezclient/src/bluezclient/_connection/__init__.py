@@ -1,0 +1,1 @@
+"""The connection to bluetoothd, and the state that its signals keep up to date."""

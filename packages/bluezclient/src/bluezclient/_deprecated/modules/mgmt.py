@@ -1,0 +1,3 @@
+from bluezclient._aliases import moved
+
+moved(__name__, "bluezclient._connection.mgmt")

@@ -1,0 +1,1 @@
+"""Pair and unpair: the window, its discovery, the agent, and one attempt with one device."""

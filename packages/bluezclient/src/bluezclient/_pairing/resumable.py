@@ -1,0 +1,105 @@
+"""Restores agents and discovery sessions after bluetoothd, the bus or the adapter has restarted.
+
+An agent, a discovery session and a running `Pair` end when bluetoothd stops or when the bus
+connection that started them ends, usually without an error. A subclass of `Resumable` derives a
+target from the state of bluetoothd, for example the bus name and the adapter's path. Whenever the
+target differs from the last one that was established, the subclass establishes the new target.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from typing import Generic, TypeVar
+
+from bluezclient._connection.reconnect import ReconnectingClient
+from bluezclient.errors import BluezError, DeadlineExceeded
+from bluezclient.model import State
+
+log = logging.getLogger("bluezclient.resumable")
+
+RETRY_AFTER = 1.0  # seconds
+
+Target = TypeVar("Target")
+
+
+class Resumable(Generic[Target]):
+    """A registration or session in bluetoothd that `run` restores whenever it has ended.
+
+    Subclasses implement `_target` and `_establish`. `name` is used in log and error messages.
+    """
+
+    def __init__(self, bluez: ReconnectingClient, name: str) -> None:
+        self._bluez = bluez
+        self._name = name
+        self._established: Target | None = None
+        self._failure: BluezError | None = None
+        self._wake = asyncio.Event()
+        self._ready = asyncio.Event()
+
+    @property
+    def problem(self) -> str:
+        """Why the last attempt to establish the target failed; "" if it succeeded."""
+        return str(self._failure or "")
+
+    def _target(self, state: State) -> Target | None:
+        """Return the target for this state, or None if none can be established now."""
+        raise NotImplementedError
+
+    async def _establish(self, target: Target, *, fresh: bool) -> None:
+        """Establish the target; `fresh` is False if it exists and needs only to be checked."""
+        raise NotImplementedError
+
+    def _observe(self, state: State) -> None:
+        """Wake `run` if the target has changed; called with each new state."""
+        if self._target(state) != self._established:
+            self._ready.clear()
+            self._wake.set()
+
+    def _lost(self) -> None:
+        """Wake `run` after the established target has ended."""
+        self._established = None
+        self._ready.clear()
+        self._wake.set()
+
+    async def run(self) -> None:
+        """Establish the target, and restore it whenever it ends, until this task is cancelled."""
+        unsubscribe = self._bluez.subscribe(self._observe)
+        try:
+            while True:
+                self._wake.clear()
+                await self._try()
+                self._observe(self._bluez.state)
+                await self._wake.wait()
+        except Exception:
+            log.exception("%s failed and will not be established again", self._name)
+            raise
+        finally:
+            unsubscribe()
+
+    async def _try(self) -> None:
+        target = self._target(self._bluez.state)
+        if target is None:
+            self._established = None
+            self._ready.clear()
+            return
+        try:
+            await self._establish(target, fresh=target != self._established)
+            self._established, self._failure = target, None
+            self._ready.set()
+        except BluezError as error:
+            log.warning("cannot establish %s: %s; retrying", self._name, error)
+            self._failure = error
+            self._established = None
+            await asyncio.sleep(RETRY_AFTER)
+
+    async def until_ready(self, deadline: float) -> None:
+        """Wait until the target is established.
+
+        After `deadline` seconds, raises the error of the last attempt.
+        """
+        try:
+            async with asyncio.timeout(deadline):
+                await self._ready.wait()
+        except TimeoutError as error:
+            raise self._failure or DeadlineExceeded(f"{self._name} was not ready") from error

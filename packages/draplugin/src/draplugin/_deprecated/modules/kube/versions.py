@@ -1,0 +1,3 @@
+from draplugin._aliases import moved
+
+moved(__name__, "draplugin.api.versions")

@@ -1,0 +1,3 @@
+from uinputrelay._aliases import moved
+
+moved(__name__, "uinputrelay.engine._factory")

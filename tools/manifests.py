@@ -64,6 +64,7 @@ def files_used_by(kustomization: Path) -> set[Path]:
     (content,) = documents(kustomization)
     used = {kustomization}
     names = [*content.get("resources", []), *content.get("components", [])]
+    names += content.get("configurations", [])
     names += [patch["path"] for patch in content.get("patches", []) if "path" in patch]
     for name in names:
         path = (kustomization.parent / name).resolve()

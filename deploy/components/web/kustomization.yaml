@@ -10,7 +10,7 @@ components:
 # The policies get the values of the ConfigMap. Unlike `replacements`, `vars` are read at the very end,
 # after the patches of whoever uses this component.
 configurations:
-  - vars.yaml
+  - vars.kustomizeconfig
 vars:
   - name: WEB_RADIOS
     objref: {apiVersion: v1, kind: ConfigMap, name: bluetooth-web}

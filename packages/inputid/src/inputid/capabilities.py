@@ -12,13 +12,13 @@ this whole package.
 
 from __future__ import annotations
 
-from . import bitmap, sources
+from . import _foreign, bitmap, sources
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     import os
     from collections.abc import Iterable, Mapping
-    from typing import NoReturn
+    from typing import Any, NoReturn
 
     Axis = tuple[int, int, int]
     Bits = int | str | Iterable[int]
@@ -147,6 +147,22 @@ class Capabilities:
         return Capabilities(**{**fields, **changes})
 
     @classmethod
+    def from_device(cls, device: Any) -> Capabilities:
+        """Read an ``evdev.InputDevice``, a ``pyudev.Device``, or what ``from_mapping`` reads.
+
+        Capabilities are returned unchanged. Raises TypeError for anything else.
+        """
+        if hasattr(device, "props"):
+            return device  # type: ignore[no-any-return]
+        if hasattr(device, "fileno"):
+            # The descriptor of an evdev.UInput is no evdev node, but it has opened one.
+            return cls.from_fd(getattr(device, "device", device).fileno())
+        if hasattr(device, "get"):
+            return cls.from_mapping(device)
+        kind = type(device).__name__
+        raise TypeError(f"{kind} is no input device; for a path, use Capabilities.from_node")
+
+    @classmethod
     def from_sysfs(
         cls,
         path: str | os.PathLike[str],
@@ -158,7 +174,8 @@ class Capabilities:
 
         ``path`` is an ``inputN`` or ``eventN`` directory, a link to one, or any path below it: like
         udev, this method uses the nearest parent with ``capabilities/ev``. Missing and invalid
-        attributes count as empty.
+        attributes count as empty. A device node, or a device of evdev or pyudev, stands for its
+        directory.
 
         ``word_bits`` is the word size of the bitmaps, 32 or 64. The default is the word size of
         this process for paths below ``/sys``; for a copy it is derived from the bitmaps and the
@@ -171,16 +188,20 @@ class Capabilities:
         Raises NotAnInputDeviceError if ``path`` belongs to no input device, and FileNotFoundError
         or another OSError if it cannot be read.
         """
-        return cls(**sources.sysfs_fields(path, word_bits, node))
+        return cls(**sources.sysfs_fields(_foreign.sysfs_path(path), word_bits, node))
 
     @classmethod
     def from_attributes(cls, texts: Mapping[str, str], *, word_bits: int = 64) -> Capabilities:
         """Read the texts of sysfs attributes. Missing and invalid texts count as empty.
 
         The keys are the names of the bitmaps (``properties`` also stands for ``props``) and
-        ``bustype``, ``vendor``, ``product`` and ``version``.
+        ``bustype``, ``vendor``, ``product`` and ``version``; or their paths, such as
+        ``capabilities/key``; or udev's properties, such as ``KEY``. Raises ValueError if there are
+        keys and none is known. For the attributes or properties of pyudev, their device is read.
         """
-        return cls(**sources.attribute_fields(texts, word_bits))
+        if (device := _foreign.udev_device(texts)) is not None:
+            return cls.from_sysfs(device)
+        return cls(**sources.attribute_fields(_foreign.attribute_texts(texts), word_bits))
 
     @classmethod
     def from_fd(cls, fd: int) -> Capabilities:
@@ -198,15 +219,24 @@ class Capabilities:
         Raises NotAnInputDeviceError if ``path`` is no evdev node, and FileNotFoundError,
         PermissionError or another OSError if it cannot be opened.
         """
-        return cls(**sources.node_fields(path))
+        return cls(**sources.node_fields(_foreign.node_path(path)))
 
     @classmethod
-    def from_mapping(cls, mapping: Mapping[str, object]) -> Capabilities:
+    def from_mapping(cls, mapping: Mapping[Any, Any]) -> Capabilities:
         """Read a mapping in the JSON form, in which bitmaps may also be integers or lists of codes.
+
+        It also reads what ``from_attributes`` does, and ``capabilities()`` of evdev. Those lack the
+        input properties and the bus, on which some classes depend, so prefer ``from_device``.
 
         Raises ValueError, which names the member, for an invalid value. Invalid sysfs attributes
         count as empty because udev treats them so, but an invalid stored value is an error.
         """
+        if _foreign.udev_device(mapping) is not None:
+            return cls.from_attributes(mapping)
+        if _foreign.is_evdev_form(mapping):
+            mapping = _foreign.evdev_form(mapping)
+        if not any(name in mapping for name in (*Capabilities.__slots__, "id", "format")):
+            return cls.from_attributes(mapping)
         if mapping.get("format", _FORMAT) not in range(1, _FORMAT + 1):
             raise ValueError(f"format: this release of inputid reads only 1 to {_FORMAT}")
         fields: dict[str, int] = {n: _bits(n, mapping[n]) for n in bitmap.NAMES if n in mapping}

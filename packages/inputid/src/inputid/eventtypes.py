@@ -7,12 +7,11 @@ because the kernel never filters it. Sources: libinput 1.28 (src/evdev*.c), SDL 
 
 from __future__ import annotations
 
+from .capabilities import Capabilities
 from .codes import EV_ABS, EV_KEY, EV_MSC, EV_REL, EV_SW
 from .rules import has_keys
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from .capabilities import Capabilities
+TYPE_CHECKING = False  # a released name
 
 EVENT_TYPES: dict[str, frozenset[int]] = {
     # MSC_TIMESTAMP is the time of a motion sensor's sample (DualSense, hid-playstation).
@@ -35,7 +34,7 @@ EVENT_TYPES: dict[str, frozenset[int]] = {
 }
 
 
-def event_types(class_name: str, capabilities: Capabilities | None = None) -> frozenset[int]:
+def event_types(class_name: str, capabilities: object = None) -> frozenset[int]:
     """Return the EV_* numbers that a program needs to read devices of this class.
 
     With ``capabilities``, the result fits that device. This matters for one kind of device: one
@@ -48,8 +47,9 @@ def event_types(class_name: str, capabilities: Capabilities | None = None) -> fr
     except KeyError:
         known = ", ".join(EVENT_TYPES)
         raise ValueError(f"unknown input class {class_name!r}; known: {known}") from None
-    if class_name == "key" and capabilities is not None and not has_keys(capabilities):
-        buttons = types if capabilities.ev >> EV_KEY & 1 else frozenset()
+    device = None if capabilities is None else Capabilities.from_device(capabilities)
+    if class_name == "key" and device is not None and not has_keys(device):
+        buttons = types if device.ev >> EV_KEY & 1 else frozenset()
         return buttons | {EV_REL}
 
     return types

@@ -7,6 +7,7 @@ has no such database, but the caller can pass a function that makes the same cha
 from __future__ import annotations
 
 from ._deprecated import with_old_names
+from .capabilities import Capabilities
 from .rules import CLASSES, NEWEST_CHANGE
 from .rules import classes as builtin_classes
 
@@ -14,7 +15,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from .capabilities import Axis, Capabilities
+    from .capabilities import Axis
 
     Override = Callable[[Capabilities, Mapping[str, str]], Mapping[str, str | None]]
 
@@ -44,7 +45,7 @@ def _size(x: Axis | None, y: Axis | None) -> dict[str, str]:
 
 
 def properties(
-    capabilities: Capabilities,
+    capabilities: object,
     systemd: int = NEWEST_CHANGE,
     override: Override | None = None,
 ) -> dict[str, str]:
@@ -58,6 +59,7 @@ def properties(
     for some 14 devices. It receives the capabilities and the properties and returns the changes: a
     new value, or None to remove a property.
     """
+    capabilities = Capabilities.from_device(capabilities)
     values = {"ID_INPUT": "1"}
     values.update((_PREFIX + name.upper(), "1") for name in builtin_classes(capabilities, systemd))
     values.update(_size(capabilities.x, capabilities.y))
@@ -77,6 +79,7 @@ def classes_in(values: Mapping[str, str]) -> tuple[str, ...]:
     The properties can come from ``properties``, from udev's database or from a recording. A
     property that is empty or ``0`` does not count.
     """
+    values = getattr(values, "properties", values)  # of a pyudev.Device
     return tuple(
         name for name in CLASSES if values.get(_PREFIX + name.upper(), "") not in ("", "0")
     )

@@ -9,6 +9,7 @@ the same table of rules.
 from __future__ import annotations
 
 from ._deprecated import with_old_names
+from .capabilities import Capabilities
 from .codes import (
     ABS_MT_POSITION_X,
     ABS_MT_POSITION_Y,
@@ -63,8 +64,6 @@ from .codes import (
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    from .capabilities import Capabilities
 
 # In the order in which udev sets the properties.
 CLASSES = (
@@ -496,14 +495,15 @@ def _ordered(found: set[str]) -> tuple[str, ...]:
     return tuple(name for name in CLASSES if name in found)
 
 
-def classes(capabilities: Capabilities, systemd: int = NEWEST_CHANGE) -> tuple[str, ...]:
+def classes(capabilities: object, systemd: int = NEWEST_CHANGE) -> tuple[str, ...]:
     """Return the classes that udev's builtin input_id gives a device, in udev's order.
 
+    ``capabilities`` are ``Capabilities``, or what ``Capabilities.from_device`` reads.
     The names are members of ``CLASSES``. ``systemd`` is the release whose rules apply; all releases
     from 253 on have the same rules. Raises ValueError for releases before 252.
     """
     check_version(systemd)
-    facts = Facts(capabilities, systemd)
+    facts = Facts(Capabilities.from_device(capabilities), systemd)
     found: set[str] = set()
     for rule in RULES:
         if not (rule.pointer and "accelerometer" in found):
@@ -544,14 +544,14 @@ class Step:
         return f"{self.rule.name}: {outcome}  ({condition}; {facts})"
 
 
-def explain(capabilities: Capabilities, systemd: int = NEWEST_CHANGE) -> tuple[Step, ...]:
+def explain(capabilities: object, systemd: int = NEWEST_CHANGE) -> tuple[Step, ...]:
     """Return the facts that each rule used and the classes that it changed, in order.
 
     ``str(step)`` is a readable line. The parameters and errors are those of ``classes``.
     """
 
     check_version(systemd)
-    facts = Facts(capabilities, systemd)
+    facts = Facts(Capabilities.from_device(capabilities), systemd)
     found: set[str] = set()
     steps = []
     for rule in RULES:

@@ -1,0 +1,96 @@
+"""Read the values of python-evdev and pyudev by their shape, without importing either."""
+
+from __future__ import annotations
+
+import os
+
+from . import bitmap, sources
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+    from typing import Any
+
+# The other keys of each field: its path in sysfs, and its name in a uevent (input_dev_uevent).
+_KEYS = {
+    **{name: (name, f"capabilities/{name}", name.upper()) for name in bitmap.TYPES},
+    "props": ("props", "properties", "PROP"),
+    **{name: (name, f"id/{name}") for name in sources.IDS},
+}
+
+
+def sysfs_path(given: Any) -> Any:
+    """Return the directory of a device of either library or of a device node, or else the path."""
+    if hasattr(given, "sys_path"):
+        return given.sys_path
+    number = os.stat(given).st_rdev
+    link = f"/sys/dev/char/{os.major(number)}:{os.minor(number)}"
+    return link if number and os.path.exists(link) else given
+
+
+def node_path(given: Any) -> Any:
+    """Return the node of a device of pyudev, or else the path. One of evdev is a path already."""
+    path = getattr(given, "device_node", given)
+    if path is None:
+        raise sources.NotAnInputDeviceError(f"{given!r} has no device node; use from_sysfs")
+    return path
+
+
+def udev_device(given: Any) -> Any:
+    """Return the device of pyudev that this is, or whose properties or attributes it is."""
+    device = getattr(given, "device", given)
+    return device if hasattr(device, "sys_path") else None
+
+
+def attribute_texts(given: Any) -> dict[str, str]:
+    """Return the texts by field. Raises ValueError if there are keys, and none is known."""
+    found = {
+        name: given.get(key)
+        for name, keys in _KEYS.items()
+        for key in keys[::-1]
+        if given.get(key) is not None
+    }
+    if product := given.get("PRODUCT") if found else None:
+        found = dict(zip(sources.IDS, _text(product).split("/"), strict=False)) | found
+    if given and not any(key in given for keys in _KEYS.values() for key in keys):
+        raise ValueError(
+            f"no key names a capability: {', '.join(map(str, list(given)[:5]))}; expected are ev,"
+            " capabilities/ev or EV and their like, which inputN has and eventN does not"
+        )
+    return {name: _text(value) for name, value in found.items()}
+
+
+def _text(value: object) -> str:
+    if not isinstance(value, (str, bytes)):
+        raise ValueError(f"an attribute is text, not {type(value).__name__}; use from_mapping")
+    return value if isinstance(value, str) else value.decode("latin-1")
+
+
+def is_evdev_form(mapping: Mapping[Any, Any]) -> bool:
+    """Whether the keys are event types, as in `InputDevice.capabilities()`."""
+    return bool(mapping) and all(isinstance(key, (int, tuple)) for key in mapping)
+
+
+def evdev_form(mapping: Mapping[Any, Any]) -> dict[str, object]:
+    """Convert capabilities of evdev, with or without `verbose` and `absinfo`, to the JSON form."""
+    by_type = {_number(event_type): entries for event_type, entries in mapping.items()}
+    # evdev lists the event types as the codes of type 0, and omits those without codes.
+    form: dict[str, object] = {"ev": [0, *by_type, *map(_number, by_type.pop(0, ()))]}
+    for name, event_type in bitmap.TYPES.items():
+        if event_type in by_type:
+            form[name] = [_number(entry) for entry in by_type[event_type]]
+    for entry in by_type.get(bitmap.TYPES["abs"], ()):
+        if _has_absinfo(entry) and _number(entry) in (0, 1):
+            _, low, high, _, _, resolution = (*entry[1], *[0] * 6)[:6]
+            form["xy"[_number(entry)]] = (low, high, resolution)
+    return form
+
+
+def _has_absinfo(entry: object) -> bool:
+    return isinstance(entry, (tuple, list)) and isinstance(entry[-1], (tuple, list))
+
+
+def _number(entry: Any) -> Any:
+    """Return the code in `3`, `("ABS_RX", 3)`, or a pair of one of these and an AbsInfo."""
+    entry = entry[0] if _has_absinfo(entry) else entry
+    return entry[-1] if isinstance(entry, (tuple, list)) else entry

@@ -46,6 +46,26 @@ ENCODED = [
     for text in (f"{HEAD}v: é\r\n---\r\n{HEAD}", JSON % 1)
     for encoding in ("utf-8", "utf-16-le", "utf-16-be", "utf-32-be")
 ]
+BOM, OTHER = "\ufeff", HEAD.replace("name: a", "name: b")
+PARTS = [
+    *(BOM + start + OTHER for start in ("", "---\n", "# c\n", "# c\n---\n", "\n")),
+    *(BOM, BOM + JSON % 1, JSON % 1 + JSON % 2, f"...\n{OTHER}", f"%YAML 1.1\n---\n{OTHER}"),
+    (BOM + OTHER).replace("\n", "\r\n"),
+]
+JOINED = [
+    *((HEAD + between + part).encode() for between in ("", "---\n") for part in PARTS),
+    *(
+        (first + BOM + OTHER).encode()
+        for first in ("---\n", f"{HEAD}---\n---\n", f"{JSON % 1}\n", f"{JSON % 1}\n---\n")
+    ),
+    *(
+        f"{HEAD}---\n".encode(one) + OTHER.encode(two)
+        for one in ("utf-8", "utf-16")
+        for two in ("utf-8", "utf-16")
+    ),
+    f"{HEAD}v: a---\n{OTHER}".encode(),
+    f"{HEAD}---\n{OTHER}".replace("\n", "\r").encode(),
+]
 
 
 def own(data):
@@ -73,7 +93,7 @@ def of_kubectl(program, file):
 
 @pytest.mark.parametrize(
     "data",
-    [*(text.encode() for text in TEXTS), *ENCODED, HEAD.encode() + b"v: \xe9 # \xff"],
+    [*(text.encode() for text in TEXTS), *ENCODED, *JOINED, HEAD.encode() + b"v: \xe9 # \xff"],
     ids=lambda data: ascii(data.removeprefix(HEAD.encode())[-40:]),
 )
 def test_a_file_has_the_values_that_kubectl_reads(data, real_kubectl, tmp_path):

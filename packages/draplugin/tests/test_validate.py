@@ -61,9 +61,9 @@ def test_an_invalid_name_omits_only_its_attribute(name: str, reason: str) -> Non
     assert omission_messages(Device("a", {name: 1})) == [f"device a: attribute {name}: {reason}"]
 
 
-def test_the_drivers_own_domain_is_removed_from_names() -> None:
+def test_the_drivers_own_domain_stays_in_names() -> None:
     kept, omissions = sanitize([Device("a", {f"{DRIVER}/x": 1})], DRIVER)
-    assert kept == (Device("a", {"x": 1}),)
+    assert kept == (Device("a", {f"{DRIVER}/x": 1}),)
     assert omissions == ()
 
 

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from .driver.model import (
         Allocation,
         AttributeValue,
+        Capacity,
         Claim,
         ClaimRef,
         Device,
@@ -44,6 +45,7 @@ if TYPE_CHECKING:
     from .driver.slices import Omission, Publication, SlicePublisher, cut_string
     from .driver.wire import DeviceHealth
     from .kube import Api, Reflector
+    from .parameters import parameters_for
 else:
     _NAMES = {
         "driver.environment": ("NodeEnvironment", "wait_for_termination"),
@@ -52,12 +54,13 @@ else:
         "driver.model": (
             *("Allocation", "AttributeValue", "Claim", "ClaimRef", "Device", "DeviceNode"),
             *("Handler", "Mount", "OpaqueConfig", "Prepared", "PreparedClaim", "Refused"),
-            *("Semver", "Taint", "Toleration"),
+            *("Capacity", "Semver", "Taint", "Toleration"),
         ),
         "driver.plugin": ("Plugin", "Registration"),
         "driver.slices": ("Omission", "Publication", "SlicePublisher", "cut_string"),
         "driver.wire": ("DeviceHealth",),
         "kube": ("Api", "Reflector"),
+        "parameters": ("parameters_for",),
     }
     _MODULE_OF = {name: module for module, names in _NAMES.items() for name in names}
     _MODULES = {"api": "api", "cdi": "driver.cdi", "kube": "kube", "parameters": "parameters"}
@@ -78,6 +81,7 @@ __all__ = [
     "Allocation",
     "Api",
     "AttributeValue",
+    "Capacity",
     "Claim",
     "ClaimRef",
     "Device",
@@ -106,5 +110,6 @@ __all__ = [
     "cut_string",
     "kube",
     "parameters",
+    "parameters_for",
     "wait_for_termination",
 ]

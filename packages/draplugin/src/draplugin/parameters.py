@@ -54,9 +54,13 @@ class ParameterError(Refused):
 def decode(kind: type[T], value: Any, *, path: str = "", lenient: bool = False) -> T:
     """Convert a JSON value to the dataclass `kind`.
 
-    Fields can be dataclasses, lists, tuples, sets, dicts, unions and Literal. The JSON name of a
-    field is its Python name, in camel case or as it is, unless `field(metadata={"json": "other"})`
-    sets another one. Raises ParameterError for unknown fields, missing fields without a default and
+    Fields can be dataclasses, lists, tuples, sets, dicts, unions, Literal, enums, paths, UUIDs and
+    the types of `ipaddress`.
+
+    The JSON name of a field is its Python name, in camel case or as it is, unless
+    `field(metadata={"json": "other"})` sets another one.
+
+    Raises ParameterError for unknown fields, missing fields without a default and
     wrong types; a bool is not accepted as an int, nor null for a field that can be left out. With
     `lenient`, unknown fields are ignored, and null means that a field is not set.
     """

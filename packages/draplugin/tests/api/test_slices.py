@@ -6,7 +6,7 @@ import asyncio
 from functools import partial
 
 import pytest
-from draplugin import Device, Semver, SlicePublisher, Taint
+from draplugin import Capacity, Device, Semver, SlicePublisher, Taint
 from draplugin.kube import RESOURCESLICES, Api, NotFound
 
 from harness import waiting
@@ -202,3 +202,49 @@ async def test_a_rejected_attribute_affects_only_its_device(
 async def test_a_missing_object_raises_not_found(client: Api) -> None:
     with pytest.raises(NotFound):
         await client.get(RESOURCESLICES, "missing")
+
+
+async def test_two_instances_do_not_overwrite_each_other_without_a_pause(
+    client, driver, node, caplog
+):
+    caplog.set_level("INFO")
+    async with (
+        SlicePublisher(client, driver, node) as old,
+        SlicePublisher(client, driver, node) as new,
+    ):
+        await old.publish([Device("a", {"version": 1})])
+        await new.publish([Device("a", {"version": 2})])
+        await until(lambda: not old.publication.complete, "the old instance waits")
+        assert caplog.text.count(": generation") == 4
+        assert (await slices_of(client, driver))[0]["spec"]["devices"][0]["attributes"] == {
+            "version": {"int": 2}
+        }
+        await new.stop()
+        assert (await old.publish([Device("a", taints=(Taint("x/y", "NoExecute"),))])).complete
+
+
+async def test_a_renamed_pool_replaces_the_old_one_and_two_pools_with_one_prefix_are_reported(
+    client, driver, node
+):
+    async with SlicePublisher(client, driver, node, "old") as old:
+        await old.publish([Device("a")])
+    async with SlicePublisher(client, driver, node, "new") as new:
+        await new.publish([Device("a")])
+        assert [it["spec"]["pool"]["name"] for it in await slices_of(client, driver)] == ["new"]
+        async with old:
+            await until(lambda: "its own prefix" in old.publication.problem)
+
+
+async def test_what_the_server_does_not_take_is_named_with_its_reason(client, driver, node):
+    devices = [
+        Device("list", {"bauds": [1]}),
+        Device("policy", capacity={"vfs": Capacity("9", default="1")}),
+        Device("bound", binding_conditions=["Ready"]),
+    ]
+    async with SlicePublisher(client, driver, node) as publisher:
+        reasons = {
+            (it.device, it.item): it.reason for it in (await publisher.publish(devices)).omissions
+        }
+    assert "DRAListTypeAttributes" in reasons["list", "attribute bauds"]
+    assert "allowMultipleAllocations" in reasons["policy", "device"]
+    assert "bindingFailureConditions" in reasons["bound", "device"]

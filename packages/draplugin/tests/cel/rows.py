@@ -192,16 +192,6 @@ ROWS: tuple[tuple[str, str, bool], ...] = (
     ('quantity("0") == quantity("16Gi").sub(1)', "error", True),
 )
 
-#: New expressions that only the API server refuses, because it estimates their highest cost.
-ACCEPTED_DESPITE_COST = frozenset(
-    {
-        '@D.model.split("").join("-") == "a-1-0-0"',
-        '@D.model.split("").join("") == "a100"',
-        "lists.range(1000).all(x, lists.range(1000).all(y, x < y || y <= x))",
-        "lists.range(1000).all(x, lists.range(1000).exists(y, x == y)) || true",
-    }
-)
-
 #: The expression, and the position and message of its first error.
 POSITIONS: tuple[tuple[str, str], ...] = (
     ("device.foo", "1:7: undefined field 'foo'"),

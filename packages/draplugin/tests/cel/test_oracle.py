@@ -2,8 +2,6 @@
 
 Known differences:
 
-* The API server refuses a new expression if its highest cost could exceed the limit. draplugin.cel
-  does so only for comparisons of types and optional values.
 * Message literals such as `google.protobuf.Int64Value{value: 1}` are compile errors in
   draplugin.cel, because selectors have no use for them.
 * `authorizer` functions are compile errors in draplugin.cel but evaluation errors in Kubernetes.
@@ -23,8 +21,8 @@ import pytest
 
 from . import generate
 from .generate import Pair
-from .rows import ACCEPTED_DESPITE_COST, DEVICE, POSITIONS, ROWS, expand
-from .verdicts import is_too_complex, kubernetes_verdict, own_verdict
+from .rows import DEVICE, POSITIONS, ROWS, expand
+from .verdicts import kubernetes_verdict, own_verdict
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 _SEED = 20_260_801
@@ -50,10 +48,7 @@ def _differing(evaluate: Evaluate, pairs: list[Pair]) -> list[Pair]:
 
 
 def _differs(expression: str, device: dict[str, Any], answer: dict[str, Any]) -> bool:
-    own, kubernetes = own_verdict(expression, device), kubernetes_verdict(answer)
-    if is_too_complex(answer):
-        return own.stored != kubernetes.stored
-    return own != kubernetes
+    return own_verdict(expression, device) != kubernetes_verdict(answer)
 
 
 def _reduce(evaluate: Evaluate, pair: Pair) -> Pair:
@@ -71,8 +66,6 @@ def test_kubernetes_gives_recorded_results(evaluate: Evaluate) -> None:
     pairs = zip(ROWS, results, strict=True)
     differing = {row[0] for row, answer in pairs if _differs(expand(row[0]), DEVICE, answer)}
     assert differing == set()
-    refused = {row[0] for row, answer in zip(ROWS, results, strict=True) if is_too_complex(answer)}
-    assert refused >= ACCEPTED_DESPITE_COST
 
 
 def test_errors_have_same_position(evaluate: Evaluate) -> None:

@@ -18,13 +18,13 @@ from draplugin.cel.interpreter import Frame, evaluate
 from draplugin.cel.metering import Meter
 
 from . import verdicts
-from .rows import ACCEPTED_DESPITE_COST, DEVICE, POSITIONS, ROWS, expand
+from .rows import DEVICE, POSITIONS, ROWS, expand
 
 
 @pytest.mark.parametrize(("short", "stored", "accepted"), ROWS, ids=[row[0] for row in ROWS])
 def test_selector_gives_same_result_as_kubernetes(short: str, stored: str, accepted: bool) -> None:
     verdict = verdicts.own_verdict(expand(short), DEVICE)
-    assert (verdict.stored, verdict.created) == (stored, accepted or short in ACCEPTED_DESPITE_COST)
+    assert (verdict.stored, verdict.created) == (stored, accepted)
 
 
 @pytest.mark.parametrize(("expression", "issue"), POSITIONS, ids=[issue for _, issue in POSITIONS])

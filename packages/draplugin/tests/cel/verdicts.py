@@ -56,8 +56,3 @@ def kubernetes_verdict(answer: dict[str, Any]) -> Verdict:
     else:
         stored = "error" if answer["match"] is None else json.dumps(answer["match"])
     return Verdict(stored, answer["create_error"] is None)
-
-
-def is_too_complex(answer: dict[str, Any]) -> bool:
-    """Whether Kubernetes refuses a new expression only because of its estimated cost."""
-    return "too complex" in (answer["create_error"] or "")

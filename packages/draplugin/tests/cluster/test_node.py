@@ -23,9 +23,9 @@ from draplugin.kube import (
     Object,
 )
 
-from harness.cluster import images
 from harness.cluster.kubectl import Kubectl
-from harness.cluster.node import Node
+from harness.cluster.node import images
+from harness.cluster.node.runner import Node
 from harness.waiting import until
 
 pytestmark = [pytest.mark.cluster, pytest.mark.timeout(1800)]

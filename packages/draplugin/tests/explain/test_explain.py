@@ -106,7 +106,7 @@ CASES = [
         claim(),
         (CLASS, slice_of("n1", device("a")), allocated_claim("other", "n1", "a")),
         "waiting",
-        "wait until claim play/other is no longer used, or delete it",
+        "wait until claim play/other is no longer used, or delete its pods",
     ),
     (
         "tainted",

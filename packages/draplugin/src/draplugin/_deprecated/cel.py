@@ -7,11 +7,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from draplugin.cel import COST_LIMIT
+from draplugin.cel._cost import worst_case
 from draplugin.cel.environment import Environment, environment
 from draplugin.cel.metering import Meter
 from draplugin.cel.program import _deep_recursion
-
-from .cel_cost import worst_case
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,7 +14,7 @@ from draplugin._deprecated import old_modules, old_names
 from .claim import ResourceClaim, ResourceClaimTemplate
 from .codec import DecodeError, DecodeProblem
 from .deviceclass import DeviceClass, DeviceClassList
-from .reading import read, write
+from .reading import read, to_model, write
 from .slice import ResourceSlice
 from .versions import VERSIONS, ConversionError, Converted, convert
 
@@ -31,6 +31,7 @@ __all__ = [
     "ResourceSlice",
     "convert",
     "read",
+    "to_model",
     "write",
 ]
 

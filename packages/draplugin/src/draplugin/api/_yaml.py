@@ -20,7 +20,9 @@ MAX_DEPTH = 100
 TOO_DEEP = f"it is nested more than {MAX_DEPTH} levels deep"
 #: Values that the aliases of a document stand for.
 MAX_ALIASED = 100_000
+JOINED = "there is a byte order mark inside the file; save the joined files as UTF-8 without BOM"
 _PARSER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+BOM, _INNER_BOM = "\ufeff", "\ufdd0"  # the second is a noncharacter, for internal use
 _TAG = "tag:yaml.org,2002:"
 _WORDS: dict[str, Any] = {
     **dict.fromkeys(
@@ -56,10 +58,41 @@ class Parsed:
     line: int = 0
     item_lines: list[int] = field(default_factory=list)
     duplicates: list[tuple[str, int]] = field(default_factory=list)
+    has_ignored_rest: bool = False
+
+
+def dump(value: Any, *, inline: bool = False) -> str:
+    """Return YAML from which kubectl reads this value."""
+    text: str = yaml.dump(
+        value, Dumper=_Dumper, sort_keys=False, width=2**30, default_flow_style=inline
+    )
+    return text.rstrip()
+
+
+class _Dumper(yaml.SafeDumper):
+    """PyYAML leaves `y` and `1e3` without quotes, which are no strings for kubectl."""
+
+    def represent_data(self, data: Any) -> Any:
+        if isinstance(data, str) and (_plain(data) != data or "\n" in data):
+            return self.represent_scalar(f"{_TAG}str", data, '"')
+        return super().represent_data(data)
+
+
+def first_document(text: str) -> Parsed:
+    """Read the text between two lines `---`. kubectl ignores all after its first document."""
+    found = documents(text)
+    first = next(found, Parsed())
+    try:
+        first.has_ignored_rest = any(other.value is not None for other in found)
+    except YamlError:
+        first.has_ignored_rest = not text.rstrip().rpartition("\n")[2].startswith("%YAML")
+    return first
 
 
 def documents(text: str) -> Iterator[Parsed]:
     """Iterate over the documents of a text; raises YamlError."""
+    # libyaml skips a byte order mark at the start of any line. In Go only the first one is no text.
+    text = text.removeprefix(BOM).replace(BOM, _INNER_BOM)
     try:
         events = yaml.parse(text, Loader=_PARSER)
         for event in events:
@@ -73,6 +106,7 @@ def documents(text: str) -> Iterator[Parsed]:
         # At the end of the text, the mark is behind the last line.
         line = min(line, text.rstrip().count("\n"))
         problem = ", ".join(filter(None, (error.context, error.problem)))
+        problem += f"; {JOINED}" if _INNER_BOM in text else ""
         raise YamlError(TOO_DEEP if "nesting depth" in problem else problem, line) from None
 
 
@@ -171,6 +205,7 @@ def _key(value: Any, line: int) -> str:
 
 def _scalar(event: Any) -> Any:
     text, tag, line = event.value, (event.tag or "").removeprefix(_TAG), event.start_mark.line
+    text = text.replace(_INNER_BOM, BOM)
     if tag == "binary":
         try:
             return base64.b64decode(text.replace("\n", ""), validate=True).decode(errors="replace")

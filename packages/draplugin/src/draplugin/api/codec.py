@@ -5,8 +5,11 @@ Like the API server, it reports the paths of unknown fields and of values of the
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
+import enum
 import json
+import os
 import types
 import typing
 from collections.abc import Mapping, Sequence, Set
@@ -135,13 +138,63 @@ class _Decoder:
             return self._union(arguments, value, path)
         if origin is typing.Literal:
             return self._literal(arguments, value, path)
-        kind = origin or annotation
+        return self._instance(origin or annotation, arguments, value, path)
+
+    def _instance(self, kind: Any, arguments: tuple[Any, ...], value: Any, path: str) -> Any:
+        if isinstance(kind, typing.NewType):
+            return self.value(kind.__supertype__, value, path)
+        if issubclass(kind, enum.Enum):
+            return self._member_of(kind, value, path)
         if issubclass(kind, Mapping):
-            return self._mapping(arguments[1] if arguments else Any, value, path)
+            key, item = arguments or (str, Any)
+            entries = self._mapping(item, value, path).items()
+            return {self._key(key, name, f"{path}[{name}]"): entry for name, entry in entries}
+        if kind is tuple and len(arguments) > 1 and ... not in arguments:
+            return self._fixed(arguments, value, path)
         if issubclass(kind, (Sequence, Set)) and not issubclass(kind, str):
             items = self._items(arguments[0] if arguments else Any, value, path)
             return kind(items) if kind in (tuple, set, frozenset) else items
-        return self._scalar(annotation, value, path)
+        if kind in _NAMES:
+            return self._scalar(kind, value, path)
+        return self._from_text(kind, value, path)
+
+    def _member_of(self, kind: type[enum.Enum], value: Any, path: str) -> Any:
+        # Python finds the member 1 for True.
+        with contextlib.suppress(ValueError):
+            if isinstance(kind(value).value, bool) == isinstance(value, bool):
+                return kind(value)
+        return self._literal(tuple(member.value for member in kind), value, path)
+
+    def _key(self, kind: Any, name: str, path: str) -> Any:
+        """JSON has only text as keys, also for numbers."""
+        if kind in (str, Any, object) or not isinstance(kind, type):
+            return name
+        is_number = issubclass(kind, int) and str(name).removeprefix("-").isdecimal()
+        return self.value(kind, int(name) if is_number else name, path)
+
+    def _fixed(self, kinds: tuple[Any, ...], value: Any, path: str) -> tuple[Any, ...]:
+        if not isinstance(value, list) or len(value) != len(kinds):
+            self._add(path, f"must be a list of {len(kinds)} items")
+            return ()
+        return tuple(self.value(kind, value[n], f"{path}[{n}]") for n, kind in enumerate(kinds))
+
+    def _from_text(self, kind: Any, value: Any, path: str) -> Any:
+        """Decode a path, an address, a UUID or a subclass of str."""
+        if type(value) is kind:
+            return value
+        if not issubclass(kind, (str, os.PathLike)) and kind.__module__ not in (
+            "ipaddress",
+            "uuid",
+        ):
+            raise TypeError(f"{path}: a field of the type {kind.__name__} cannot be decoded")
+        if not isinstance(value, str):
+            self._add(path, f"must be a string, not {json_type(value)}")
+            return None
+        try:
+            return kind(value)
+        except ValueError as error:
+            self._add(path, str(error))
+            return None
 
     def _add(self, path: str, message: str, *, unknown: bool = False) -> None:
         self.problems.append(DecodeProblem(path, message, unknown))
@@ -274,7 +327,7 @@ def encode(value: Any) -> Any:
         return value.parsed()
     if dataclasses.is_dataclass(value):
         return _encode_object(value)
-    if isinstance(value, tuple):
+    if isinstance(value, (tuple, list)):
         return [encode(item) for item in value]
     if isinstance(value, Mapping):
         return {name: encode(item) for name, item in value.items()}

@@ -20,8 +20,9 @@ from .codec import json_type
 
 #: The slices of 1,000 nodes have about 10 MB.
 MAX_BYTES = 64 * 2**20
-_SEPARATOR = re.compile(r"^---(.*)", re.MULTILINE)
+_SEPARATOR = re.compile(r"^---(.*)\n?", re.MULTILINE)
 _SPACE = re.compile(r"[ \t\r\n]*")
+_LINE_END = re.compile(r"[ \t\r]*\n")
 _SURROGATE = re.compile("[\ud800-\udfff]")
 
 
@@ -41,6 +42,7 @@ class Document:
     object: dict[str, Any] = field(default_factory=dict, hash=False)
     problem: str = ""
     duplicates: tuple[tuple[str, int], ...] = ()
+    _has_ignored_rest: bool = field(default=False, repr=False, compare=False)
 
 
 def read_text(file: IO[bytes]) -> str:
@@ -64,7 +66,13 @@ def read_documents(text: str, file: str = "") -> Iterator[Document]:
         duplicates = tuple((key, start + line) for key, line in parsed.duplicates)
         try:
             for line, obj in _objects(parsed.value, parsed.line, parsed.item_lines):
-                yield Document(file, start + line, obj, duplicates=duplicates)
+                yield Document(
+                    file,
+                    start + line,
+                    obj,
+                    duplicates=duplicates,
+                    _has_ignored_rest=parsed.has_ignored_rest,
+                )
                 duplicates = ()
         except FileError as error:
             yield Document(file, start + parsed.line, problem=str(error))
@@ -92,6 +100,9 @@ def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
             return
         yield line, parsed
         position, line, count = end, line + text.count("\n", start, end), count + 1
+    # After JSON, the decoder skips the rest of the line if it is empty (consumeWhitespace).
+    if count and (rest := _LINE_END.match(text, position)):
+        position, line = rest.end(), line + 1
     yield from _yaml_values(text[position:], line)
 
 
@@ -104,16 +115,18 @@ def _yaml_values(text: str, line: int) -> Iterator[tuple[int, Parsed | YamlError
     """Split the text at the lines `---` first, so that an error in one part hides no other."""
     start = 0
     for match in (*_SEPARATOR.finditer(text), None):
+        is_wrong = match and match[1].strip()[:1] not in ("", "#")
+        if match and match.start() == start and not is_wrong:
+            continue  # YAMLReader keeps a separator that ends no text
         part = text[start : match.start() if match else None]
         try:
-            for parsed in _yaml.documents(part) if part.strip() else ():
-                yield line, parsed
+            yield line, _yaml.first_document(part) if part.strip() else Parsed()
         except YamlError as error:
             yield line, error
         line += part.count("\n")
-        if match and match[1].strip()[:1] not in ("", "#"):
+        if is_wrong:
             yield line, YamlError("only a comment can follow --- in its line", 0)
-        start = match.end() if match else start
+        start, line = match.end() if match else start, line + 1
 
 
 def _json(text: str, start: int) -> tuple[Parsed, int]:

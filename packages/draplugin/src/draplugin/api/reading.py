@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, TypeVar
 
 from . import claim, versions
+from ._models import Readable, plain
 from .claim import RequestSpec, ResourceClaim, ResourceClaimTemplate
 from .codec import DecodeError, DecodeProblem, decode, encode
 from .deviceclass import DeviceClass, DeviceClassList
@@ -23,9 +23,10 @@ _CLASSES = (
 KINDS: dict[str, type[Any]] = {cls.__name__: cls for cls in _CLASSES}
 
 
-def read(obj: Mapping[str, Any]) -> Any:
+def read(obj: Readable) -> Any:
     """Read an object in any of the four API versions and apply the defaults of the API server.
 
+    It can be a dict or a model of the package `kubernetes`.
     Raises `DecodeError` for unknown fields and wrong types, ValueError for another group or kind.
     """
     value, problems = read_lenient(obj)
@@ -34,16 +35,17 @@ def read(obj: Mapping[str, Any]) -> Any:
     return value
 
 
-def read_lenient(obj: Mapping[str, Any]) -> tuple[Any, list[DecodeProblem]]:
+def read_lenient(obj: Readable) -> tuple[Any, list[DecodeProblem]]:
     """Read an object like `read`, but return the problems instead of raising `DecodeError`.
 
     An object that an API server sent can have unknown fields, which a newer API has.
     """
+    obj = dict(plain(obj))
     version = versions.version_of(obj)
     kind = KINDS.get(str(obj.get("kind", "")))
     if kind is None:
         raise ValueError(f"kind {obj.get('kind')!r} is not one of {', '.join(KINDS)}")
-    canonical = versions.to_v1(dict(obj), version)
+    canonical = versions.to_v1(obj, version)
     value, problems = decode(kind, canonical)
     # Fields that exist in other API versions, but not in that of the object.
     misplaced = [
@@ -60,6 +62,22 @@ def write(value: Any, version: str = "v1", *, strict: bool = False) -> Converted
     With `strict`, such fields raise `ConversionError`.
     """
     return versions.convert(encode(value), version, strict=strict)
+
+
+def to_model(value: Any, version: str = "v1") -> Any:
+    """Convert a class, claim, template, slice or list of them to its model in `kubernetes.client`.
+
+    Raises ValueError if that package lacks the API version or the object a required field, and
+    `ConversionError` for fields that the version lacks.
+    """
+    from kubernetes import client
+
+    obj = write(value, version, strict=True).object
+    name = f"{version.capitalize()}{obj['kind']}"
+    model = getattr(client, f"Resource{name}", None) or getattr(client, name, None)
+    if model is None:
+        raise ValueError(f"the package kubernetes has no {obj['kind']} in {version}")
+    return model.from_dict(obj)
 
 
 def _with_defaults(value: Any, version: str) -> Any:

@@ -20,6 +20,8 @@ from typing import TYPE_CHECKING, Any
 
 from draplugin._deprecated import old_names
 
+from ._models import Readable, plain
+
 GROUP = "resource.k8s.io"
 #: In order of preference.
 VERSIONS = ("v1", "v1beta2", "v1beta1", "v1alpha3")
@@ -86,9 +88,9 @@ class Converted:
     lost: tuple[str, ...] = ()
 
 
-def version_of(obj: Mapping[str, Any]) -> str:
+def version_of(obj: Readable) -> str:
     """Return the API version of an object; raises ValueError for an unknown group or version."""
-    api_version = str(obj.get("apiVersion", ""))
+    api_version = str(plain(obj).get("apiVersion", ""))
     group, _, version = api_version.partition("/")
     if group != GROUP or version not in VERSIONS:
         known = ", ".join(f"{GROUP}/{version}" for version in VERSIONS)
@@ -102,14 +104,14 @@ def newest(served: Iterable[str]) -> str | None:
     return next((version for version in VERSIONS if version in offered), None)
 
 
-def convert(obj: Mapping[str, Any], version: str, *, strict: bool = False) -> Converted:
+def convert(obj: Readable, version: str, *, strict: bool = False) -> Converted:
     """Return a copy of an object in another API version, without the fields that it lacks.
 
     With `strict`, such fields raise `ConversionError`. Another group or version is a ValueError.
     """
     if version not in VERSIONS:
         raise ValueError(f"version {version!r} is not one of {', '.join(VERSIONS)}")
-    canonical = copy.deepcopy(to_v1(dict(obj), version_of(obj)))
+    canonical = copy.deepcopy(to_v1(dict(plain(obj)), version_of(obj)))
     lost = tuple(_take_unsupported(canonical, version))
     if lost and strict:
         raise ConversionError(version, lost)

@@ -78,8 +78,7 @@ def compile_new(
 ) -> Selector:
     """Compile a selector of a new object, as the API server of this version does.
 
-    Raises `CompileError`, also if the expression is too long. The API server also refuses a few
-    unusual expressions because their cost could be too high; this function accepts them.
+    Raises `CompileError`, also if the expression is too long or its cost could be too high.
     `list_attributes` is the server's feature gate DRAListTypeAttributes.
     """
     if server >= (1, 32) and len(expression.encode()) > LENGTH_LIMIT:
@@ -87,8 +86,19 @@ def compile_new(
     allowed = environment(stored=False, server=server, list_attributes=list_attributes)
     selector = _compile(expression, allowed)
     if server >= (1, 32):
-        _raise_problems(Source(expression), find_unbounded(selector.root))
+        _check_cost(selector)
     return selector
+
+
+def _check_cost(selector: Selector) -> None:
+    from ._cost import worst_case  # stored selectors do not need it
+
+    with _deep_recursion():
+        cost = worst_case(selector.root)
+    if cost > COST_LIMIT:
+        _raise_problems(Source(selector.expression), find_unbounded(selector.root))
+        message = f"too complex: it could cost {cost:,} units, and the limit is {COST_LIMIT:,}"
+        raise CompileError([Issue(-1, 0, message)])
 
 
 def _compile(expression: str, env: Environment) -> Selector:

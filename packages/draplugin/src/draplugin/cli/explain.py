@@ -15,6 +15,7 @@ from draplugin.api.claim import DeviceAllocationConfiguration, ResourceClaimSpec
 from draplugin.api.files import Document
 from draplugin.api.meta import ObjectMeta
 from draplugin.cel import NEWEST
+from draplugin.explain._extended import claim_for
 from draplugin.explain.cluster import ClusterState, Pod, read_cluster
 from draplugin.explain.lint import Context, Report
 from draplugin.explain.matching import Status, limited_cost
@@ -88,9 +89,13 @@ def run(options: argparse.Namespace) -> int:
     if options.kind or (not files.slices and (files.claims or files.templates or files.pods)):
         from . import _cluster
 
-        others, options.namespace = _cluster.read(
-            options.kubeconfig, options.context, options.namespace
-        )
+        try:
+            others, options.namespace = _cluster.read(
+                options.kubeconfig, options.context, options.namespace
+            )
+        except UsageError as error:
+            # The file that cannot be read may be the one with the slices.
+            raise UsageError("; ".join([*map(clean, problems), str(error)])) from None
     if options.namespace:
         objects = [_in_namespace(obj, options.namespace) for obj in objects]
     context = Context.of([*others, *objects], server_version(options))
@@ -107,7 +112,9 @@ def run(options: argparse.Namespace) -> int:
     for problem in problems:
         print(f"draplugin: {clean(problem)}; this object is ignored", file=sys.stderr)
     if not explanations:
-        raise UsageError("there is no claim to explain")
+        limits = ", ".join(name for query in queries if query.pod for name in query.pod._limits)
+        why = f"; no DeviceClass has the extendedResourceName {limits}" if limits else ""
+        raise UsageError(f"there is no claim to explain{why}")
     if options.json:
         more = {"findings": [report.as_json() for report in findings]}
         print("\n".join(json.dumps(e.as_json() | deprecated_keys(e) | more) for e in explanations))
@@ -199,12 +206,13 @@ def _not_found(kind: str, options: argparse.Namespace, namespaces: list[str]) ->
 
 def _queries_in_files(files: ClusterState, cluster: ClusterState) -> list[_Query]:
     """Select the pods or, without any, the pending claims, all claims or the templates."""
-    if files.pods:
-        return [_Query(list(_claims_of(cluster, pod)), pod) for pod in files.pods]
+    of_pods = [_Query(list(_claims_of(cluster, pod)), pod) for pod in files.pods]
+    if any(query.claims for query in of_pods):
+        return of_pods
     pending = [claim for claim in files.claims if claim.status.allocation is None]
     claims = pending or list(files.claims)
     claims = claims or [_claim_from(t.metadata, t.spec.spec) for t in files.templates]
-    return [_Query([claim]) for claim in claims]
+    return [_Query([claim]) for claim in claims] or of_pods
 
 
 def _claim_from(metadata: ObjectMeta, spec: ResourceClaimSpec) -> ResourceClaim:
@@ -223,6 +231,8 @@ def _claims_of(cluster: ClusterState, pod: Pod) -> Iterator[ResourceClaim]:
         else:
             missing = f"claim {entry.claim}" if entry.claim else f"template {entry.template}"
             raise UsageError(f"pod {pod.name} uses {missing}, which does not exist")
+    if extended := claim_for(pod.namespace, pod.name, pod._limits, cluster.classes.values()):
+        yield extended
 
 
 def _only_pod(cluster: ClusterState, claim: ResourceClaim) -> Pod | None:

@@ -24,6 +24,9 @@ installed driver would refuse. Warnings are valid but probably unintended: attri
 has(), selectors that match no device, claims that no container lists. Selectors are evaluated on
 the devices of all ResourceSlices in the files and in --slices.
 """
+_IGNORED_REST = Cause(
+    "", "IgnoredText", "kubectl ignores the text after this object; put a line `---` between them"
+)
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
@@ -68,7 +71,8 @@ def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
                 )
                 for key, at in document.duplicates
             )
-            yield replace(report, warnings=(*twice, *report.warnings))
+            ignored = [_IGNORED_REST] * document._has_ignored_rest
+            yield replace(report, warnings=(*twice, *ignored, *report.warnings))
 
 
 def _json(report: Report) -> str:

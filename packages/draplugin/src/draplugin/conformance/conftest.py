@@ -9,13 +9,20 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
+import pytest_asyncio
 
 from draplugin._deprecated import old_names
+from draplugin.testing.apiserver import ApiServerNotFound, find_assets
 from draplugin.testing.fixtures import api_server, kubelet_root
 
 from .harness import DriverFactory, Harness, start_harness
 
 __all__ = ["api_server", "harness", "kubeconfig", "kubelet_root", "make"]
+
+_HOW = """The suite needs an API server. Install the two programs with setup-envtest
+(https://book.kubebuilder.io/reference/envtest), and run:
+    export KUBEBUILDER_ASSETS=$(setup-envtest use -p path)
+Or name a cluster for tests, such as one of kind: --driver-kubeconfig ~/.kube/config"""
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
@@ -29,7 +36,7 @@ def make(pytestconfig: pytest.Config) -> DriverFactory:
     """The driver's `make`, from the option `--driver`."""
     name = pytestconfig.getoption("--driver", default=None)
     if not name:
-        pytest.fail("the option --driver module:make is missing")
+        pytest.exit("the option --driver module:make is missing", pytest.ExitCode.USAGE_ERROR)
     if ":" not in name:
         raise ValueError(f"--driver {name}: the format is module:attribute")
     if str(pytestconfig.invocation_params.dir) not in sys.path:
@@ -44,11 +51,15 @@ def kubeconfig(request: pytest.FixtureRequest) -> Path:
     path = request.config.getoption("--driver-kubeconfig", default=None)
     if path:
         return Path(path)
+    try:
+        find_assets()
+    except ApiServerNotFound as error:
+        pytest.exit(f"nothing was tested. {error}.\n{_HOW}", pytest.ExitCode.USAGE_ERROR)
     started: Path = request.getfixturevalue("api_server").kubeconfig
     return started
 
 
-@pytest.fixture
+@pytest_asyncio.fixture
 async def harness(
     make: DriverFactory, kubeconfig: Path, kubelet_root: Path
 ) -> AsyncIterator[Harness]:

@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import itertools
 import json
+import secrets
 import shutil
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from dataclasses import dataclass
@@ -15,7 +16,7 @@ from typing import Any, TypeVar
 from draplugin._deprecated import with_old_names
 from draplugin.driver.environment import NodeEnvironment
 from draplugin.driver.model import ClaimRef
-from draplugin.kube import NODES, RESOURCECLAIMS, RESOURCESLICES, Api, Object
+from draplugin.kube import EVENTS, NODES, RESOURCECLAIMS, RESOURCESLICES, Api, Object
 from draplugin.kube.kubeconfig import Kubeconfig
 from draplugin.kube.resources import uid_of
 from draplugin.kube.transport import Endpoint, Transport
@@ -28,6 +29,7 @@ TIMEOUT = 20.0
 POLL = 0.05
 # Not a pod, because a controller manager removes the reservations of pods that do not exist.
 CONSUMER = {"apiGroup": "draplugin.invalid", "resource": "consumers", "name": "c", "uid": "c"}
+_LABEL = "draplugin.invalid/conformance"
 _numbers = itertools.count(1)
 
 
@@ -91,12 +93,12 @@ class Harness:
         return await self.admin.list(RESOURCESLICES, field_selector=f"spec.nodeName={self.node}")
 
     async def published(self) -> list[Object]:
-        """Wait until the node's pool is complete, and return its slices."""
+        """Wait until the node's pools are complete, and return their slices."""
 
         async def complete() -> list[Object]:
             slices = await self.slices()
-            count = slices[0]["spec"]["pool"]["resourceSliceCount"] if slices else -1
-            return slices if len(slices) == count else []
+            pools = [slice_["spec"]["pool"] for slice_ in slices]
+            return slices if all(pools.count(p) == p["resourceSliceCount"] for p in pools) else []
 
         return await eventually(complete, "the driver published no complete pool")
 
@@ -119,13 +121,20 @@ class Harness:
         if slash:
             spec = {"name": base, "firstAvailable": [{"name": sub, **device_class}]}
         body = {
-            "metadata": {"name": f"claim-{next(_numbers)}", "namespace": self.namespace},
+            "metadata": {
+                "name": f"{self.node}-{next(_numbers)}",
+                "namespace": self.namespace,
+                "labels": {_LABEL: self.node},
+            },
             "spec": {"devices": {"requests": [spec]}},
         }
         created = await self.admin.create(RESOURCECLAIMS, body)
         result = {"request": request, "driver": driver, "pool": pool, "device": name}
+        # Without the node, the server lets no driver on a node write the status of a device.
+        on_node = {"key": "metadata.name", "operator": "In", "values": [self.node]}
+        selector = {"nodeSelectorTerms": [{"matchFields": [on_node]}]}
         created["status"] = {
-            "allocation": {"devices": {"results": [result]}},
+            "allocation": {"devices": {"results": [result]}, "nodeSelector": selector},
             "reservedFor": [CONSUMER],
         }
         await self.admin.replace(RESOURCECLAIMS, created, subresource="status")
@@ -150,7 +159,7 @@ async def start_harness(
     kubeconfig: Path, root: Path, make: DriverFactory, admin: Api | None = None
 ) -> AsyncIterator[Harness]:
     """Create a Node object, a kubelet in `root`, and clients; `admin` is an existing client."""
-    node, namespace = f"conformance-{next(_numbers)}", "default"
+    node, namespace = f"conformance-{secrets.token_hex(4)}", "default"
     async with contextlib.AsyncExitStack() as stack:
         if admin is None:
             admin = await stack.enter_async_context(
@@ -163,13 +172,21 @@ async def start_harness(
             for item in await admin.list(RESOURCESLICES, field_selector=f"spec.nodeName={node}"):
                 await admin.delete(RESOURCESLICES, item["metadata"]["name"])
 
-        await admin.delete(NODES, node)
         await admin.create(NODES, {"metadata": {"name": node}})
+        stack.push_async_callback(admin.delete, NODES, node)
+        stack.push_async_callback(wipe, None)
+        stack.push_async_callback(_delete_claims, admin, namespace, node)
         timings = Timings(call=10.0, retry_initial=0.1, retry_maximum=1.0, health_reconnect=0.2)
         kubelet = await stack.enter_async_context(FakeKubelet(root, timings=timings, wipe=wipe))
         environment = NodeEnvironment(api, node, kubelet.root, root / "cdi")
-        try:
-            yield Harness(admin, node, namespace, kubelet, credentials, environment, make)
-        finally:
-            await wipe(None)
-            await admin.delete(NODES, node)
+        yield Harness(admin, node, namespace, kubelet, credentials, environment, make)
+
+
+async def _delete_claims(admin: Api, namespace: str, node: str) -> None:
+    """Delete the claims of a test, and the events that its driver has created."""
+    claims = await admin.list(RESOURCECLAIMS, namespace, label_selector=f"{_LABEL}={node}")
+    for claim in claims:
+        await admin.delete(RESOURCECLAIMS, claim["metadata"]["name"], namespace)
+    for event in await admin.list(EVENTS, namespace, field_selector="regarding.kind=ResourceClaim"):
+        if node in f"{event['regarding'].get('name')} {event.get('reportingInstance')}":
+            await admin.delete(EVENTS, event["metadata"]["name"], namespace)

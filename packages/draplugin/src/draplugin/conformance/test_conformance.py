@@ -35,8 +35,10 @@ async def test_a_deleted_slice_is_created_again(harness: Harness) -> None:
             await harness.admin.delete(RESOURCESLICES, slice_["metadata"]["name"])
 
         async def recreated() -> bool:
-            names = {str(d["name"]) for s in await harness.slices() for d in s["spec"]["devices"]}
-            return names == {str(d["name"]) for s in before for d in s["spec"]["devices"]}
+            names = {
+                str(d["name"]) for s in await harness.slices() for d in s["spec"].get("devices", ())
+            }
+            return names == {str(d["name"]) for s in before for d in s["spec"].get("devices", ())}
 
         await eventually(recreated, "the deleted slices were not created again")
 

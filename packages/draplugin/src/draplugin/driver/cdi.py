@@ -127,6 +127,14 @@ class Store:
         prepared = PreparedClaim(claim, tuple(devices))
         target = self.path(claim.uid)
         body = json.dumps(self.spec(prepared), indent=1, sort_keys=True).encode() + b"\n"
+        try:
+            for device in prepared.devices:
+                _check_edits(device)
+            # A file that cannot be read again would block all other claims of the node.
+            for entry in json.loads(body)["devices"]:
+                self._prepared(entry)
+        except ValueError as error:
+            raise CdiError(f"claim {claim}: {error}") from error
         self.directory.mkdir(mode=0o755, parents=True, exist_ok=True)
         _write_atomically(target, body)
         self._parsed.pop(target, None)
@@ -141,6 +149,13 @@ class Store:
             return self._parse(path)
         except FileNotFoundError:
             return None
+
+    def devices(self, uid: str) -> tuple[Prepared, ...]:
+        """Return what was prepared for a claim, even while it is being unprepared.
+
+        The result is empty if the claim is unknown or its file is corrupt.
+        """
+        return next((claim.devices for claim in self.prepared() if claim.ref.uid == uid), ())
 
     def claims(self) -> Iterator[PreparedClaim]:
         """Return all prepared claims by UID, without those being unprepared.
@@ -285,7 +300,7 @@ class Store:
         device, problems = decode(Prepared, fields)
         # A newer version of the driver can have written more fields.
         if wrong := [problem for problem in problems if not problem.unknown]:
-            raise ValueError(wrong[0])
+            raise ValueError(f"{wrong[0].path} {wrong[0].message}")
         return device
 
     def _files(self, suffixes: Sequence[str]) -> list[Path]:
@@ -344,6 +359,21 @@ def _edits(device: Prepared) -> dict[str, Any]:
         "env": [f"{name}={value}" for name, value in sorted(device.env.items())],
     }
     return {name: items for name, items in edits.items() if items} or {"env": [PLACEHOLDER_ENV]}
+
+
+def _check_edits(device: Prepared) -> None:
+    """Raise ValueError for what makes a runtime reject the file (CDI, container-edits.go)."""
+    if "" in device.env:
+        raise ValueError("an environment variable has no name")
+    if not all(mount.host_path and mount.container_path for mount in device.mounts):
+        raise ValueError("a mount has no path")
+    for node in device.device_nodes:
+        if not node.path:
+            raise ValueError("a device node has no path")
+        if node.type not in (None, "", "b", "c", "u", "p"):
+            raise ValueError(f"the type of {node.path} is {node.type!r}, not b, c, u or p")
+        if (node.permissions or "").strip("rwm") and node.permissions != "none":
+            raise ValueError(f"the permissions of {node.path} can only have the letters r, w and m")
 
 
 def _write_atomically(target: Path, body: bytes) -> None:

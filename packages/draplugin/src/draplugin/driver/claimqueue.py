@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
@@ -29,9 +30,10 @@ class _Job:
 
 
 class ClaimQueue:
-    """A queue of tasks for each claim, identified by the claim's UID."""
+    """A queue of tasks for each claim, identified by the claim's UID. Each runs within `lock`."""
 
-    def __init__(self) -> None:
+    def __init__(self, lock: AbstractAsyncContextManager[None] | None = None) -> None:
+        self._lock = lock or nullcontext()
         self._jobs: dict[str, list[_Job]] = {}
         self._stopped = False
 
@@ -68,7 +70,8 @@ class ClaimQueue:
         async def run_after_previous() -> Any:
             if previous is not None:
                 await asyncio.wait([previous])
-            return await work()
+            async with self._lock:
+                return await work()
 
         loop = asyncio.get_running_loop()
         task = loop.create_task(run_after_previous(), name=f"{kind or 'other work'} {uid}")

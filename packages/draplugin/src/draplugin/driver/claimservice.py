@@ -15,6 +15,7 @@ import asyncio
 import logging
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence, Set
+from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from functools import partial
 from typing import ParamSpec, TypeVar
@@ -24,7 +25,7 @@ from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS, Api, ApiError, NotFoun
 from . import cdi, claims, overlap
 from .claimqueue import ClaimQueue, ShuttingDown
 from .metrics import Recorder
-from .model import Allocation, Claim, ClaimRef, Handler, Prepared, Refused
+from .model import Allocation, Claim, ClaimRef, Handler, Prepared, PreparedClaim, Refused
 from .wire import PreparedDevice, PrepareResult
 
 _log = logging.getLogger(__name__)
@@ -40,7 +41,8 @@ class ClaimService:
     """Implements the kubelet's prepare and unprepare calls, and the driver's updates.
 
     All of them run in `queue`, and raise ShuttingDown if it is stopped. `on_refused` is called with
-    each refused claim and the message, `on_prepared` with each prepared claim and its devices.
+    each refused claim and the message, `on_prepared` with each prepared or updated claim and its
+    devices. `lock` keeps other instances of the driver out.
     """
 
     def __init__(
@@ -53,6 +55,7 @@ class ClaimService:
         recorder: Recorder,
         on_refused: Callable[[ClaimRef, str], None],
         on_prepared: Callable[[Claim, Sequence[Prepared]], None],
+        lock: AbstractAsyncContextManager[None] | None = None,
     ) -> None:
         self._driver = driver
         self._handler = handler
@@ -61,7 +64,7 @@ class ClaimService:
         self._recorder = recorder
         self._on_refused = on_refused
         self._on_prepared = on_prepared
-        self.queue = ClaimQueue()
+        self.queue = ClaimQueue(lock)
         self._preparing: dict[ClaimRef, Sequence[Allocation]] = {}
 
     async def prepare_claims(self, refs: Sequence[ClaimRef]) -> Mapping[str, PrepareResult]:
@@ -79,8 +82,20 @@ class ClaimService:
         after the queue was stopped, when the next instance of the driver may already own the file.
         """
 
+        def rewrite() -> tuple[PreparedClaim | None, tuple[Prepared, ...]]:
+            before = self._store.read(uid)
+            devices = tuple(map(change, before.devices)) if before else ()
+            if before and devices != before.devices:
+                self._store.write(before.ref, devices)
+            return before, devices
+
         async def work() -> bool:
-            return await _in_thread(self._store.rewrite, uid, change)
+            before, devices = await _in_thread(rewrite)
+            if before is None:
+                return False
+            # The status is not in the file, and can change alone.
+            self._on_prepared(Claim(before.ref.namespace, before.ref.name, uid), devices)
+            return devices != before.devices
 
         try:
             return await self.queue.run(uid, None, work)

@@ -8,7 +8,7 @@ specification 0.6.0 (container edits).
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, dataclass, field
 from typing import Any, Literal, Protocol, runtime_checkable
 
 from draplugin._deprecated import with_old_names
@@ -16,6 +16,8 @@ from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceRequestAllocationResult, DeviceToleration
 from draplugin.api.codec import named
 from draplugin.api.slice import DeviceTaint
+
+from ._fields import check_fields, check_items, check_type
 
 # Types of the API under the names that drivers use.
 Allocation = DeviceRequestAllocationResult
@@ -102,6 +104,10 @@ class DeviceNode:
     uid: int | None = None
     gid: int | None = None
 
+    def __post_init__(self) -> None:
+        check_fields(self, str, "path", "host_path", "type", "permissions")
+        check_fields(self, int, "major", "minor", "file_mode", "uid", "gid")
+
 
 @dataclass(frozen=True, slots=True)
 class Mount:
@@ -110,6 +116,10 @@ class Mount:
     host_path: str
     container_path: str
     options: tuple[str, ...] = ("ro", "nosuid", "nodev", "bind")
+
+    def __post_init__(self) -> None:
+        check_fields(self, str, "host_path", "container_path")
+        check_items(self, options=str)
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,8 +131,8 @@ class Prepared:
     `device_nodes`, `env` and `mounts` are added to each container that uses the claim.
 
     `annotations` hold the driver's own state. They are stored in the CDI file, and
-    `cdi.Store.claims()` returns them after a restart. Keys are names with an optional domain
-    (`inputs`, `example.com/inputs`), values are arbitrary text.
+    `cdi.Store.devices()` returns them, even after a restart. Keys are names with an optional domain
+    (`inputs`, `example.com/inputs`), values are arbitrary text. Another type raises TypeError.
 
     `status` is written to the claim's `status.devices` (`data`, `conditions`, `networkData`) and is
     not stored locally. `share_id` and `admin_access` are filled in from the allocation.
@@ -138,6 +148,12 @@ class Prepared:
     share_id: str | None = named("shareID", default=None)
     admin_access: bool = False
     status: Mapping[str, Any] | None = field(default=None, hash=False, compare=False)
+
+    def __post_init__(self) -> None:
+        check_fields(self, str, "device", "pool", "share_id")
+        check_items(self, requests=str, device_nodes=DeviceNode, mounts=Mount)
+        for key, value in dict(self.annotations).items():
+            check_type(f"Prepared.annotations[{key!r}]", value, str)
 
     @property
     def has_edits(self) -> bool:
@@ -164,19 +180,54 @@ AttributeValue = bool | int | str | Semver
 
 
 @dataclass(frozen=True, slots=True)
+class Capacity:
+    """A capacity of a shared device, with the amounts that one claim can get (`requestPolicy`).
+
+    All are quantities such as `4Gi`. A claim that requests no amount gets `default`. A request is
+    rounded up to one of `valid_values`, or else into the range of `minimum`, `maximum` and `step`.
+    """
+
+    value: str
+    _: KW_ONLY
+    default: str | None = None
+    valid_values: Sequence[str] = ()
+    minimum: str | None = None
+    maximum: str | None = None
+    step: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
 class Device:
     """A device to publish in a ResourceSlice.
 
     Attribute names are `domain/name`, or `name` alone in the driver's own domain. Capacities are
     Kubernetes quantities such as `4Gi`. The limits are those of resource.k8s.io/v1. The publisher
     omits values that exceed them and reports these omissions.
+
+    An attribute can be a list of one type (feature gate DRAListTypeAttributes). A partition names
+    its amounts of the pool's counters in `consumes_counters`: `{"gpu-0": {"memory": "20Gi"}}`. A
+    pod is bound only when all `binding_conditions` are true in the device's status of its claim,
+    and scheduled again if one of `binding_failure_conditions` is. `node_allocatable_resources` is
+    the API's field as JSON (feature gate DRANodeAllocatableResources).
     """
 
     name: str
-    attributes: Mapping[str, AttributeValue] = field(default_factory=dict, hash=False)
+    attributes: Mapping[str, AttributeValue | Sequence[AttributeValue]] = field(
+        default_factory=dict, hash=False
+    )
     taints: tuple[Taint, ...] = ()
-    capacity: Mapping[str, str] = field(default_factory=dict, hash=False)
+    capacity: Mapping[str, str | Capacity] = field(default_factory=dict, hash=False)
     allow_multiple_allocations: bool = False
+    _: KW_ONLY
+    consumes_counters: Mapping[str, Mapping[str, str]] = field(default_factory=dict, hash=False)
+    binds_to_node: bool = False
+    binding_conditions: Sequence[str] = ()
+    binding_failure_conditions: Sequence[str] = ()
+    node_allocatable_resources: Mapping[str, Any] = field(default_factory=dict, hash=False)
+
+    def __post_init__(self) -> None:
+        check_fields(self, str, "name")
+        check_items(self, taints=Taint, binding_conditions=str, binding_failure_conditions=str)
 
 
 @runtime_checkable
@@ -201,6 +252,7 @@ class Handler(Protocol):
     async def unprepare(self, ref: ClaimRef) -> None:
         """Undo `prepare()`, using only local state; do nothing if the claim is unknown.
 
-        New containers no longer get the devices. After Refused, the kubelet calls again later.
+        `cdi.Store.devices(ref.uid)` has what `prepare()` has returned. New containers do not get
+        the devices any more. After Refused, the kubelet calls again later.
         """
         ...

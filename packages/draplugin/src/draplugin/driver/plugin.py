@@ -20,6 +20,7 @@ from draplugin._deprecated import with_old_names
 from draplugin.kube import RESOURCECLAIMS
 
 from . import cdi, wire
+from ._instance_lock import InstanceLock
 from .claimservice import ClaimService
 from .environment import NodeEnvironment
 from .health import HealthFeed, HealthHandler
@@ -95,6 +96,7 @@ class Plugin:
             recorder=self._recorder,
             on_refused=self._send_event,
             on_prepared=self._write_status,
+            lock=InstanceLock(self._directory),
         )
 
     @property
@@ -189,7 +191,8 @@ class Plugin:
 
         Use this if device numbers have changed. Running containers keep the old numbers; containers
         that start later get the new ones. The update waits until the kubelet's calls for the claim
-        have ended. `change` runs in a thread.
+        have ended. `change` runs in a thread. If it sets a device's `status`, that is written to
+        the claim in the background; the other devices keep theirs.
 
         Returns whether the file has changed. It does not if all devices are equal, if the claim is
         unknown or being unprepared, or if the plugin is stopped. Raises OSError or cdi.CdiError if

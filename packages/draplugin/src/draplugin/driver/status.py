@@ -7,6 +7,7 @@ name as field manager keeps the entries of other drivers. Kubernetes 1.36 needs 
 
 from __future__ import annotations
 
+import asyncio
 import logging
 from collections.abc import Sequence
 
@@ -24,27 +25,43 @@ class StatusWriter:
         self._api = api
         self._driver = driver
         self._forbidden = False
+        self._in_order = asyncio.Lock()
 
     async def write(self, claim: Claim, devices: Sequence[Prepared]) -> None:
         """Write the status of all devices that have one."""
-        if self._forbidden:
-            return
-        try:
-            body = status_of(claim, devices, self._driver)
-            await self._api.apply_status(RESOURCECLAIMS, body, manager=self._driver)
-        except NotFound:
-            return
-        except Forbidden as error:
-            self._forbidden = True
-            _log.error(
-                "device status is disabled: %s; the driver needs resourceclaims/status"
-                " update and patch, and since Kubernetes 1.36 resourceclaims/driver with the verbs"
-                " associated-node:update and associated-node:patch and resourceNames [%s]",
-                error,
-                self._driver,
-            )
-        except ApiError as error:
+        async with self._in_order:
+            if self._forbidden:
+                return
+            try:
+                body = status_of(claim, devices, self._driver)
+                body["status"]["devices"] += await self._unchanged(claim, devices)
+                await self._api.apply_status(RESOURCECLAIMS, body, manager=self._driver)
+            except NotFound:
+                return
+            except ApiError as error:
+                self._report(claim, error)
+
+    async def _unchanged(self, claim: Claim, devices: Sequence[Prepared]) -> list[Object]:
+        """Return the entries of the devices without a new status, which apply would remove."""
+        kept = {(self._driver, d.pool, d.device, d.share_id) for d in devices if d.status is None}
+        stored = await self._api.get(RESOURCECLAIMS, claim.name, claim.namespace) if kept else {}
+        entries = stored.get("status", {}).get("devices", ())
+        key = ("driver", "pool", "device", "shareID")
+        return [entry for entry in entries if tuple(map(entry.get, key)) in kept]
+
+    def _report(self, claim: Claim, error: ApiError) -> None:
+        # The server checks the second permission during validation, and answers Invalid.
+        self._forbidden = isinstance(error, Forbidden) or "resourceclaims/driver" in str(error)
+        if not self._forbidden:
             _log.warning("cannot write the device status of claim %s: %s", claim.ref, error)
+            return
+        _log.error(
+            "device status is disabled: %s; the driver needs resourceclaims/status"
+            " update and patch, and since Kubernetes 1.36 resourceclaims/driver with the verbs"
+            " associated-node:update and associated-node:patch and resourceNames [%s]",
+            error,
+            self._driver,
+        )
 
 
 def status_of(claim: Claim, devices: Sequence[Prepared], driver: str) -> Object:

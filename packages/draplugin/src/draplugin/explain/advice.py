@@ -6,25 +6,25 @@ import json
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from itertools import chain
 
 from draplugin.api import ResourceClaim
+from draplugin.api.slice import Device
 from draplugin.cel import CompileError, compile_stored
 
-from .allocator import Outcome
+from .allocator import MAX_DEVICES, Outcome, allocate
 from .cluster import ClusterState
-from .eviction import Eviction
-from .matching import Status
+from .eviction import Eviction, _find_device
+from .matching import DeviceId, Status, untolerated_taint
 from .rows import Row
-from .spelling import Known, compared, correct_selector
+from .spelling import Known, _one_line, compared, correct_selector, installed
 
 #: The advice for a claim that is allocated or can be.
 NO_CHANGE = "none"
 # What to change if a device matches but is not available, in the order of preference.
 _CHANGES = {
-    Status.TAINTED: "add a toleration for {row.reason} to request {row.request}, or wait until the"
-    " taint is removed",
-    Status.IN_USE: "wait until {claim} is no longer used, or delete it",
+    Status.IN_USE: "wait until {claim} is no longer used, or delete its pods",
     Status.TOO_SMALL: "request less capacity in request {row.request}: {row.device} {row.reason}",
     Status.BAD_POOL: "wait until the driver updates pool {pool}, which is {row.reason}",
     Status.OTHER_NODE: "run the pod on a node that can access {row.device}",
@@ -54,7 +54,7 @@ def advise_on_evictions(evictions: Sequence[Eviction]) -> str:
     eviction = next((eviction for eviction in evictions if not eviction.seconds), None)
     if eviction is None:
         return ""
-    return (
+    return _remedy(eviction.taint) or (
         f"in request {eviction.request}, add a toleration with effect: NoExecute for the taint"
         f" {eviction.taint}"
     )
@@ -123,13 +123,52 @@ def _too_many(_: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str
         available_by_node = Counter(
             row.node for row in request_rows if row.status in (Status.AVAILABLE, Status.CHOSEN)
         )
-        available = max(available_by_node.values(), default=0)
+        available = min(max(available_by_node.values(), default=0), MAX_DEVICES)
         if 0 < available < (option.spec.count or 1):
             return (
                 f"request at most {count_devices(available)} in request {option.name}: no node has"
                 " more available"
             )
     return ""
+
+
+def _tainted(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
+    """Name all taints of a device, because a toleration for one of two changes nothing."""
+    specs, remedy = dict(claim.spec.devices.options), ""
+    for row in (row for row in rows if row.status is Status.TAINTED):
+        device = _device(cluster, row)
+        alone = (replace(device, taints=(taint,)) for taint in device.taints)
+        taints = [text for it in alone if (text := untolerated_taint(it, specs[row.request]))]
+        remedies = list(filter(None, map(_remedy, taints)))
+        if not remedies:
+            return (
+                f"add a toleration for {' and for '.join(taints or [row.reason])} to request"
+                f" {row.request}, or wait until the taint is removed"
+            )
+        remedy = remedy or f"{remedies[0]} ({row.device})"
+    return remedy
+
+
+def _remedy(taint: str) -> str:
+    key = re.split("[=:]", taint)[0]
+    return next((it.remedies[key] for it in installed().values() if key in it.remedies), "")
+
+
+def _unknown_capacity(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
+    """The scheduler compares the names as text, so `cpu` is not `DRIVER/cpu`."""
+    for name, spec in claim.spec.devices.options:
+        matching = [r for r in rows if r.request == name and r.status is not Status.NO_MATCH]
+        if spec.capacity and matching:
+            known = {capacity for row in matching for capacity in _device(cluster, row).capacity}
+            if unknown := spec.capacity.requests.keys() - known:
+                other = f", or replace it with {' or '.join(sorted(known))}" if known else ""
+                return f"in request {name}, remove the capacity {min(unknown)}{other}"
+    return ""
+
+
+def _device(cluster: ClusterState, row: Row) -> Device:
+    driver, *pool, name = row.device.split("/")
+    return _find_device(cluster, DeviceId(driver, "/".join(pool), name)) or Device()
 
 
 def _unavailable(_: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str:
@@ -150,17 +189,27 @@ def _no_match(cluster: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> 
         counts.items(), key=lambda item: (" of request " in item[0][0], item[1])
     )
     selector = reason.removesuffix(" is false")
-    text = correct_selector(expression, Known.of(cluster.slices)) or " ".join(expression.split())
+    text = correct_selector(expression, Known.of(cluster.slices)) or _one_line(expression)
     return f"change {selector}, which is false for {count_devices(count)}: {text}"
 
 
-def _constraints(_: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
-    constraint = next(iter(claim.spec.devices.constraints), None)
-    if constraint is None or _first(rows, Status.AVAILABLE) is None:
-        return ""
-    field = "matchAttribute" if constraint.match_attribute else "distinctAttribute"
-    name = constraint.match_attribute or constraint.distinct_attribute
-    return f"remove or relax the constraint {field} {name}: no combination of devices meets it"
+def _constraints(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
+    """Name the constraint without which the claim fits, or else all of them."""
+    constraints = claim.spec.devices.constraints
+    with_devices = {row.node for row in rows if row.status is Status.AVAILABLE}
+    nodes = [node for node in cluster.known_nodes() if node.name in with_devices]
+    for removed in (*zip(constraints), constraints) if constraints else ():
+        kept = tuple(constraint for constraint in constraints if constraint not in removed)
+        spec = replace(claim.spec, devices=replace(claim.spec.devices, constraints=kept))
+        if any(allocate(cluster, replace(claim, spec=spec), node).devices for node in nodes):
+            names = " and ".join(
+                f"matchAttribute {it.match_attribute}"
+                if it.match_attribute
+                else f"distinctAttribute {it.distinct_attribute}"
+                for it in removed
+            )
+            return f"remove or relax the constraint {names}: no combination of devices meets it"
+    return ""
 
 
 def _first(rows: Sequence[Row], status: Status) -> Row | None:
@@ -170,5 +219,5 @@ def _first(rows: Sequence[Row], status: Status) -> Row | None:
 # In the order in which the problems have to be solved.
 _CHECKS: tuple[Callable[[ClusterState, ResourceClaim, Sequence[Row]], str], ...] = (
     *(_missing_class, _broken_selector, _failing_selector, _no_devices, _too_many, _constraints),
-    *(_unavailable, _no_match),
+    *(_tainted, _unknown_capacity, _unavailable, _no_match),
 )

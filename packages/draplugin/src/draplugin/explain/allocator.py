@@ -21,7 +21,7 @@ from draplugin.api.quantity import QuantityError
 from draplugin.api.slice import Device, DeviceAttribute
 
 from . import usage
-from .cluster import ClusterState, Node
+from .cluster import ClusterState, Node, claim_key
 from .matching import AllocatedDevice, DeviceId, untolerated_taint
 from .pools import OfferedDevice, Pool, pools
 from .usage import Amounts, Counters, Usage
@@ -29,7 +29,9 @@ from .usage import Amounts, Counters, Usage
 #: Most devices that one claim can have.
 MAX_DEVICES = 32
 # The search is exponential at worst; the scheduler stops after ten seconds.
-_MAX_STEPS = 200_000
+# A step is a device that is tried after the first dead end. The steps that exceed those of an
+# ordinary search count for the claim on all nodes together.
+_ORDINARY_STEPS, _MAX_STEPS = 2_000, 500_000
 
 
 class AllocationError(Exception):
@@ -137,9 +139,6 @@ class _Search:
 
         `start` is the first device to try. If the search fails, the next device is tried.
         """
-        self.steps += 1
-        if self.steps > _MAX_STEPS:
-            raise AllocationError("there are too many combinations of devices to try")
         if demand.devices == ():
             return False
         if done >= demand.count:
@@ -154,9 +153,18 @@ class _Search:
             self._consume(offered, capacity)
             if self._allocate(index, demand, done + 1, position + 1):
                 return True
-            self.chosen.pop()
             self._consume(offered, capacity, -1)
+            self.chosen.pop()
+            self._count_step()
         return False
+
+    def _count_step(self) -> None:
+        self.steps += 1
+        if self.steps > _ORDINARY_STEPS:
+            spent, key = self.cluster._steps, claim_key(self.claim)
+            spent[key] = spent.get(key, 0) + 1
+            if spent[key] > _MAX_STEPS:
+                raise AllocationError("there are too many combinations of devices to try")
 
     def _candidates(
         self, demand: _Demand, done: int, start: int
@@ -166,6 +174,8 @@ class _Search:
             yield 0, demand.devices[done]
             return
         for position, offered in enumerate(islice(self.devices, start, None), start):
+            if self.steps:
+                self._count_step()
             if not self._is_in_use(offered.id, demand.option.spec) and self._matches(
                 offered, demand.option
             ):
@@ -189,8 +199,17 @@ class _Search:
             self.exclusive.add(offered.id)
         else:
             self.exclusive.remove(offered.id)
-        for key, number in usage.consumed_counters(offered.id, offered.device).items():
+        for key, number in self._needed_counters(offered, self.chosen[:-1]).items():
             self.counters[key] = self.counters.get(key, Fraction(0)) - sign * number
+
+    def _needed_counters(
+        self, offered: OfferedDevice, before: list[tuple[_Demand, OfferedDevice]]
+    ) -> Counters:
+        """Only the first share of a device consumes its counters."""
+        needed = usage.consumed_counters(offered.id, offered.device)
+        if needed and offered.id in Usage.besides(self.cluster, self.claim).consumed:
+            return {}
+        return {} if needed and any(other is offered for _, other in before) else needed
 
     def _available_capacity(self, demand: _Demand, offered: OfferedDevice) -> Amounts | None:
         """Return the capacity to consume, or None if the device cannot be allocated."""
@@ -201,7 +220,7 @@ class _Search:
         consumed = self.usage.consumed.get(offered.id, {})
         if capacity is None or not usage.has_capacity(device, capacity, consumed):
             return None
-        counters = usage.consumed_counters(offered.id, device).items()
+        counters = self._needed_counters(offered, self.chosen).items()
         if any(self.counters.get(key, Fraction(0)) < number for key, number in counters):
             return None
         if untolerated_taint(device, spec):
@@ -222,11 +241,11 @@ class _Search:
         name = constraint.match_attribute or constraint.distinct_attribute or ""
         value = _attribute(offered, name)
         others = (o for d, o in self.chosen if _applies(constraint, d.option.name))
-        values = [_attribute(other, name) for other in others]
+        values = (_attribute(other, name) for other in others)
         if value is None:
             return False
         if constraint.match_attribute is not None:
-            return all(other == value for other in values[:1])
+            return all(other == value for other in islice(values, 1))
         return value not in values
 
 

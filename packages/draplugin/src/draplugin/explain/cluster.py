@@ -9,6 +9,7 @@ from typing import Any
 
 from draplugin._deprecated import with_old_names
 from draplugin.api import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice, read
+from draplugin.api._models import Readable, plain
 from draplugin.api.claim import DeviceToleration, RequestOption
 from draplugin.api.codec import decode
 from draplugin.api.deviceclass import DeviceSelector
@@ -16,7 +17,7 @@ from draplugin.api.nodes import NodeSelector
 from draplugin.api.slice import Device, DeviceTaint, ResourceSliceSpec
 from draplugin.api.versions import GROUP
 
-from . import workloads
+from . import _extended, workloads
 from .matching import DeviceId, SelectorResult, evaluate, selector_input
 from .workloads import items_at, mapping_at
 
@@ -70,6 +71,8 @@ class Pod:
     is_created: bool = False
     is_starting: bool = False
     unscheduled: str = ""
+    # The extended resources for which the scheduler has yet to make a claim.
+    _limits: Mapping[str, int] = field(default_factory=dict, hash=False)
 
 
 # Driver and name of a pool -> its slices.
@@ -87,6 +90,8 @@ class ClusterState:
     nodes: tuple[Node, ...] = ()
     templates: tuple[ResourceClaimTemplate, ...] = ()
     pods: tuple[Pod, ...] = ()
+    # The steps of long searches by claim, which copies share too.
+    _steps: dict[str, int] = field(default_factory=dict, compare=False, kw_only=True)
     # The results of selectors by expression and device, which copies with other claims share.
     results: dict[tuple[str, DeviceId], bool | str] = field(default_factory=dict, compare=False)
     # What is derived from the slices, which those copies share too, and from the claims.
@@ -155,16 +160,14 @@ def claim_key(claim: ResourceClaim | ResourceClaimTemplate) -> str:
     return f"{claim.metadata.namespace or 'default'}/{claim.metadata.name}"
 
 
-def read_cluster(
-    objects: Iterable[Mapping[str, Any]], *, skip_invalid: bool = False
-) -> ClusterState:
+def read_cluster(objects: Iterable[Readable], *, skip_invalid: bool = False) -> ClusterState:
     """Read plain objects, in any API version, into a `ClusterState`.
 
     DeviceTaintRules become taints of the devices that they select. Objects of other kinds are
     ignored, as are invalid ones with `skip_invalid`; otherwise they raise a ValueError.
     """
     by_kind: dict[str, list[Any]] = {}
-    for obj in objects:
+    for obj in map(plain, objects):
         kind = str(obj.get("kind", ""))
         if kind == "DeviceTaintRule":
             by_kind.setdefault(kind, []).append(obj)
@@ -182,7 +185,7 @@ def read_cluster(
                 by_kind.setdefault(kind.removesuffix("List"), []).append(item)
         elif obj.get("apiVersion") == "v1" and kind == "Node":
             by_kind.setdefault(kind, []).append(_node(obj))
-        elif (obj.get("apiVersion"), kind) == ("v1", "Pod") or workloads.uses_claims(obj):
+        elif (obj.get("apiVersion"), kind) == ("v1", "Pod") or _needs_devices(obj):
             by_kind.setdefault("Pod", []).append(_pod(obj))
     rules = sorted(by_kind.get("DeviceTaintRule", []), key=_name)
     return ClusterState(
@@ -193,6 +196,11 @@ def read_cluster(
         tuple(by_kind.get("ResourceClaimTemplate", [])),
         tuple(by_kind.get("Pod", [])),
     )
+
+
+def _needs_devices(obj: Mapping[str, Any]) -> bool:
+    spec = mapping_at(obj, *workloads.POD_SPECS.get(str(obj.get("kind")), ("-",)))
+    return workloads.uses_claims(obj) or bool(_extended.counts(spec))
 
 
 def _tainted(resource_slice: ResourceSlice, rule: Mapping[str, Any]) -> ResourceSlice:
@@ -240,8 +248,13 @@ def _pod(obj: Mapping[str, Any]) -> Pod:
             str(entry.get("resourceClaimName") or generated.get(str(entry.get("name"))) or ""),
             str(entry.get("resourceClaimTemplateName") or ""),
         )
-        for entry in items_at(spec, "resourceClaims")
+        for written in items_at(spec, "resourceClaims")
+        for entry in [{**mapping_at(written, "source"), **written}]  # lint reports the old form
     )
+    if extended := mapping_at(status, "extendedResourceClaimStatus").get("resourceClaimName"):
+        claims += (PodClaim("extended-resources", str(extended)),)
+    # A pod that was placed without such a claim has its resources from a device plugin.
+    is_decided = extended or (spec.get("nodeName") and metadata.get("uid"))
     required = mapping_at(spec, "affinity", "nodeAffinity", _REQUIRED)
     tolerations = (decode(DeviceToleration, item)[0] for item in items_at(spec, "tolerations"))
     waiting = (c for c in items_at(status, "conditions") if c.get("reason") == "Unschedulable")
@@ -258,6 +271,7 @@ def _pod(obj: Mapping[str, Any]) -> Pod:
         is_created=bool(metadata.get("uid")) and obj["kind"] == "Pod",
         is_starting=status.get("phase") == "Pending" and bool(spec.get("nodeName")),
         unscheduled=next((str(condition.get("message", "")) for condition in waiting), ""),
+        _limits={} if is_decided else _extended.counts(spec),
     )
 
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import copy
 import re
 from collections.abc import Mapping
 from typing import Any
 
-import yaml
-
+from draplugin.api._yaml import dump
 from draplugin.api.reading import read_lenient
 from draplugin.api.versions import GROUP, VERSIONS, convert, version_of
 from draplugin.validation import Cause
@@ -22,7 +22,7 @@ def correct(obj: Mapping[str, Any], errors: tuple[Cause, ...]) -> tuple[Cause, .
     other_form = _other_form(obj)
     if other_form is not None:
         return (other_form, *(error for error in errors if error.reason != "UnknownField"))
-    return tuple(dict.fromkeys(_indented(obj, error) or error for error in errors))
+    return tuple(dict.fromkeys(_indented(obj, error, errors) or error for error in errors))
 
 
 def _other_form(obj: Mapping[str, Any]) -> Cause | None:
@@ -35,7 +35,7 @@ def _other_form(obj: Mapping[str, Any]) -> Cause | None:
         converted = convert(candidate, version)
         if not converted.lost:
             path, block = _difference(obj, converted.object, "")
-            text = f"this is the form of {GROUP}/{other}; in {version} write\n{_yaml(block)}"
+            text = f"this is the form of {GROUP}/{other}; in {version} write\n{dump(block)}"
             return Cause(path, "OtherVersion", text)
     return None
 
@@ -54,18 +54,36 @@ def _difference(before: Any, after: Any, path: str) -> tuple[str, Any]:
     return _difference(changed[0][1], changed[0][2], changed[0][0])
 
 
-def _indented(obj: Mapping[str, Any], error: Cause) -> Cause | None:
-    """Return the correction of fields that belong to an empty field beside them, such as `cel`."""
-    path, _, name = error.field.rpartition(".")
+def _indented(obj: Mapping[str, Any], error: Cause, errors: tuple[Cause, ...]) -> Cause | None:
+    """Return the correction of fields that belong into a field beside them, such as `cel`."""
+    path = error.field.rpartition(".")[0]
     parent = _part(obj, path)
     if error.reason != "UnknownField" or not isinstance(parent, Mapping):
         return None
-    empty = [other for other, value in parent.items() if value is None]
-    if len(empty) != 1:
-        return None
-    inner = {other: value for other, value in parent.items() if value is not None}
-    text = f"`{name}` must be indented, so that it belongs to `{empty[0]}`:\n"
-    return Cause(path, "WrongIndentation", text + _yaml({empty[0]: inner}))
+    unknown = {other.field for other in errors if other.reason == "UnknownField"}
+    inner = {k: v for k, v in parent.items() if f"{path}.{k}".lstrip(".") in unknown}
+    outer = {k: v for k, v in parent.items() if k not in inner}
+    for target, present in outer.items():
+        if not inner or not isinstance(present, Mapping | None) or inner.keys() & (present or {}):
+            continue
+        block = {**outer, target: {**(present or {}), **inner}}
+        # Maps such as labels accept any name, and so prove nothing.
+        takes_any = _fits(obj, path, {**outer, target: {"-": ""}})
+        if _fits(obj, path, block) and not takes_any:
+            names = ", ".join(f"`{name}`" for name in inner)
+            text = f"{names} must be indented, so that it belongs to `{target}`:\n"
+            return Cause(path, "WrongIndentation", text + dump(block))
+    return None
+
+
+def _fits(obj: Mapping[str, Any], path: str, block: Mapping[str, Any]) -> bool:
+    """Whether all fields of the block are known, if it replaces the part at the path."""
+    changed = copy.deepcopy(dict(obj))
+    part = _part(changed, path)
+    part.clear()
+    elsewhere = read_lenient(changed)[1] if path else []
+    part.update(block)
+    return all(problem in elsewhere for problem in read_lenient(changed)[1])
 
 
 def _part(obj: Any, path: str) -> Any:
@@ -76,8 +94,3 @@ def _part(obj: Any, path: str) -> Any:
         except (KeyError, IndexError, TypeError):
             return None
     return obj
-
-
-def _yaml(block: Any) -> str:
-    text: str = yaml.safe_dump(block, sort_keys=False, width=1000)
-    return text.rstrip()

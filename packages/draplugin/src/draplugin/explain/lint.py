@@ -13,6 +13,8 @@ from functools import cache
 from typing import Any
 
 from draplugin.api import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice, read
+from draplugin.api._models import Readable, plain
+from draplugin.api._yaml import BOM, JOINED, dump
 from draplugin.api.claim import DeviceClaim, DeviceToleration, RequestSpec
 from draplugin.api.codec import decode
 from draplugin.api.deviceclass import DeviceSelector
@@ -22,7 +24,7 @@ from draplugin.api.versions import GROUP
 from draplugin.cel import NEWEST, CompileError, Selector, UnavailableError, Version, compile_stored
 from draplugin.validation import Cause, validate
 
-from . import guards, workloads
+from . import _outdated, guards, workloads
 from .cluster import ClusterState, read_cluster
 from .corrections import correct
 from .matching import evaluate, selector_input
@@ -80,21 +82,24 @@ class Context:
         return tuple(self._derived.get(key, ()))
 
     @classmethod
-    def of(cls, objects: Iterable[Mapping[str, Any]], server: Version = NEWEST) -> Context:
+    def of(cls, objects: Iterable[Readable], server: Version = NEWEST) -> Context:
         """Collect the objects that can be read; the others are reported when they are checked."""
-        objects = list(objects)
+        dicts = [plain(obj) for obj in objects]
         namespaces = {}
-        for obj in objects:
+        for obj in dicts:
             if obj.get("kind") == "Namespace":
                 labels = workloads.mapping_at(obj, "metadata", "labels")
                 namespaces[_name(obj)] = labels.get(_ADMIN_LABEL) == "true"
-        checked = (obj for obj in objects if obj.get("kind") in KINDS)
+        checked = (obj for obj in dicts if obj.get("kind") in KINDS)
         return cls(server, read_cluster(checked, skip_invalid=True), namespaces)
 
 
-def is_checked(obj: Mapping[str, Any]) -> bool:
+def is_checked(obj: Readable) -> bool:
     """Whether `lint` has checks for the object: its kind is in `KINDS`, or its pods use claims."""
-    return obj.get("kind") in KINDS or workloads.uses_claims(obj) or bool(_unknown_kind(obj))
+    obj = dict(plain(obj))
+    if obj.get("kind") in KINDS or workloads.uses_claims(obj):
+        return True
+    return bool(_unknown_kind(obj) or _outdated.classic_form(obj, NEWEST))
 
 
 def _unknown_kind(obj: Mapping[str, Any]) -> str:
@@ -116,19 +121,23 @@ def _unknown_kind(obj: Mapping[str, Any]) -> str:
     return "" if kind in known else f"{version} has no kind {kind}{hint}"
 
 
-def lint(
-    obj: Mapping[str, Any], context: Context | None = None, *, file: str = "", line: int = 0
-) -> Report:
+def lint(obj: Readable, context: Context | None = None, *, file: str = "", line: int = 0) -> Report:
     """Check an object; `file` and `line` are copied to the report.
 
     The selectors are evaluated on the devices of `context.cluster`, those of a request only on the
     devices of its class, as the scheduler does. Raises ValueError for an object without checks.
     """
-    context = context or Context()
+    obj, context = dict(plain(obj)), context or Context()
     if not is_checked(obj):
         kinds = ", ".join(KINDS)
         raise ValueError(f"{obj.get('kind')} is not one of {kinds}, or a pod with claims")
-    if obj.get("kind") in KINDS:
+    errors: tuple[Cause, ...]
+    warnings: tuple[Cause, ...] = ()
+    if any(str(name).startswith(BOM) for name in obj):
+        errors = (Cause("", "UnknownField", JOINED),)
+    elif outdated := _outdated.classic_form(obj, context.server):
+        errors = (outdated,)
+    elif obj.get("kind") in KINDS:
         errors, warnings = _check(obj, context)
     elif problem := _unknown_kind(obj):
         errors, warnings = (Cause("kind", "UnknownKind", problem),), ()
@@ -146,13 +155,15 @@ def _check(obj: Mapping[str, Any], context: Context) -> tuple[tuple[Cause, ...],
     except UnavailableError as error:
         return (), (Cause("", "NotChecked", str(error)),)
     except ValueError as error:
-        return (Cause("apiVersion", "NotServed", str(error)),), ()
+        is_old = context.server >= (1, 34)
+        text = f"{error}{_outdated.present_form(obj, context.server) if is_old else ''}"
+        return (Cause("apiVersion", "NotServed", text),), ()
     try:
         value = read(obj)
     except ValueError:
         return errors, ()
     errors = (*errors, *_parameter_errors(value))
-    return errors, tuple(_warnings(value, context))
+    return errors, (*_outdated.beta_warnings(obj, context.server), *_warnings(value, context))
 
 
 def _name(obj: Mapping[str, Any]) -> str:
@@ -276,8 +287,9 @@ def _as_list(kind: Any, parameters: Any, name: str) -> str:
     if not isinstance(value, str):
         return ""
     items = [item.strip() for item in value.split(",")]
-    problems = decode(kind, {name: items}, "", strict=True, null_is_unset=False)[1]
-    return "" if problems else f"; write `{name}: [{', '.join(items)}]`"
+    problems = decode(kind, {**parameters, name: items}, "", strict=True, null_is_unset=False)[1]
+    is_wrong = any(problem.path.partition("[")[0] in (name, "") for problem in problems)
+    return "" if is_wrong else f"; write `{name}: {dump(items, inline=True)}`"
 
 
 def _device_claim(value: Any) -> tuple[str, DeviceClaim | None]:

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from draplugin.api import ResourceClaim
+from draplugin.api._yaml import dump
 
+from ._extended import is_extended
 from .cluster import ClusterState, Node, Pod
 
 # ResourceClaimReservedForMaxSize in k8s.io/api/resource/v1.
 _MAX_CONSUMERS = 256
+_HOSTNAME = "kubernetes.io/hostname"
 
 
 class Obstacle(NamedTuple):
@@ -50,7 +53,9 @@ def exclusion(pod: Pod, node: Node) -> Obstacle | None:
     return None
 
 
-def obstacles(claim: ResourceClaim, pod: Pod | None) -> Iterator[Obstacle]:
+def obstacles(
+    claim: ResourceClaim, pod: Pod | None, nodes: Sequence[Node] = ()
+) -> Iterator[Obstacle]:
     """Iterate over what keeps the scheduler from giving a claim to a pod, whatever is free."""
     consumers = {consumer.name for consumer in claim.status.reserved_for}
     is_reserved = pod is not None and pod.name in consumers
@@ -61,9 +66,12 @@ def obstacles(claim: ResourceClaim, pod: Pod | None) -> Iterator[Obstacle]:
     if pod is None or is_reserved:
         return
     if pod.node:
+        # On many clouds the label is not the node's name.
+        labels = next((node.labels for node in nodes if node.name == pod.node), {})
+        selector = {_HOSTNAME: labels.get(_HOSTNAME, pod.node)}
         yield Obstacle(
             f"pod {pod.name} has spec.nodeName, so the scheduler never sees it",
-            f"replace nodeName with nodeSelector: {{kubernetes.io/hostname: {pod.node}}}",
+            f"replace nodeName with nodeSelector: {dump(selector, inline=True)}",
         )
     if pod.gates:
         gates = ", ".join(pod.gates)
@@ -90,7 +98,9 @@ def notes(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Itera
     if pod.unscheduled:
         yield f"the scheduler says: {pod.unscheduled}"
     describe = f"kubectl describe pod {pod.name} -n {pod.namespace}"
-    if pod.is_created and not claim.metadata.uid:
+    if is_extended(claim) and not claim.metadata.uid:
+        yield "the scheduler makes this claim for the extended resources of the pod's containers"
+    elif pod.is_created and not claim.metadata.uid:
         yield f"the claim was not made from its template, perhaps because of a quota: {describe}"
     elif pod.is_starting and claim.status.allocation is not None:
         yield f"the pod has not started; its events say if the driver refuses the claim: {describe}"

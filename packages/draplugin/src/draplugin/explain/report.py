@@ -12,6 +12,7 @@ from draplugin.api.claim import DeviceAllocationConfiguration
 from draplugin.api.codec import encode
 
 from . import advice, placement
+from ._extended import is_extended
 from .allocator import Outcome, allocate
 from .cluster import ClusterState, Node, Pod, claim_key
 from .configuration import expected_configuration, stored_configuration
@@ -89,7 +90,7 @@ def explain_on(
         explanation = _explain_allocated(cluster, claim, pod, nodes)
     else:
         explanation = _explain_pending(cluster, claim, nodes)
-    obstacle = next(placement.obstacles(claim, pod), None)
+    obstacle = next(placement.obstacles(claim, pod, nodes), None)
     if obstacle is None and pod is not None and explanation.verdict == "waiting":
         obstacle = _excluded_node(cluster, claim, pod, has_nodes=bool(nodes))
     if obstacle is not None:
@@ -103,7 +104,12 @@ def explain_on(
             explanation, verdict="waiting", summary=summary, change=obstacle.change, node=""
         )
     notes = (*explanation.notes, *placement.notes(cluster, claim, pod))
-    if claim.metadata.uid and re.search(r"\b(request|constraint) ", explanation.change):
+    if pod and pod.is_created and re.search("nodeSelector|nodeAffinity", explanation.change):
+        notes += ("the API server refuses this change to a pod; create the pod again",)
+    if is_extended(claim) and "add a toleration" in explanation.change:
+        change = "an extended resource tolerates no taint, so use a claim instead, and "
+        explanation = replace(explanation, change=change + explanation.change)
+    elif claim.metadata.uid and re.search(r"\b(request|constraint) ", explanation.change):
         notes += (_IMMUTABLE,)
     requests = [
         RequestSummary(name, spec.device_class_name, spec.allocation_mode, spec.count)

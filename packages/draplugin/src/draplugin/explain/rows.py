@@ -13,7 +13,14 @@ from .allocator import Outcome
 from .cluster import ClusterState, Node
 from .matching import DeviceId, SelectorResult, Status, untolerated_taint
 from .pools import OfferedDevice, pools
-from .usage import Usage, has_capacity, required_capacity
+from .usage import (
+    Counters,
+    Usage,
+    available_counters,
+    consumed_counters,
+    has_capacity,
+    required_capacity,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,17 +49,25 @@ def device_rows(
         for node in nodes:
             devices = outcomes[node.name].devices or ()
             chosen = {DeviceId.of(device) for device in devices if device.request == option.name}
-            offers = [
-                (pool.problem, offered) for pool in pools(cluster, node) for offered in pool.devices
-            ]
+            node_pools = pools(cluster, node)
+            offers = [(pool.problem, offered) for pool in node_pools for offered in pool.devices]
+            left = available_counters(node_pools, usage)
             for pool_problem, offered in offers:
                 place = (option.name, node.name, str(offered.id))
                 if offered.id in chosen:
                     yield Row(*place, Status.CHOSEN)
                 elif offered.id not in seen:
                     match = cluster.match(offered.id, offered.device, option)
-                    yield Row(*place, *_examine(pool_problem, offered, option.spec, match, usage))
+                    row = Row(*place, *_examine(pool_problem, offered, option.spec, match, usage))
+                    if row.status is Status.AVAILABLE and not _has_counters(offered, left, usage):
+                        row = Row(*place, Status.IN_USE, "by the claim of another partition")
+                    yield row
                 seen.add(offered.id)
+
+
+def _has_counters(offered: OfferedDevice, left: Counters, usage: Usage) -> bool:
+    needed = consumed_counters(offered.id, offered.device).items()
+    return offered.id in usage.consumed or all(left.get(key, 0) >= n for key, n in needed)
 
 
 def _examine(

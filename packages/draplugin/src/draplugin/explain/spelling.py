@@ -33,7 +33,9 @@ __all__ = [
 #: Entry points are named like a driver, and refer to a `Spelling`.
 ENTRY_POINTS = "draplugin.spelling"
 Value = str | int | bool
-_LITERAL = re.compile(r"""[rR]?("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')|-?\w+""")
+_STRING = r"""[rR](?P<raw>'{3}|"{3}|['"]).*?(?P=raw)|(?P<q>'{3}|"{3}|['"])(?:\\.|[^\\])*?(?P=q)"""
+_LITERAL = re.compile(rf"{_STRING}|-?\w+", re.DOTALL)
+_STRING_OR_SPACE = rf"(?s){_STRING}|(?P<space>(?:\s|//[^\n]*)+)"
 _DRIVER = "device.driver"
 
 
@@ -44,11 +46,13 @@ class Spelling:
     `attributes` has a function for each name, which returns a value as a device would have it, or
     None if it cannot tell. `taints` are the keys of the driver's taints. `claim_annotation` is the
     annotation, if the driver has one, with which a pod names a ResourceClaimTemplate.
+    `remedies` says by key what to do about the taints that no claim should tolerate.
     """
 
     attributes: Mapping[str, Callable[[Value], Value | None]] = field(default_factory=dict)
     taints: tuple[str, ...] = ()
     claim_annotation: str = ""
+    remedies: Mapping[str, str] = field(default_factory=dict)
 
 
 @cache
@@ -102,7 +106,7 @@ class Correction:
     expression: str
 
     def __str__(self) -> str:
-        return f"{'; '.join(self.reasons)}; write: {' '.join(self.expression.split())}"
+        return f"{'; '.join(self.reasons)}; write: {_one_line(self.expression)}"
 
 
 def correct_selector(expression: str, known: Known) -> Correction | None:
@@ -113,7 +117,20 @@ def correct_selector(expression: str, known: Known) -> Correction | None:
         if reason and (token := _LITERAL.match(expression, literal.offset)):
             reasons.append(reason)
             corrected = corrected[: token.start()] + _text(meant) + corrected[token.end() :]
-    return Correction(tuple(dict.fromkeys(reversed(reasons))), corrected) if reasons else None
+    # A list cannot have values of two types, for example.
+    is_valid = reasons and compared(corrected)
+    return Correction(tuple(dict.fromkeys(reversed(reasons))), corrected) if is_valid else None
+
+
+def _one_line(expression: str) -> str:
+    """Remove line breaks and comments, and keep the content of strings."""
+    line = re.sub(_STRING_OR_SPACE, lambda it: " " if it["space"] else it[0], expression)
+    return _printable(line.strip())
+
+
+def _printable(text: str) -> str:
+    """Use CEL's escapes for what cannot be copied from a terminal, such as a no-break space."""
+    return "".join(c if c.isprintable() else ascii(c)[1:-1] for c in text)
 
 
 def compared(expression: str) -> list[tuple[str, Literal]]:
@@ -183,8 +200,8 @@ def _is_same(first: Value, second: Value) -> bool:
 
 
 def _folded(value: Value) -> str:
-    return re.sub(r"(?<=\w)[-_: ]+(?=\w)", "", str(value).strip().casefold())
+    return re.sub(r"(?<=\w)[-_:\s]+(?=\w)", "", str(value).strip().casefold())
 
 
 def _text(value: Value) -> str:
-    return json.dumps(value, ensure_ascii=False)
+    return _printable(json.dumps(value, ensure_ascii=False))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from draplugin.api._yaml import dump
 from draplugin.validation import Cause
 
 from .spelling import installed
@@ -57,7 +58,11 @@ def claim_errors(obj: Mapping[str, Any]) -> Iterator[Cause]:
     for index, entry in enumerate(items_at(spec, "resourceClaims")):
         field = f"{path}.resourceClaims[{index}]"
         names.add(str(entry.get("name")))
-        if sum(bool(entry.get(name)) for name in _REFERENCES) != 1:
+        if source := mapping_at(entry, "source"):
+            block = {name: value for name, value in {**entry, **source}.items() if name != "source"}
+            text = f"`source` is the form of Kubernetes 1.26 to 1.30; write\n{dump(block)}"
+            yield Cause(field, "OtherVersion", text)
+        elif sum(bool(entry.get(name)) for name in _REFERENCES) != 1:
             text = f"must have exactly one of {' and '.join(_REFERENCES)}"
             yield Cause(field, "FieldValueInvalid", text)
     for field, name in _container_claims(spec):
@@ -72,8 +77,9 @@ def claim_warnings(obj: Mapping[str, Any], known: Mapping[str, set[str]]) -> Ite
     used = {name for _, name in _container_claims(spec)}
     for index, entry in enumerate(items_at(spec, "resourceClaims")):
         field, name = f"{path}.resourceClaims[{index}]", entry.get("name")
-        if name not in used:
-            text = f"no container lists this claim; add `claims: [{{name: {name}}}]` to `resources`"
+        if isinstance(name, str) and name not in used:
+            claims = dump([{"name": name}], inline=True)
+            text = f"no container lists this claim; add `claims: {claims}` to `resources`"
             yield Cause(field, "UnusedClaim", text + " of the container that needs the device")
         for reference, kind in _REFERENCES.items():
             if hint := _misspelt(str(entry.get(reference) or ""), kind, known):

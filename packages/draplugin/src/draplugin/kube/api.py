@@ -11,6 +11,7 @@ import datetime
 import hashlib
 import json
 import logging
+import os
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -18,6 +19,7 @@ from typing import Any
 
 from draplugin._deprecated import with_old_names
 from draplugin.api import versions
+from draplugin.api._models import Readable, plain
 from draplugin.api.formats import cut
 from draplugin.api.versions import GROUP, Object
 
@@ -68,10 +70,27 @@ class Api:
         `context` names one of the kubeconfig, and "" its current one; then no service account is
         used. This sends no request. Raises NotConfigured if there are no credentials.
         """
+        if not isinstance(kubeconfig, str | os.PathLike | None):
+            return await cls.from_client(kubeconfig, manager=manager, timeout=timeout)
         credentials, proxy, namespace, origin = await _find_credentials(kubeconfig, context)
         api = cls(Transport(credentials, manager, proxy), manager=manager, timeout=timeout)
         api.namespace, api.origin = namespace, origin
         return api
+
+    @classmethod
+    async def from_client(
+        cls, client: object, *, manager: str = "draplugin", timeout: float = 30.0
+    ) -> Api:
+        """Create a client from an `ApiClient` or `Configuration` of `kubernetes` or its `aio`.
+
+        Its server, certificates, proxy and headers are used, and it refreshes the token before each
+        request. It stays open when this client is closed. Raises NotConfigured.
+        """
+        from ._official_client import ClientCredentials
+
+        credentials = ClientCredentials(client)
+        proxy = (await credentials.endpoint()).proxy
+        return cls(Transport(credentials, manager, proxy), manager=manager, timeout=timeout)
 
     def impersonating(self, user: str) -> Api:
         """Return a client that acts as another user, like `kubectl --as`. Close only this one."""
@@ -146,18 +165,20 @@ class Api:
             if not token:
                 return items, str(metadata.get("resourceVersion") or "")
 
-    async def create(self, resource: Resource, body: Object, *, dry_run: bool = False) -> Object:
+    async def create(self, resource: Resource, body: Readable, *, dry_run: bool = False) -> Object:
         """Create an object and return it as stored. Raises AlreadyExists if it exists.
 
         With `dry_run`, the server validates the object and sets defaults but does not store it.
         """
+        body = _as_dict(body)
         query = [("dryRun", "All")] if dry_run else []
         return await self._call("POST", resource, _namespace(body), query=query, body=body)
 
     async def replace(
-        self, resource: Resource, body: Object, *, subresource: str | None = None
+        self, resource: Resource, body: Readable, *, subresource: str | None = None
     ) -> Object:
         """Replace an object. Raises Conflict if its resourceVersion is outdated."""
+        body = _as_dict(body)
         metadata = body["metadata"]
         return await self._call(
             "PUT", resource, _namespace(body), metadata["name"], subresource, body=body
@@ -166,7 +187,7 @@ class Api:
     async def apply(
         self,
         resource: Resource,
-        body: Object,
+        body: Readable,
         *,
         force: bool = True,
         subresource: str | None = None,
@@ -177,7 +198,7 @@ class Api:
         Removes fields of this manager that `body` lacks, and takes over those of other managers.
         Without `force`, a field of another manager raises Conflict.
         """
-        body = {"apiVersion": resource.api_version, "kind": resource.kind, **body}
+        body = {"apiVersion": resource.api_version, "kind": resource.kind, **_as_dict(body)}
         query = [("fieldManager", manager or self.manager), ("force", str(force).lower())]
         return await self._call(
             "PATCH",
@@ -191,7 +212,7 @@ class Api:
         )
 
     async def apply_status(
-        self, resource: Resource, body: Object, *, force: bool = True, manager: str | None = None
+        self, resource: Resource, body: Readable, *, force: bool = True, manager: str | None = None
     ) -> Object:
         """Update the status with server-side apply; `body` has `metadata` and `status`."""
         return await self.apply(resource, body, force=force, subresource="status", manager=manager)
@@ -389,11 +410,19 @@ def selectors(label_selector: str | None, field_selector: str | None) -> list[tu
     return [(name, value) for name, value in pairs if value]
 
 
-def reference(obj: Mapping[str, Any]) -> dict[str, str]:
+def reference(obj: Readable) -> dict[str, str]:
     """Return a reference to an object for `Api.event`."""
+    obj = _as_dict(obj)
     fields = {**obj, **obj["metadata"]}
     names = ("apiVersion", "kind", "namespace", "name", "uid")
     return {name: str(fields[name]) for name in names if fields.get(name)}
+
+
+def _as_dict(body: Readable) -> Object:
+    if isinstance(body, Mapping):
+        return dict(body)
+    obj = plain(body)
+    return versions.to_v1(obj, obj.get("apiVersion", "v1").rpartition("/")[2])
 
 
 def _is_dra(resource: Resource) -> bool:

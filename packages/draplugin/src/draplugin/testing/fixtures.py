@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 
 import pytest
+import pytest_asyncio
 
 from .apiserver import ApiServerNotFound, LocalApiServer, find_assets
 from .kubelet import FakeKubelet
@@ -30,7 +31,7 @@ def kubelet_root() -> Iterator[Path]:
         yield Path(directory)
 
 
-@pytest.fixture
+@pytest_asyncio.fixture
 async def fake_kubelet(kubelet_root: Path) -> AsyncIterator[FakeKubelet]:
     """A running FakeKubelet."""
     async with FakeKubelet(kubelet_root) as running:

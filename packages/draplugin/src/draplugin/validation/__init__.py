@@ -7,12 +7,13 @@ policies of a cluster can refuse further objects.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from draplugin._deprecated import old_names
 from draplugin.api import versions
+from draplugin.api._models import Readable, plain
 from draplugin.api.codec import DecodeProblem
 from draplugin.api.reading import KINDS, read_lenient
 from draplugin.cel import NEWEST, Version
@@ -48,13 +49,14 @@ class ValidationResult:
 
 
 def validate(
-    obj: Mapping[str, Any], server: Version = NEWEST, *, admin_namespace: bool = True
+    obj: Readable, server: Version = NEWEST, *, admin_namespace: bool = True
 ) -> ValidationResult:
     """Validate the creation of an object as this release does with `fieldValidation=Strict`.
 
     `admin_namespace` states whether the namespace has the label that permits admin access. Raises
     ValueError for an unknown API group or kind, or a version that the server does not serve.
     """
+    obj = dict(plain(obj))
     version = versions.version_of(obj)
     kind = str(obj.get("kind", ""))
     if kind not in KINDS or kind not in _RULES:

@@ -36,7 +36,10 @@ def _check_expression(field: Field, expression: str) -> None:
     try:
         cel.compile_new(expression, field.server)
     except cel.CompileError as error:
-        field.add(INVALID, str(error))
+        is_costly = error.issues[0].message.startswith("too complex")
+        field.add(
+            FORBIDDEN if is_costly else INVALID, str(error).removeprefix("-1:0: " * is_costly)
+        )
 
 
 def check_configuration(field: Field, opaque: OpaqueDeviceConfiguration | None) -> None:

@@ -13,12 +13,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from draplugin.api.codec import encode
 from draplugin.api.limits import MAX_DEVICES, MAX_DEVICES_WITH_TAINTS
 from draplugin.api.versions import Object
 from draplugin.kube.resources import RESOURCESLICES
 
-from ..model import AttributeValue, Device, Semver, Taint
+from ..model import Device, Taint
+from ._objects import Counters, content, counter_slices, device_object, is_list
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +66,10 @@ def split(devices: Sequence[Device], most: int = MAX_DEVICES_WITH_TAINTS) -> lis
     The default is the limit for a slice with a tainted device; with the higher limit for others,
     the first taint would rewrite all slices. An empty slice shows that the driver runs there.
     """
-    size = min(most, MAX_DEVICES_WITH_TAINTS if any(d.taints for d in devices) else MAX_DEVICES)
+    is_advanced = any(
+        d.taints or d.consumes_counters or any(map(is_list, d.attributes.values())) for d in devices
+    )
+    size = min(most, MAX_DEVICES_WITH_TAINTS if is_advanced else MAX_DEVICES)
     return [devices[start : start + size] for start in range(0, max(len(devices), 1), size)]
 
 
@@ -77,26 +80,34 @@ def plan(
     *,
     owner_uid: str | None,
     last_writes: LastWrites,
+    counters: Counters | None = None,
 ) -> Plan:
     """Return the writes that change the slices `current` into `desired`.
 
-    `current` are all slices of this driver on this node. `desired` has the devices of each slice,
+    `current` are the slices that the pool replaces. `desired` has the devices of each slice,
     or is None to delete all slices. The server stores some values in another form, such as `1024Mi`
     as `1Gi`; with `last_writes`, a slice that differs only in this way is not written again.
+    `counters` are the pool's counter sets, which the API wants in slices without devices.
     """
     stored = {slice_["metadata"]["name"]: slice_ for slice_ in current}
     devices = {
         pool.slice_name(index): devices_of(part, stored.values())
         for index, part in enumerate(desired or ())
     }
-    count = len(devices)
-    usable = {name: s for name, s in stored.items() if name in devices and _can_update(s, pool)}
+    counter_sets = {
+        pool.slice_name(index): part
+        for index, part in enumerate(counter_slices(counters or {}), len(devices))
+        if desired is not None
+    }
+    contents = devices | counter_sets
+    count = len(contents)
+    usable = {name: s for name, s in stored.items() if name in contents and _can_update(s, pool)}
     deletes = tuple(slice_ for name, slice_ in stored.items() if name not in usable)
-    missing = [name for name in devices if name not in usable]
+    missing = [name for name in contents if name not in usable]
     changed = [
         name
         for name, slice_ in usable.items()
-        if not _is_current(slice_, devices[name], count, owner_uid, last_writes)
+        if not _is_current(slice_, contents[name], count, owner_uid, last_writes)
     ]
     generations = {slice_["spec"]["pool"]["generation"] for slice_ in usable.values()}
     generation = max(generations, default=0)
@@ -105,7 +116,10 @@ def plan(
 
     def body_of(name: str) -> Object:
         base = usable.get(name)
-        return slice_object(pool, name, devices[name], count, generation, owner_uid, base)
+        body = slice_object(pool, name, contents[name], count, generation, owner_uid, base)
+        if name in counter_sets:
+            body["spec"]["sharedCounters"] = body["spec"].pop("devices")
+        return body
 
     return Plan(
         deletes=deletes,
@@ -145,7 +159,7 @@ def slice_object(
 def devices_of(devices: Sequence[Device], current: Iterable[Object]) -> list[Object]:
     """Convert devices to API objects; taints that exist in `current` keep their `timeAdded`."""
     times = _taint_times(current)
-    return [_device(device, times) for device in devices]
+    return [device_object(device, _with_times(device, times)) for device in devices]
 
 
 def dropped_fields(sent: Object, stored: Object) -> frozenset[str]:
@@ -155,7 +169,8 @@ def dropped_fields(sent: Object, stored: Object) -> frozenset[str]:
     DRADeviceTaints (off by default from 1.33 to 1.35).
     """
     kept = {d["name"]: d for d in stored["spec"].get("devices") or ()}
-    return frozenset(
+    lost = {"sharedCounters"} & (sent["spec"].keys() - stored["spec"].keys())
+    return frozenset(lost).union(
         field
         for device in sent["spec"].get("devices") or ()
         for field, value in device.items()
@@ -176,29 +191,11 @@ def _taint_times(current: Iterable[Object]) -> dict[_TaintKey, str]:
     }
 
 
-def _device(device: Device, times: Mapping[_TaintKey, str]) -> Object:
-    body = {
-        "name": device.name,
-        "attributes": {name: _attribute(v) for name, v in sorted(device.attributes.items())},
-        "capacity": {name: {"value": v} for name, v in sorted(device.capacity.items())},
-        "taints": [_taint(device.name, taint, times) for taint in device.taints],
-        "allowMultipleAllocations": device.allow_multiple_allocations,
-    }
-    return {name: value for name, value in body.items() if value or name == "name"}
-
-
-def _attribute(value: AttributeValue) -> Object:
-    if isinstance(value, bool):
-        return {"bool": value}
-    if isinstance(value, int):
-        return {"int": value}
-    return {"version" if isinstance(value, Semver) else "string": str(value)}
-
-
-def _taint(device: str, taint: Taint, times: Mapping[_TaintKey, str]) -> Object:
-    added = taint.time_added or times.get((device, taint.key, taint.value, taint.effect))
-    body: Object = encode(replace(taint, time_added=added))
-    return body
+def _with_times(device: Device, times: Mapping[_TaintKey, str]) -> list[Taint]:
+    return [
+        replace(t, time_added=t.time_added or times.get((device.name, t.key, t.value, t.effect)))
+        for t in device.taints
+    ]
 
 
 def _can_update(slice_: Object, pool: Pool) -> bool:
@@ -220,7 +217,7 @@ def _is_current(
     is_owned = not owner_uid or owner_uid in owners
     if stored["spec"]["pool"]["resourceSliceCount"] != count or not is_owned:
         return False
-    stored_devices = stored["spec"].get("devices") or []
+    stored_devices = content(stored)
     if stored_devices == list(devices):
         return True
     # The server stores some values in another form (1000m as 1), adds the times of taints and

@@ -27,6 +27,8 @@ from draplugin.kube.resources import key_of, resource_version_of, uid_of
 from ..cdi import runtime_problem
 from ..metrics import Recorder
 from ..model import Device
+from ._objects import Counters, content, own_device
+from ._sharing import checked_counters
 from .plan import Plan, Pool, devices_of, dropped_fields, plan, split, without_times
 from .rejections import Rejections
 from .validate import Omission, sanitize
@@ -34,6 +36,9 @@ from .validate import Omission, sanitize
 _log = logging.getLogger(__name__)
 MAX_PASSES = 10
 RECREATE_RESET = 60.0
+# Seconds between two corrections of what another client has written. In a rolling update, both
+# instances would otherwise overwrite each other without a pause. Go: DefaultSyncDelay.
+_CORRECTION_INTERVAL = 30.0
 
 
 @with_old_names
@@ -65,6 +70,9 @@ class SlicePublisher(BackgroundTask):
     `pool` is its name, by default the node's, and `prefix` the name of its first slice. A driver
     that never taints a device can raise `max_devices`, the size of a slice, to 128.
     Nothing is written before `set_devices()` or `publish()` is called. `stop()` keeps the slices.
+
+    For several pools, run a publisher for each, with its own `pool` and `prefix`. Both must be
+    unique in the cluster, so include the node's name.
     """
 
     def __init__(
@@ -90,6 +98,9 @@ class SlicePublisher(BackgroundTask):
         self._reflector = Reflector(api, RESOURCESLICES, field_selector=self._selector)
         self._reflector.subscribe(self._on_change)
         self._desired: tuple[Device, ...] | None = None
+        self._counters: Counters = {}
+        self._next_correction: asyncio.TimerHandle | None = None
+        self._earlier_pool: str | None = None
         self._revision = 0
         self._published_revision = 0
         self._progress = asyncio.Condition()
@@ -123,14 +134,21 @@ class SlicePublisher(BackgroundTask):
         """The slices of this driver on this node by name, from the watch."""
         return self._reflector.items
 
-    def set_devices(self, devices: Iterable[Device] | None) -> None:
-        """Set the devices to publish, instead of all earlier ones; None deletes all slices."""
-        desired = None if devices is None else tuple(devices)
+    def set_devices(
+        self, devices: Iterable[Device] | None, *, counters: Counters | None = None
+    ) -> None:
+        """Set the devices to publish, instead of all earlier ones; None deletes the pool's slices.
+
+        `counters` are the amounts that partitions consume: `{"gpu-0": {"memory": "80Gi"}}`. Raises
+        ValueError if they are invalid.
+        """
+        desired = None if devices is None else tuple(map(own_device, devices))
+        counters = checked_counters(counters or {})
         # Python's True == 1 and Semver("1.0.0") == "1.0.0" are different attributes in the API.
         is_same = devices_of(desired or (), ()) == devices_of(self._desired or (), ())
-        if self._revision and desired == self._desired and is_same:
+        if self._revision and (desired, counters) == (self._desired, self._counters) and is_same:
             return
-        self._desired = desired
+        self._desired, self._counters = desired, counters
         self._revision += 1
         self._wake.set()
 
@@ -138,12 +156,14 @@ class SlicePublisher(BackgroundTask):
         """Read the slices again, because their watch may be dead; see `Reflector.relist`."""
         self._reflector.relist()
 
-    async def publish(self, devices: Iterable[Device] | None) -> Publication:
+    async def publish(
+        self, devices: Iterable[Device] | None, *, counters: Counters | None = None
+    ) -> Publication:
         """Set the devices like `set_devices`, and wait until the API server has them.
 
         API errors are retried, also after a timeout that the caller sets with `asyncio.timeout`.
         """
-        self.set_devices(devices)
+        self.set_devices(devices, counters=counters)
         revision = self._revision
         async with self._progress:
             await self._progress.wait_for(lambda: self._published_revision >= revision)
@@ -198,30 +218,54 @@ class SlicePublisher(BackgroundTask):
         """Plan and write until the server's slices match the desired devices."""
         for _ in range(MAX_PASSES):
             desired, omissions = self._valid_devices()
+            counters, is_published = self._counters, self._revision == self._published_revision
             chunks = None if desired is None else split(desired, self._max_devices)
-            current = await self._current()
+            current = self._of_pool(await self._current())
             owner = await self._owner() if chunks is not None else None
             writes = plan(
-                self.pool, chunks, current, owner_uid=owner, last_writes=dict(self._last_writes)
+                self.pool,
+                chunks,
+                current,
+                owner_uid=owner,
+                last_writes=dict(self._last_writes),
+                counters=counters,
             )
             if not writes:
                 names = {key_of(slice_) for slice_ in current}
                 fields = (fs for name, fs in self._dropped_fields.items() if name in names)
                 return Publication(
                     devices=len(desired or ()),
-                    slices=len(chunks or ()),
+                    slices=len(current),
                     generation=writes.generation,
                     complete=True,
                     omissions=omissions,
                     dropped_fields=frozenset[str]().union(*fields),
                 )
+            is_correction = is_published and not writes.creates
+            if is_correction and self._next_correction:
+                return replace(self._publication, complete=False, problem="")
             await self._write(writes)
+            if is_correction and self._written_version is not None:
+                later = asyncio.get_running_loop().call_later
+                self._next_correction = later(_CORRECTION_INTERVAL, self._allow_correction)
         raise Unavailable(f"{self.pool.slice_name()}: another client keeps changing the slices")
+
+    def _allow_correction(self) -> None:
+        self._next_correction = None
+        self._wake.set()
+
+    def _of_pool(self, slices: list[Object]) -> list[Object]:
+        """Leave out other pools. One that has this prefix at the start is this pool's old name."""
+        pools = {key_of(slice_): slice_["spec"]["pool"]["name"] for slice_ in slices}
+        if self._earlier_pool is None:
+            self._earlier_pool = pools.get(self.pool.slice_name(), "")
+        own = (self.pool.name, "" if self._published_revision else self._earlier_pool)
+        return [slice_ for slice_ in slices if pools[key_of(slice_)] in own]
 
     def _valid_devices(self) -> tuple[tuple[Device, ...] | None, tuple[Omission, ...]]:
         if self._desired is None:
             return None, ()
-        devices, omissions = sanitize(self._desired, self.pool.driver)
+        devices, omissions = sanitize(self._desired, self.pool.driver, self._counters)
         accepted, rejected = self._rejections.remove(devices)
         return accepted, (*omissions, *rejected)
 
@@ -238,25 +282,29 @@ class SlicePublisher(BackgroundTask):
                 await self._check_ownership(key_of(body))
 
     async def _check_ownership(self, name: str) -> None:
-        """Raise Conflict if the slice belongs to another driver or another node."""
+        """Raise Conflict if the slice belongs to another driver, node or pool."""
         with contextlib.suppress(NotFound):
             spec = (await self._api.get(RESOURCESLICES, name))["spec"]
             owner = (spec.get("driver"), spec.get("nodeName"))
             if owner != (self.pool.driver, self.pool.node):
                 raise Conflict(f"slice {name} belongs to driver {owner[0]} on node {owner[1]}")
+            if (pool := spec["pool"]["name"]) != self.pool.name:
+                raise Conflict(
+                    f"slice {name} belongs to pool {pool}; give each pool its own prefix"
+                )
 
     async def _put(self, body: Object, request: Awaitable[Object]) -> None:
         name, self._written_version = key_of(body), None
         try:
             stored = await request
         except Invalid as error:
-            names = [device["name"] for device in body["spec"]["devices"]]
+            names = [device["name"] for device in content(body)]
             if not self._rejections.record(error, names):
                 raise
             return
         self._written_version = resource_version_of(stored)
         devices = stored["spec"].get("devices") or []
-        self._last_writes[name] = (without_times(body["spec"]["devices"]), without_times(devices))
+        self._last_writes[name] = (without_times(content(body)), without_times(content(stored)))
         self._dropped_fields[name] = dropped_fields(body, stored)
         generation = stored["spec"]["pool"]["generation"]
         _log.info("slice %s: generation %d, %d devices", name, generation, len(devices))

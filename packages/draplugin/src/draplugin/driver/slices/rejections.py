@@ -14,6 +14,7 @@ from typing import TypeVar
 from draplugin.kube import Invalid
 
 from ..model import Device
+from ._objects import is_list
 from .validate import Omission
 
 V = TypeVar("V")
@@ -21,7 +22,7 @@ V = TypeVar("V")
 _MINIMUM_TAINTS = 4
 _field = re.compile(
     r"spec\.devices\[(\d+)\](?:\.basic)?"
-    r"(?:\.(?:(taints)|(attribute)s\[([^\]]+)\]|(capacity)\[([^\]]+)\]))?"
+    r"(?:\.(?:(taints)|(attribute)s\[([^\]]+)\]|(capacity)\[([^\]]+)\](?!\.requestPolicy)))?"
 )
 
 
@@ -30,7 +31,7 @@ class Rejections:
 
     def __init__(self) -> None:
         self._devices: dict[str, Device] = {}
-        self._rejected: dict[str, tuple[Device, frozenset[str]]] = {}
+        self._rejected: dict[str, tuple[Device, Mapping[str, str]]] = {}
 
     def remove(self, devices: Sequence[Device]) -> tuple[tuple[Device, ...], tuple[Omission, ...]]:
         """Return the devices without their rejected parts, and a list of those parts."""
@@ -38,9 +39,7 @@ class Rejections:
         kept, omissions = [], []
         for device in devices:
             items = self._items(device)
-            omissions += [
-                Omission(device.name, item, "rejected by the API server") for item in items
-            ]
+            omissions += [Omission(device.name, item, why) for item, why in items.items()]
             if "device" not in items:
                 kept.append(_without(device, items))
         return tuple(kept), tuple(omissions)
@@ -51,27 +50,39 @@ class Rejections:
         `names` are those of the devices in the rejected slice, which `remove` has returned last.
         """
         is_new = False
-        for index, item in _rejected_items(error):
+        for index, item, detail in _rejected_items(error):
             if index < len(names):
                 device = self._devices[names[index]]
                 items = self._items(device)
                 is_new = is_new or item not in items
-                self._rejected[device.name] = (device, items | {item})
+                self._rejected[device.name] = (
+                    device,
+                    {item: _reason(device, item, detail), **items},
+                )
         return is_new
 
-    def _items(self, device: Device) -> frozenset[str]:
-        rejected, items = self._rejected.get(device.name, (None, frozenset[str]()))
-        return items if rejected == device else frozenset()
+    def _items(self, device: Device) -> Mapping[str, str]:
+        rejected, items = self._rejected.get(device.name, (None, {}))
+        return items if rejected == device else {}
 
 
-def _rejected_items(error: Invalid) -> Iterator[tuple[int, str]]:
-    """Yield the index of each rejected device, and its rejected part as in `Omission.item`."""
+def _rejected_items(error: Invalid) -> Iterator[tuple[int, str, str]]:
+    """Yield the index of each rejected device, its part as in `Omission.item`, and the message."""
     for cause in (error.body.get("details") or {}).get("causes") or ():
         if match := _field.search(str(cause.get("field", ""))):
-            yield int(match[1]), " ".join(filter(None, match.groups()[1:])) or "device"
+            item = " ".join(filter(None, match.groups()[1:])) or "device"
+            detail = f": {cause['field']}: {cause['message']}" if "message" in cause else ""
+            yield int(match[1]), item, detail
 
 
-def _without(device: Device, items: frozenset[str]) -> Device:
+def _reason(device: Device, item: str, detail: str) -> str:
+    if is_list(device.attributes.get(item.removeprefix("attribute "))):
+        # The server drops the list, and then says that the attribute has no value.
+        return "rejected by the API server; lists need the feature gate DRAListTypeAttributes"
+    return f"rejected by the API server{detail if item == 'device' else ''}"
+
+
+def _without(device: Device, items: Mapping[str, str]) -> Device:
     def remaining(kind: str, entries: Mapping[str, V]) -> dict[str, V]:
         return {name: value for name, value in entries.items() if f"{kind} {name}" not in items}
 

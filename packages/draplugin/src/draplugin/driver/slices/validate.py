@@ -2,8 +2,9 @@
 
 The API server rejects a whole slice, and with it all devices of the node, if one value is invalid
 (kubernetes-sigs/dranet #198, #300, #313 are three fixes of one such case). An invalid attribute,
-capacity or taint is therefore omitted, and a device only if its name is invalid. Values are never
-changed. Rules: k8s.io/kubernetes/pkg/apis/resource/validation at v1.37.
+capacity or taint is therefore omitted, and a device only for its name or for `_sharing`. Names and
+values are never changed.
+Rules: k8s.io/kubernetes/pkg/apis/resource/validation at v1.37.
 """
 
 from __future__ import annotations
@@ -16,8 +17,11 @@ from typing import Any
 from draplugin._deprecated import with_old_names
 from draplugin.api import formats, limits, quantity, semver
 
-from ..model import Device, Semver, Taint
+from ..model import Capacity, Device, Semver, Taint
+from ._objects import Counters, attribute_kind, is_list
+from ._sharing import sharing_problem
 
+_MAX_VALUES = 48  # ResourceSliceMaxAttributeValuesPerDevice
 _time = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[+-]\d\d:\d\d)\Z", re.ASCII)
 
 
@@ -39,7 +43,7 @@ class Omission:
 
 
 def sanitize(
-    devices: Iterable[Device], driver: str
+    devices: Iterable[Device], driver: str, counters: Counters | None = None
 ) -> tuple[tuple[Device, ...], tuple[Omission, ...]]:
     """Return the devices without their invalid parts, and a list of those parts."""
     omissions: list[Omission] = []
@@ -47,6 +51,7 @@ def sanitize(
     for device in devices:
         problem = "; ".join(formats.label_problems(device.name))
         problem = problem or ("listed twice" if device.name in kept else "")
+        problem = problem or sharing_problem(device, counters or {})
         if problem:
             omissions.append(Omission(device.name, "device", problem))
             continue
@@ -68,22 +73,34 @@ def _attributes_and_capacity(
     ):
         for name, value in values.items():
             # A name without a domain is in the driver's domain. A device with both forms of a name
-            # is ambiguous, and kubernetes #142218 proposes to reject the long form.
+            # is ambiguous. The form is kept, because the scheduler compares capacities as text.
             short_name = name.removeprefix(f"{driver}/")
             problem = _name_problem(short_name) or (
                 attribute_problem(value)
                 if kind == "attribute"
-                else _parse_problem(quantity.parse, value)
+                else _parse_problem(
+                    quantity.parse, value.value if isinstance(value, Capacity) else value
+                )
             )
-            if not problem and short_name in target:
+            if not problem and target.keys() & {short_name, f"{driver}/{short_name}"}:
                 problem = f"the same {kind} as {short_name}"
             if not problem and len(attributes) + len(capacity) == most:
                 problem = f"more than {most} attributes and capacities"
+            if (
+                not problem
+                and kind == "attribute"
+                and _count(value, *target.values()) > _MAX_VALUES
+            ):
+                problem = f"more than {_MAX_VALUES} values in all attributes"
             if problem:
                 omissions.append(Omission(device.name, f"{kind} {name}", problem))
             else:
-                target[short_name] = value
+                target[name] = value
     return attributes, capacity
+
+
+def _count(*values: Any) -> int:
+    return sum(len(value) if is_list(value) else 1 for value in values)
 
 
 def _name_problem(name: str) -> str:
@@ -99,6 +116,14 @@ def _name_problem(name: str) -> str:
 
 def attribute_problem(value: Any) -> str:
     """Return why the value of an attribute is invalid, or an empty string."""
+    if not is_list(value):
+        return _value_problem(value)
+    if len({attribute_kind(item) for item in value}) != 1:
+        return "a list must have at least one value, and all of one type"
+    return next(filter(None, map(_value_problem, value)), "")
+
+
+def _value_problem(value: Any) -> str:
     if isinstance(value, bool):
         return ""
     if isinstance(value, int):

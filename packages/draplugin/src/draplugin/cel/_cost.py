@@ -1,4 +1,4 @@
-"""`Selector.max_cost` of beb849b: the API server's estimate of what an expression can cost.
+"""The API server's estimate of what an expression can cost.
 
 The API server refuses a new expression whose estimate exceeds the limit. Sizes are ranges: what is
 written in the expression has one size, what a device holds the range that its declaration allows,

@@ -1,0 +1,53 @@
+"""Let only one instance of a driver change claims at a time, during a rolling update.
+
+Each instance knows only in its memory which devices it is preparing. The Go helper locks a file
+for each call (kubeletplugin, Serialize). Here the calls of one instance share the lock, so that
+different claims are still prepared concurrently.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import fcntl
+import os
+from pathlib import Path
+
+# Seconds. A thread that waits in flock() could not be cancelled.
+_POLL = 0.02
+
+
+class InstanceLock:
+    """An exclusive lock on the driver's directory. It ends with the process."""
+
+    def __init__(self, directory: Path) -> None:
+        self._directory = directory
+        self._descriptor: int | None = None
+        self._users = 0
+
+    async def __aenter__(self) -> None:
+        while self._descriptor is None and not self._acquire():  # noqa: ASYNC110 - see _POLL
+            await asyncio.sleep(_POLL)
+        self._users += 1
+
+    async def __aexit__(self, *exc: object) -> None:
+        self._users -= 1
+        if not self._users and self._descriptor is not None:
+            # Closing is not enough if the handler has forked a process.
+            fcntl.flock(self._descriptor, fcntl.LOCK_UN)
+            os.close(self._descriptor)
+            self._descriptor = None
+
+    def _acquire(self) -> bool:
+        try:
+            descriptor = os.open(self._directory, os.O_RDONLY | os.O_DIRECTORY)
+        except (FileNotFoundError, NotADirectoryError):
+            return True  # no instance has a socket there, so the kubelet calls none
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except OSError as error:
+            os.close(descriptor)
+            if isinstance(error, BlockingIOError):
+                return False
+            raise
+        self._descriptor = descriptor
+        return True

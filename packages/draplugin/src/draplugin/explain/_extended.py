@@ -1,0 +1,68 @@
+"""The claim that the scheduler makes for extended resources such as `example.com/gpu: 1`.
+
+Rules: k8s.io/kubernetes pkg/scheduler/framework/plugins/dynamicresources at v1.37. It makes a
+request for each container; here they are summed up, which needs the same devices.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from typing import Any
+
+from draplugin.api import DeviceClass, ResourceClaim, quantity, read
+
+from .workloads import _IMPLICIT, items_at, mapping_at
+
+_ANNOTATION = "resource.kubernetes.io/extended-resource-claim"
+
+
+def counts(spec: Mapping[str, Any]) -> dict[str, int]:
+    """Return how many of each extended resource a pod needs. Init containers pass theirs on."""
+    running, most = Counter[str](), Counter[str]()
+    for container in items_at(spec, "initContainers"):
+        most |= running + _of(container)
+        if container.get("restartPolicy") == "Always":
+            running += _of(container)
+    return dict(most | sum(map(_of, items_at(spec, "containers")), running))
+
+
+def _of(container: Mapping[str, Any]) -> Counter[str]:
+    found = Counter[str]()
+    for name, amount in mapping_at(container, "resources", "limits").items():
+        if "/" in name:
+            with suppress(ValueError):
+                found[name] = int(quantity.amount(str(amount)))
+    return found
+
+
+def claim_for(
+    namespace: str, pod: str, wanted: Mapping[str, int], classes: Iterable[DeviceClass]
+) -> ResourceClaim | None:
+    """Return the claim, with a request named like each resource; None if no class serves one."""
+    # Of two classes for a resource, the newer one counts, and then the first name.
+    ordered = sorted(classes, key=lambda it: it.metadata.name, reverse=True)
+    ordered.sort(key=lambda it: it.metadata.creation_timestamp or "~")
+    served = {it.spec.extended_resource_name: it.metadata.name for it in ordered}
+    served |= {name: name.removeprefix(_IMPLICIT) for name in wanted if name.startswith(_IMPLICIT)}
+    requests = [
+        {
+            "name": name.replace("/", "-"),
+            "exactly": {"deviceClassName": served[name], "count": min(count, 2**31)},
+        }
+        for name, count in sorted(wanted.items())
+        if name in served
+    ]
+    name = f"{pod}-extended-resources"
+    metadata = {"name": name, "namespace": namespace, "annotations": {_ANNOTATION: "true"}}
+    kind = {"apiVersion": "resource.k8s.io/v1", "kind": "ResourceClaim"}
+    claim: ResourceClaim = read(
+        {**kind, "metadata": metadata, "spec": {"devices": {"requests": requests}}}
+    )
+    return claim if requests else None
+
+
+def is_extended(claim: ResourceClaim) -> bool:
+    """Whether the claim is for extended resources."""
+    return claim.metadata.annotations.get(_ANNOTATION) == "true"

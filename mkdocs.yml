@@ -18,7 +18,13 @@ theme:
       scheme: slate
       toggle: {icon: material/weather-sunny, name: Switch to light mode}
 extra_css: [docs/manual.css]
-plugins: [search]
+plugins:
+  - search
+  - mkdocstrings:
+      handlers:
+        python:
+          paths: [src]
+          options: {show_root_heading: true, show_source: false, show_if_no_docstring: true, show_signature_annotations: true, merge_init_into_class: true, filters: public}
 markdown_extensions:
   - sane_lists
   - tables
@@ -92,6 +98,11 @@ nav:
       - draplugin: packages/draplugin/README.md
       - Write a DRA driver: docs/driver.md
       - The example driver: packages/draplugin/examples/fortune-driver/README.md
+      - A driver with hot-plug: packages/draplugin/examples/serial-driver/README.md
+      - API of inputid: docs/reference/inputid.md
+      - API of bluezclient: docs/reference/bluezclient.md
+      - API of uinputrelay: docs/reference/uinputrelay.md
+      - API of draplugin: docs/reference/draplugin.md
   - Contribute:
       - How to contribute: docs/contributing.md
       - Testing: docs/testing.md

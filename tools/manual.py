@@ -10,6 +10,7 @@ which the pages link are copied too, so that all links work on the website.
 from __future__ import annotations
 
 import re
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -68,6 +69,15 @@ def with_folders(text: str, folder: Path) -> str:
     return _LINK.sub(target, text)
 
 
+def with_absolute_links(page: Path, base: str) -> str:
+    """Return the page for a package index. `base` is the URL of the repository's files."""
+
+    def absolute(link: re.Match[str]) -> str:
+        return f"]({base}/{(ROOT / page.parent / link[1]).resolve().relative_to(ROOT)}"
+
+    return _LINK.sub(absolute, (ROOT / page).read_text())
+
+
 def copy(source: Path, folder: Path) -> None:
     """Copy a file to which a page links. A folder without a page gets one that lists its files."""
     if not (ROOT / source).is_dir():
@@ -89,6 +99,8 @@ def write(path: Path, content: bytes) -> None:
 def main(folder: Path) -> None:
     """Copy the settings to this folder, and all pages with what they link to into `pages`."""
     write(folder / "mkdocs.yml", (ROOT / "mkdocs.yml").read_bytes())
+    for package in ROOT.glob("packages/*/src/*/py.typed"):  # for the API reference
+        shutil.copytree(package.parent, folder / "src" / package.parent.name, dirs_exist_ok=True)
     folder /= "pages"
     copy(Path("docs/manual.css"), folder)
     for page in pages():

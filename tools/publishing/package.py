@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -19,7 +20,8 @@ def package(tag: str, dist: Path, locations: Locations, architectures: Sequence[
     """Fill `dist`, which must not exist."""
     name, _, version = tag.rpartition("-")
     (dist / "files").mkdir(parents=True)
-    wheels.build(ROOT / "packages" / name, dist / "wheels", architectures)
+    with tempfile.TemporaryDirectory() as folder:
+        wheels.build(for_index(tag, Path(folder), locations), dist / "wheels", architectures)
     subprocess.run(["twine", "check", "--strict", *(dist / "wheels").iterdir()], check=True)
     if name == krew.PROGRAM:
         (wheel,) = dist.glob("wheels/*.whl")
@@ -31,6 +33,16 @@ def package(tag: str, dist: Path, locations: Locations, architectures: Sequence[
                 target = dist / f"files/{image}-{architecture}.cdx.json"
                 shutil.copy(sbom.write(image, architecture), target)
         _manual(dist / "manual", locations)
+
+
+def for_index(tag: str, folder: Path, locations: Locations) -> Path:
+    """Copy the tag's package into the folder, with a README whose links lead to the repository."""
+    source = Path("packages", tag.rpartition("-")[0])
+    shutil.copytree(ROOT / source, folder, dirs_exist_ok=True)
+    shutil.copy(ROOT / ".gitignore", folder)  # hatch leaves these files out
+    text = manual.with_absolute_links(source / "README.md", f"{locations.repository}/blob/{tag}")
+    (folder / "README.md").write_text(text)
+    return folder
 
 
 def product(dist: Path, locations: Locations, architectures: Sequence[str]) -> None:

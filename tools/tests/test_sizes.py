@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from harness.cluster.images import Image, write
+from harness.cluster.node.images import Image, write
 from tools.images import sizes
 
 

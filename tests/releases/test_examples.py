@@ -67,7 +67,7 @@ async def running(code: str, **variables: str) -> AsyncIterator[asyncio.StreamRe
 
 
 def test_each_example_has_a_test(examples) -> None:
-    assert examples.keys() == TESTED
+    assert examples.keys() - {"serial_driver"} == TESTED  # that one is in draplugin's tests/cluster
 
 
 async def test_inputid_classifies_a_keyboard(examples, folder) -> None:

@@ -7,11 +7,17 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+try:
+    # In its default mode, pytest-asyncio runs only the fixtures of its own decorator.
+    from pytest_asyncio import fixture as _async_fixture
+except ModuleNotFoundError:  # pytest loads this module even without the extra `testing`
+    _async_fixture = pytest.fixture  # type: ignore[assignment]
+
 if TYPE_CHECKING:
     from bluezclient.testing import FakeBluez, LoopbackBroker
 
 
-@pytest.fixture
+@_async_fixture
 async def broker() -> AsyncIterator[LoopbackBroker]:
     """An in-process message bus. Pass `broker.connect` to `Client.open(connect=...)`."""
     from bluezclient.testing import LoopbackBroker
@@ -21,7 +27,7 @@ async def broker() -> AsyncIterator[LoopbackBroker]:
     broker.stop()
 
 
-@pytest.fixture
+@_async_fixture
 async def fake_bluez(broker: LoopbackBroker) -> AsyncIterator[FakeBluez]:
     """A fake bluetoothd on the in-process bus. It owns org.bluez and has no adapter."""
     from bluezclient.testing import FakeBluez

@@ -290,7 +290,7 @@ def oracles(session: nox.Session) -> None:
 @nox.session(name="follow-kubernetes", venv_backend="none", default=False)
 def follow_kubernetes(session: nox.Session) -> None:
     """Move to a Kubernetes release, `-- 1.38.0`, and compare draplugin with it: session oracles."""
-    run(session, "python", "-m", "harness.cluster.follow", *session.posargs)
+    run(session, "python", "-m", "harness.cluster.binaries.follow", *session.posargs)
     session.notify("oracles", posargs=())
 
 

@@ -18,9 +18,11 @@ from subprocess import TimeoutExpired
 from demo import keep
 from demo.printer import END_OF_STORY, StepPrinter
 from harness import builds
-from harness.cluster import build, controlplane, node
+from harness.cluster import controlplane
+from harness.cluster.binaries import build
 from harness.cluster.controlplane import ControlPlane
 from harness.cluster.kubectl import KubectlError
+from harness.cluster.node import runner as node
 from harness.cluster.plugin import prepare_guest
 from harness.cluster.processes import ComponentDiedError
 from harness.vm import guest_pytest, qemu, results, root
@@ -74,7 +76,9 @@ def play(controller: str, folder: Path, stay_up: bool) -> int:
             installation.result()
             compilation.result()
             environment = prepared.environment
-            running_node = machine.begin(["python", "-m", "harness.cluster.node"], env=environment)
+            running_node = machine.begin(
+                ["python", "-m", "harness.cluster.node.runner"], env=environment
+            )
             arguments = [controller, NAMESPACE, str(steps.begin), str(machine.results)]
             # The node starts first, because everything else waits for it.
             command = ["nice", "-n", "5", "python", "-u", "-m", "demo.guest", *arguments]

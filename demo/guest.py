@@ -18,7 +18,7 @@ from demo import keys
 from demo.printer import END_OF_STORY, StepPrinter
 from harness.bluetooth.controllers import Controller, DualSense, Remote, forkserver
 from harness.bluetooth.radio import VirtualRadios
-from harness.cluster.node import NAME, Folders
+from harness.cluster.node.runner import NAME, Folders
 from harness.scenario.installation import Installation
 from harness.scenario.scenario import DUALSENSE, REMOTE, ControllerModel, Scenario
 from harness.waiting import StateTimeoutError

@@ -8,7 +8,8 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from harness.cluster import build, plugin
+from harness.cluster import plugin
+from harness.cluster.binaries import build
 from harness.vm import root
 from tools import program
 from tools.images import build as images

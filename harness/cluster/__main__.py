@@ -8,7 +8,8 @@ import sys
 import threading
 import time
 
-from harness.cluster import build, controlplane
+from harness.cluster import controlplane
+from harness.cluster.binaries import build
 from harness.cluster.processes import ComponentDiedError
 from tools import program
 

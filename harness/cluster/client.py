@@ -1,19 +1,16 @@
-"""A client of the API server that returns error messages and can use any identity.
+"""Requests by path with the package `kubernetes`, under any identity, and their error messages.
 
 It is faster than kubectl, which would have to start for each of several hundred requests.
 """
 
 from __future__ import annotations
 
-import http.client
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlsplit
 
-from harness.cluster.api import tls_context
 from harness.waiting import wait_until
 
 Object = dict[str, Any]
@@ -45,12 +42,16 @@ class ApiClient:
     """Sends requests with the client certificate of a kubeconfig, or with a token."""
 
     def __init__(self, kubeconfig: Path, token: str | None = None) -> None:
-        config = json.loads(kubeconfig.read_text())
+        # Not at the top, because the import takes seconds in a guest, where few tests need it.
+        from kubernetes import client, config
+
         self._kubeconfig = kubeconfig
-        self._host = urlsplit(config["clusters"][0]["cluster"]["server"]).netloc
-        self._context = tls_context(config, client_certificate=token is None)
+        self._settings = client.Configuration(retries=0, proxy="")
+        config.load_kube_config(str(kubeconfig), client_configuration=self._settings)
+        self.server: str = self._settings.host
         self._headers = {"Content-Type": "application/json"}
         if token is not None:
+            self._settings.cert_file = self._settings.key_file = None
             self._headers["Authorization"] = f"Bearer {token}"
 
     def as_account(self, namespace: str, name: str, pod: Object | None = None) -> ApiClient:
@@ -73,16 +74,19 @@ class ApiClient:
         headers: Mapping[str, str] | None = None,
     ) -> Response:
         """Send one request and return the response."""
-        connection = http.client.HTTPSConnection(
-            self._host, context=self._context, timeout=_REQUEST_TIMEOUT
-        )
-        try:
-            text = None if body is None else json.dumps(body)
-            connection.request(method, path, text, self._headers | dict(headers or {}))
-            response = connection.getresponse()
+        from kubernetes import client
+
+        url, headers = self.server + path, self._headers | dict(headers or {})
+        with client.ApiClient(self._settings) as api:
+            response = api.call_api(method, url, headers, body, _request_timeout=_REQUEST_TIMEOUT)
             return Response(response.status, json.loads(response.read()))
-        finally:
-            connection.close()
+
+    def get(self, path: str) -> Object | None:
+        """Return the object at the path, or None if it does not exist. Raises `OSError`."""
+        response = self.call("GET", path)
+        if response.error and response.status != 404:
+            raise OSError(f"{path}: {response.status} {response.error}")
+        return None if response.error else response.body
 
     def post_until(
         self,

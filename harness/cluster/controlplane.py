@@ -22,7 +22,8 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
-from harness.cluster import audit, build, components, ports, rundir
+from harness.cluster import audit, components, ports, rundir
+from harness.cluster.binaries import build
 from harness.cluster.components import HOST_FROM_GUEST, LOOPBACK, Options, Ports
 from harness.cluster.kubeconfig import kubeconfig, write_private
 from harness.cluster.kubectl import Kubectl

@@ -13,7 +13,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
-from harness.cluster import build, components, rundir
+from harness.cluster import components, rundir
+from harness.cluster.binaries import build
 from harness.cluster.components import Options
 from harness.cluster.controlplane import ControlPlane
 from tools import cache

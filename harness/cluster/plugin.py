@@ -14,10 +14,12 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from harness.cluster import build, images, node, older, store
-from harness.cluster.api import Api
+from harness.cluster.binaries import build, older
+from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
-from harness.cluster.node import Folders, Node
+from harness.cluster.node import images, store
+from harness.cluster.node import runner as node
+from harness.cluster.node.runner import Folders, Node
 from harness.containers import program_images
 from harness.vm import IN_GUEST
 from harness.vm.disk import Disk
@@ -205,7 +207,7 @@ def namespace(api: Path) -> Iterator[str]:
 @contextmanager
 def new_namespace(kubeconfig: Path) -> Iterator[str]:
     """Create a namespace that accepts pods, and delete it at the end."""
-    server = Api(kubeconfig)
+    server = ApiClient(kubeconfig)
     metadata = {"generateName": "test-"}
     created = server.create("/api/v1/namespaces", {"metadata": metadata})
     name: str = created["metadata"]["name"]
@@ -214,7 +216,7 @@ def new_namespace(kubeconfig: Path) -> Iterator[str]:
     server.delete(f"/api/v1/namespaces/{name}")
 
 
-def _wait_for_account(server: Api, namespace: str) -> None:
+def _wait_for_account(server: ApiClient, namespace: str) -> None:
     """Wait for the default service account, without which the API server refuses pods."""
     path = f"/api/v1/namespaces/{namespace}/serviceaccounts/default"
     wait_until(

@@ -11,7 +11,7 @@ import re
 import shutil
 from pathlib import Path
 
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from tools.images import build
 
 ROOT = Path(__file__).parents[2]

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from harness.cluster import build
+from harness.cluster.binaries import build
 from harness.cluster.kubectl import Kubectl
 
 GROUP, NAMESPACE, NAME = "bluetooth.liken.sh", "liken-system", "bluetooth-operator"

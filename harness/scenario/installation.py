@@ -12,8 +12,8 @@ from typing import Any
 
 from draplugin.kube import PODS, Api, Object
 
-from harness.cluster.node import Node
-from harness.cluster.nodeconfig import PODS_CGROUP
+from harness.cluster.node.config import PODS_CGROUP
+from harness.cluster.node.runner import Node
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
 

@@ -24,7 +24,7 @@ RADIO_LABEL = "bluetooth.liken.sh/radio"
 BOOT_ID = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
 
 _SAVE = (
-    "import sys; from pathlib import Path; from harness.cluster.images import Image, write;"
+    "import sys; from pathlib import Path; from harness.cluster.node.images import Image, write;"
     " write([Image(sys.argv[1], {'name': sys.argv[1].encode()}, ['/none'])], Path(sys.argv[2]))"
 )
 # Like Docker from a snap, it writes only into pipes.

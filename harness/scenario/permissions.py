@@ -9,7 +9,7 @@ import yaml
 
 from harness.cluster import audit
 from harness.cluster.audit import Request
-from harness.cluster.node import AUDIT
+from harness.cluster.node.runner import AUDIT
 from harness.scenario.installation import PRODUCT
 from harness.scenario.system import ACCOUNT, NAMESPACE
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from kubectl_bluetooth.pair.digits import large
 
 from harness.bluetooth.controllers import Keyboard, OldKeyboard
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario.scenario import Scenario
 from harness.vm.terminal import Terminal
 

@@ -14,7 +14,7 @@ from draplugin.kube import NAMESPACES, Api
 from harness.bluetooth.controllers import DualSense
 from harness.bluetooth.radio import FIRST_RADIO, Bluetoothd, Bus, VirtualRadios
 from harness.bluetooth.virtualnode import BONDS
-from harness.cluster.node import Folders
+from harness.cluster.node.runner import Folders
 from harness.scenario.scenario import DUALSENSE, Scenario
 from harness.scenario.system import SystemUnderTest
 from harness.vm.qemu import RESULTS

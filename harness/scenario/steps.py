@@ -18,7 +18,7 @@ from evdev import ecodes
 
 from harness.bluetooth.controllers import Remote
 from harness.bluetooth.dongle import Dongle
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario.scenario import DOMAIN, Scenario, condition
 from harness.scenario.waiting import until
 

@@ -21,7 +21,7 @@ from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPH
 from draplugin.kube import LEASES, NODES, SECRETS, AlreadyExists, Api, NotFound
 
 from harness.bluetooth.virtualnode import BONDS, WHOLE_GUEST, VirtualNode
-from harness.cluster.api import Api as SynchronousApi
+from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
 from harness.vm.daemon import Daemon
 
@@ -180,7 +180,7 @@ async def account_token(api: Api, admin_kubeconfig: Path, node: str) -> str:
     }
     body = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec}
     path = f"/api/v1/namespaces/{NAMESPACE}/serviceaccounts/{ACCOUNT}/token"
-    response = await asyncio.to_thread(SynchronousApi(admin_kubeconfig).create, path, body)
+    response = await asyncio.to_thread(ApiClient(admin_kubeconfig).create, path, body)
     return str(response["status"]["token"])
 
 

@@ -12,9 +12,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from harness.cluster import nodeconfig
 from harness.cluster.components import KUBERNETES_SERVICE
 from harness.cluster.controlplane import ControlPlane
+from harness.cluster.node import config as nodeconfig
 from harness.stock import sensor, source
 from harness.stock.node import CLONE, NAME
 from harness.stock.system import USER, USER_ID

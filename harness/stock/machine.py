@@ -10,7 +10,8 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from harness.cluster import build, controlplane, ports
+from harness.cluster import controlplane, ports
+from harness.cluster.binaries import build
 from harness.cluster.components import LOOPBACK
 from harness.stock import devices, files, hub, system, warm
 from harness.stock.node import StockNode

@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from harness.cluster.api import Api
+from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
 from harness.stock.devices import Device
 from harness.vm.terminal import Terminal
@@ -31,7 +31,7 @@ class StockNode:
 
     def __init__(self, folder: Path) -> None:
         self.folder, self.logs = folder, (folder / "logs").resolve()
-        self.api = Api(folder / "kubeconfig")
+        self.api = ApiClient(folder / "kubeconfig")
         self.kubectl = Kubectl(folder / "bin/kubectl", folder / "kubeconfig")
         self.gamepad, self.keyboard = Device(folder, "gamepad"), Device(folder, "keyboard")
         self.sensor = Device(folder, "sensor")

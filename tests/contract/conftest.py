@@ -18,7 +18,7 @@ from draplugin.kube import Api
 from harness.bluetooth.controllers import DualSense, Remote, forkserver
 from harness.bluetooth.dongle import Dongle
 from harness.bluetooth.radio import VirtualRadios
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.cluster.plugin import new_namespace
 from harness.scenario.installation import Installation, install, uninstall
 from harness.scenario.plugin import Plugin

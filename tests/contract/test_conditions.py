@@ -15,7 +15,7 @@ from draplugin.kube import DEVICECLASSES, PODS, RESOURCECLAIMS, Object
 
 from harness.bluetooth.controllers import DualSense, Remote
 from harness.bluetooth.controllers.client import ControllerError
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario.installation import OPERATOR, Installation
 from harness.scenario.scenario import DOMAIN, Scenario, condition
 from harness.scenario.stage import Stage

@@ -35,7 +35,7 @@ from uinputrelay import Snapshot
 
 from harness.bluetooth.controllers import DualSense, Headphones
 from harness.bluetooth.dongle import Dongle
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario import load
 from harness.scenario.installation import OPERATOR, PRODUCT, RELAY, Installation, container_statuses
 from harness.scenario.plugin import Plugin

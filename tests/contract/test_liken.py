@@ -10,7 +10,7 @@ import pytest_asyncio
 from draplugin.kube import Api
 
 from harness.bluetooth.dongle import Dongle
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario.installation import PRODUCT_FOR_LIKEN, install, uninstall
 from harness.scenario.liken import radio_driver
 from harness.scenario.scenario import Scenario

@@ -13,7 +13,7 @@ from urllib.request import urlopen
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario.installation import (
     OPERATOR,
     RELAY,

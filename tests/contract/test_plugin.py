@@ -18,7 +18,7 @@ import yaml
 from draplugin.kube import PODS, RESOURCECLAIMS, AlreadyExists, Api
 
 from harness.bluetooth.controllers import Controller, DualSense, Keyboard, OldKeyboard, Remote
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario.installation import OPERATOR, Installation, install
 from harness.scenario.plugin import Answer, Plugin, compare_numbers, type_digits
 from harness.scenario.scenario import DUALSENSE, REMOTE, ControllerModel, Scenario

@@ -14,7 +14,7 @@ from draplugin.kube import NODES, PODS, Object
 from draplugin.kube.resources import uid_of
 
 from harness import waiting
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario import load, permissions
 from harness.scenario.installation import (
     OPERATOR,

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from draplugin.kube import NAMESPACES, SECRETS, NotFound
 
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario.installation import delete_everything, install, uninstall
 from harness.scenario.scenario import Scenario
 from harness.scenario.system import NAMESPACE

@@ -20,7 +20,7 @@ from draplugin.kube import PODS, SECRETS, Object
 
 from harness.bluetooth import inputs
 from harness.bluetooth.dongle import Dongle
-from harness.cluster.node import Node
+from harness.cluster.node.runner import Node
 from harness.scenario.installation import (
     CRDS,
     OPERATOR,

@@ -2,7 +2,8 @@
 
 import pytest
 
-from harness.cluster import build, controlplane
+from harness.cluster import controlplane
+from harness.cluster.binaries import build
 from tools import manifests
 from tools.manifests import CRDS, DEPLOY, INSTALL, INSTALL_LIKEN
 

@@ -8,7 +8,8 @@ import sys
 import pytest
 from kubectl_bluetooth.shared.workloads import RESTART_POLICY, RESTARTER
 
-from harness.cluster import build, controlplane
+from harness.cluster import controlplane
+from harness.cluster.binaries import build
 from harness.cluster.client import DRY_RUN, ApiClient
 from harness.cluster.plugin import new_namespace
 from harness.scenario import web

@@ -13,7 +13,7 @@ from draplugin.kube import Api
 
 from harness.bluetooth.radio import Bluetoothd
 from harness.cluster.kubectl import Kubectl
-from harness.cluster.node import Folders, Node
+from harness.cluster.node.runner import Folders, Node
 from harness.scenario import system as processes
 from harness.scenario.system import SystemUnderTest
 

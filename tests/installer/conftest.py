@@ -4,7 +4,8 @@ import subprocess
 
 import pytest
 
-from harness.cluster import controlplane, store
+from harness.cluster import controlplane
+from harness.cluster.node import store
 from harness.scenario.installer import InstallerNode
 from harness.vm import root
 

@@ -9,7 +9,7 @@ from draplugin.cel import NEWEST, OLDEST
 from draplugin.driver.wire import DRA_SERVICES
 from draplugin.validation import SERVED
 
-from harness.cluster.follow import PINS, ROOT, moved
+from harness.cluster.binaries.follow import PINS, ROOT, moved
 
 PAGE = ROOT / "docs" / "kubernetes-versions.md"
 ROWS = [

@@ -1,10 +1,10 @@
-"""`harness.cluster.build` reads the versions of Kubernetes and Go from go.mod."""
+"""`harness.cluster.binaries.build` reads the versions of Kubernetes and Go from go.mod."""
 
 from __future__ import annotations
 
 import pytest
 
-from harness.cluster import build
+from harness.cluster.binaries import build
 
 GO_MOD = """module example
 

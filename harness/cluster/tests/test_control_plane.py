@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 
 from harness.cluster import audit, controlplane, rundir
-from harness.cluster.api import Api
+from harness.cluster.client import ApiClient
 from harness.cluster.controlplane import ControlPlane
 from harness.cluster.kubectl import Kubectl, KubectlError
 from harness.cluster.processes import ComponentDiedError
@@ -139,10 +139,10 @@ def test_only_the_owner_can_read_keys(control_plane: ControlPlane) -> None:
 
 
 def test_errors_have_the_message_of_the_api_server(control_plane: ControlPlane) -> None:
-    stranger = Api(control_plane.user_kubeconfig("stranger"))
+    stranger = ApiClient(control_plane.user_kubeconfig("stranger"))
     with pytest.raises(OSError, match=r'403 secrets is forbidden: User "stranger" cannot list'):
         stranger.get("/api/v1/secrets")
-    assert Api(control_plane.kubeconfig).get("/api/v1/namespaces/no-such") is None
+    assert ApiClient(control_plane.kubeconfig).get("/api/v1/namespaces/no-such") is None
 
 
 def test_a_user_without_permissions_cannot_read_secrets(

@@ -1,4 +1,4 @@
-"""`harness.cluster.images` writes reproducible archives in the format that containerd imports."""
+"""`harness.cluster.node.images` writes reproducible archives in the format that containerd imports."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import tarfile
 from dataclasses import replace
 from pathlib import Path
 
-from harness.cluster import images
+from harness.cluster.node import images
 
 
 def image(tmp_path: Path) -> images.Image:

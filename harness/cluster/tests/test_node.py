@@ -10,10 +10,10 @@ import pytest
 from evdev import AbsInfo, UInput, ecodes
 
 from harness import waiting
-from harness.cluster import images
-from harness.cluster.api import Api
+from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
-from harness.cluster.node import Node
+from harness.cluster.node import images
+from harness.cluster.node.runner import Node
 
 wait_until = partial(waiting.wait_until, seconds=120)
 pytestmark = pytest.mark.cluster
@@ -35,7 +35,7 @@ class Pods:
     """The pods of one namespace. Calls the API directly, because kubectl takes seconds in the guest."""
 
     def __init__(self, node: Node, namespace: str) -> None:
-        self._api = Api(node.kubeconfig)
+        self._api = ApiClient(node.kubeconfig)
         self._path = f"/api/v1/namespaces/{namespace}/pods"
 
     def create(self, item: dict[str, Any]) -> None:

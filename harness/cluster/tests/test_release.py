@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from harness.cluster import build, packaged, release
-from harness.cluster.release import Archive, UnavailableError
+from harness.cluster.binaries import build, packaged, release
+from harness.cluster.binaries.release import Archive, UnavailableError
 from tools.progress import Progress
 
 SCRIPT = b"#!/bin/sh\necho etcd 3.7\n"

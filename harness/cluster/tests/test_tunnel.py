@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from harness.cluster.agent import Gateway, run
+from harness.cluster.node.agent import Gateway, run
 from harness.cluster.tunnel import Tunnel, close_connection
 
 

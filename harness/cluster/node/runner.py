@@ -2,10 +2,10 @@
 
 The node joins the control plane on the host. This module runs in the guest as root:
 
-    node = harness.cluster.node.start()          # uses the folders that the host shares with the guest
+    node = harness.cluster.node.runner.start()          # uses the folders that the host shares with the guest
     node.kubectl("get", "pods")
 
-`python -m harness.cluster.node` runs a node in the foreground until SIGTERM.
+`python -m harness.cluster.node.runner` runs a node in the foreground until SIGTERM.
 """
 
 from __future__ import annotations
@@ -26,10 +26,10 @@ from types import TracebackType
 from typing import Any, Self
 from urllib.parse import urlsplit
 
-from harness.cluster import nodeconfig
-from harness.cluster.api import Api
+from harness.cluster.client import ApiClient
 from harness.cluster.components import KUBERNETES_SERVICE
 from harness.cluster.kubectl import Kubectl
+from harness.cluster.node import config as nodeconfig
 from harness.cluster.processes import Component, ComponentDiedError, ComponentGroup
 from harness.waiting import wait_until
 from tools.progress import Log, Progress, to_stderr
@@ -100,7 +100,7 @@ class Node:
         self.logs = folders.logs
         self.kubeconfig = folders.credentials / "admin.kubeconfig"
         self.kubectl = Kubectl(folders.binaries / "kubectl", self.kubeconfig, self.check)
-        self.api = Api(folders.credentials / "node.kubeconfig")
+        self.api = ApiClient(folders.credentials / "node.kubeconfig")
         self._gates: Mapping[str, bool] = config["feature_gates"]
         self._group = ComponentGroup(folders.binaries, folders.logs, None)
         self._processes: dict[str, Component] = {}
@@ -247,9 +247,9 @@ class Node:
         tunnel = self.folders.credentials / "tunnel.json"
         self._spawn(
             "agent",
-            ["-m", "harness.cluster.agent", str(tunnel)],
+            ["-m", "harness.cluster.node.agent", str(tunnel)],
             sys.executable,
-            {"PYTHONPATH": str(Path(__file__).parents[2])},
+            {"PYTHONPATH": str(Path(__file__).parents[3])},
         )
 
     def _spawn(

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from harness.cluster.components import KUBERNETES_SERVICE
-from harness.cluster.images import PAUSE
+from harness.cluster.node.images import PAUSE
 
 ADDRESS = "10.0.2.15"
 PODS = "10.245.0.0/24"
@@ -20,7 +20,7 @@ PODS_CGROUP = "pods"
 
 
 def containerd() -> str:
-    """Return config.toml of containerd 2.x (version 3). `harness.cluster.store` fills its folder."""
+    """Return config.toml of containerd 2.x (version 3). `harness.cluster.node.store` fills its folder."""
     folders = ", ".join(f'"{folder}"' for folder in CDI_FOLDERS)
     return f"""\
 version = 3

@@ -1,6 +1,6 @@
 """The guest's end of the tunnel through which the API server reaches the kubelet.
 
-`python -m harness.cluster.agent FILE`, where FILE is `tunnel.json` of `harness.cluster.controlplane`. The agent
+`python -m harness.cluster.node.agent FILE`, where FILE is `tunnel.json` of `harness.cluster.controlplane`. The agent
 keeps some spare connections to the host. The API server uses each for one connection into the guest.
 """
 

@@ -10,11 +10,11 @@ import sys
 from pathlib import Path
 from urllib.request import urlopen
 
-from harness.cluster import build
+from harness.cluster.binaries import build
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 _GO_MODS = ("harness/cluster/controlplane/go.mod", "harness/cluster/oracle/go.mod")
-_RELEASE = "harness/cluster/release.py"
+_RELEASE = "harness/cluster/binaries/release.py"
 _ARCHIVE = "https://dl.k8s.io/v{}/kubernetes-server-linux-amd64.tar.gz.sha512"
 #: The modules of Kubernetes in a go.mod: a pattern, and its replacement for a release.
 STAGING_MODULES = (r"(k8s\.io/[\w-]+) v0\.[\d.]+(?m:$)", r"\1 v0.{minor}.{patch}")

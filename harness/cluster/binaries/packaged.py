@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from harness.cluster.release import UnavailableError
+from harness.cluster.binaries.release import UnavailableError
 from tools import conda
 
 RELEASE = "1.34"

@@ -18,11 +18,11 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from harness.cluster import packaged, release
+from harness.cluster.binaries import packaged, release
 from tools import cache
 from tools.progress import Log, Progress, time_left, to_stderr
 
-SOURCE = Path(__file__).parent / "controlplane"
+SOURCE = Path(__file__).parents[1] / "controlplane"
 COMPONENTS = (
     "etcd",
     "kube-apiserver",

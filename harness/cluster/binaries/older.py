@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from harness.cluster import build, follow, packaged
+from harness.cluster.binaries import build, follow, packaged
 from tools import cache
 from tools.progress import Log, to_stderr
 

@@ -1,0 +1,1 @@
+"""Get the programs of Kubernetes: download, unpack or compile them."""

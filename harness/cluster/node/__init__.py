@@ -1,0 +1,1 @@
+"""The node in the lab's guest: its kubelet, containerd and images."""

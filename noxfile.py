@@ -401,7 +401,7 @@ def workflows(session: nox.Session) -> None:
 
 @nox.session(venv_backend="none", default=False)
 def reference(session: nox.Session) -> None:
-    """Generate docs/reference and schemas/ from the CRDs, and docs/controllers.md."""
+    """Generate docs/reference and schemas/ from the CRDs, and docs/reference/controllers.md."""
     run(session, "python", "-m", "tools.reference")
     run(session, "python", "-m", "tools.schemas")
     run(session, "python", "-m", "harness.bluetooth.controllers.page")

@@ -31,7 +31,7 @@ from tools import program
 ERRORS = (*builds.ERRORS, ComponentDiedError, KubectlError, TimeoutExpired, qemu.GuestDiedError)
 NAMESPACE = "living-room"
 LONGEST = 30 * 60.0
-# What docs/install.md tells an administrator to apply.
+# What docs/start/install.md tells an administrator to apply.
 MANIFESTS = ("crds.yaml", "install.yaml", "samples/bluetooth-input/deviceclass.yaml")
 
 

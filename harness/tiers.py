@@ -1,6 +1,6 @@
 """pytest plugin that puts each test into one tier, and selects tiers with `--tier`.
 
-The tier follows from the markers of a test. docs/testing.md says what each tier is for.
+The tier follows from the markers of a test. docs/contributing/testing.md says what each tier is for.
 """
 
 from __future__ import annotations

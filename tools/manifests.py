@@ -15,7 +15,7 @@ SAMPLES = DEPLOY / "samples"
 CRDS = DEPLOY / "crds.yaml"
 INSTALL = DEPLOY / "install.yaml"
 INSTALL_LIKEN = DEPLOY / "install-liken.yaml"
-INSTALL_PAGE = DEPLOY.parent / "docs" / "install.md"
+INSTALL_PAGE = DEPLOY.parent / "docs/start/install.md"
 
 Manifest = dict[str, Any]
 

@@ -1,6 +1,6 @@
 """Print the commands that tag the new versions and push the tags, or run them with --publish.
 
-docs/release.md describes a release. `./dev nox -s release` runs this program after its checks.
+docs/contributing/release.md describes a release. `./dev nox -s release` runs this program after its checks.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-# The tests for each change. docs/testing.md describes the tiers.
+# The tests for each change. docs/contributing/testing.md describes the tiers.
 name: Change
 on:
   push:

@@ -1,4 +1,4 @@
-# Publishes the package of a tag. docs/release.md describes a release.
+# Publishes the package of a tag. docs/contributing/release.md describes a release.
 name: Release
 on:
   push:

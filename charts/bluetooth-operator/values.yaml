@@ -28,21 +28,21 @@ kubeletRoot: /var/lib/kubelet
 selinux: false
 # A privileged container loads the kernel modules and stops the node's own Bluetooth service.
 prepareNode: false
-# Encrypt the Secrets with a key file that each node needs first: docs/encryption.md.
+# Encrypt the Secrets with a key file that each node needs first: docs/how-to/encryption.md.
 encryptedKeys: false
-# Where the server can, an annotation gives a pod a claim: docs/workloads.md.
+# Where the server can, an annotation gives a pod a claim: docs/how-to/workloads.md.
 claimByAnnotation: true
 # Metrics, alerts and a dashboard. This needs the CRDs of the Prometheus Operator.
 monitoring: false
-# The status and the metrics that programs for liken's Go operator read: docs/migrating.md.
+# The status and the metrics that programs for liken's Go operator read: docs/start/migrating.md.
 likenStatus: false
-# Pods with a claim on the media bus may set a speaker's own volume and use headsets: docs/threat-model.md.
+# Pods with a claim on the media bus may set a speaker's own volume and use headsets: docs/how-it-works/threat-model.md.
 trustedSoundServer: false
 # Programs of the nodes, such as Home Assistant, keep Bluetooth. Every local user can then call bluetoothd,
-# and read what is typed on an LE keyboard: docs/host-bus.md.
+# and read what is typed on an LE keyboard: docs/start/host-bus.md.
 hostBus: false
 
-# A page on which a household pairs controllers, in the namespace bluetooth-web: docs/web.md.
+# A page on which a household pairs controllers, in the namespace bluetooth-web: docs/how-to/web.md.
 web:
   # Without true or false, it is on if `expose` is set.
   enabled: null

@@ -157,7 +157,7 @@ spec:
           emptyDir:
             medium: Memory
             sizeLimit: 1Mi
-        # Lines for bluetoothd's main.conf and input.conf: docs/settings.md.
+        # Lines for bluetoothd's main.conf and input.conf: docs/how-to/settings.md.
         - name: settings
           configMap:
             name: bluetoothd

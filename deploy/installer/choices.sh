@@ -51,7 +51,7 @@ read_choices() {
     read_edits_of_the_page
 }
 
-# docs/web.md also lets an admin edit the page's own ConfigMap.
+# docs/how-to/web.md also lets an admin edit the page's own ConfigMap.
 read_edits_of_the_page() {
     is_on web || $replace || return 0
     kubectl -n bluetooth-web get configmap bluetooth-web --ignore-not-found -o 'jsonpath=web.radios={.data.RADIOS}
@@ -114,7 +114,7 @@ check_choices() {
     ! grep -qx -- '--with host-bus' "$work/changes" || say "With host-bus, every local user of a node, and each \
 container that mounts /run/dbus, can call bluetoothd and read what is typed on an LE keyboard."
     ! is_on monitoring || has_prometheus ||
-        fail "the component monitoring needs the Prometheus Operator. See docs/metrics.md."
+        fail "the component monitoring needs the Prometheus Operator. See docs/reference/metrics.md."
     is_on web || return 0
     household=$(choice web.household)
     ! is_in bluetooth-web "$household $namespace" || fail "the namespace bluetooth-web is only for the page and its logins."
@@ -132,18 +132,18 @@ choose_namespace() {
     [ "${desired:=bluetooth}" != "$namespace" ] || return 0
     content=$(installed_images && bonds)
     [ -z "$content" ] ||
-        fail "the operator or its keys are in $namespace, and do not move to $desired. See docs/backup.md."
+        fail "the operator or its keys are in $namespace, and do not move to $desired. See docs/how-to/backup.md."
     namespace=$desired
 }
 
 check_encryption() {
     if is_on encrypted-keys; then
         [ -f /etc/bluetooth.liken.sh/keys ] ||
-            fail "first create /etc/bluetooth.liken.sh/keys on each node with a radio. See docs/encryption.md."
+            fail "first create /etc/bluetooth.liken.sh/keys on each node with a radio. See docs/how-to/encryption.md."
     elif [ -n "$was_encrypted" ] || $replace || [ -z "$(installed_images)" ]; then
         encrypted=$(bonds -l bluetooth.liken.sh/key)
         [ -z "$encrypted" ] ||
-            fail "the Bluetooth keys are encrypted, so they need the component encrypted-keys. See docs/encryption.md."
+            fail "the Bluetooth keys are encrypted, so they need the component encrypted-keys. See docs/how-to/encryption.md."
     fi
 }
 

@@ -80,13 +80,13 @@ check_cluster() {
 
 check_migrated() {
     if kubectl get adapters.bluetooth.liken.sh -o 'jsonpath={..finalizers}' 2>/dev/null | grep -q radio-present; then
-        fail "this cluster has the pairings of liken's Go operator. See docs/migrating.md."
+        fail "this cluster has the pairings of liken's Go operator. See docs/start/migrating.md."
     fi
 }
 
 check_not_helm() {
     release=$(kubectl get daemonsets -A -l $OURS -o 'jsonpath={.items[*].metadata.annotations.meta\.helm\.sh/release-name}')
-    [ -z "$release" ] || fail "Helm manages this installation. See docs/helm.md."
+    [ -z "$release" ] || fail "Helm manages this installation. See docs/start/helm.md."
 }
 
 # The plain manifests would remove what components have added, such as the key that decrypts the bonds.

@@ -1,9 +1,9 @@
-# Importing the pairings of the node's own bluetoothd, which the plugin does: docs/import.md.
+# Importing the pairings of the node's own bluetoothd, which the plugin does: docs/start/import.md.
 # $import is all, choose or empty. Only --import or an answer sets it, so no update brings an unpaired device back.
 
 offer_import() {
     if [ "$action" = node ]; then
-        say "To use them with the operator, import them before you label this node: docs/import.md."
+        say "To use them with the operator, import them before you label this node: docs/start/import.md."
     elif ! find_python; then
         say "With Python 3.11 or newer, this script could import their pairings."
     elif [ -z "$import" ] && may_ask; then

@@ -50,7 +50,7 @@ confirm_paired_devices() {
         say "This will replace the node's Bluetooth service. Its programs keep Bluetooth."
     else
         say "This will stop the node's Bluetooth service. Its programs, such as Home Assistant, lose Bluetooth \
-unless you add the component host-bus: docs/host-bus.md."
+unless you add the component host-bus: docs/start/host-bus.md."
     fi
     devices=$(paired_devices)
     [ -n "$devices" ] || return 0

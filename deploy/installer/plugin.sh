@@ -17,7 +17,7 @@ find_python() {
 # The operator works without the plugin, so a missing Python or builder is no failure.
 install_plugin() {
     if ! find_python; then
-        say "The kubectl plugin needs Python 3.11 or newer. Install that and run this again, or see docs/access.md."
+        say "The kubectl plugin needs Python 3.11 or newer. Install that and run this again, or see docs/start/access.md."
         return
     fi
     say "Installing the kubectl plugin"
@@ -28,7 +28,7 @@ install_plugin() {
         cp -Rp $PLUGIN/libraries $draft
     elif ! (download_libraries $draft/libraries); then
         rm -rf $draft
-        say "The kubectl plugin was not installed. Run this again, or see docs/access.md."
+        say "The kubectl plugin was not installed. Run this again, or see docs/start/access.md."
         return
     fi
     # A copy, because root must not run files that the owner of the clone can change later.

@@ -119,6 +119,6 @@ time_out() {
 }
 
 give_up() {
-    ! $undo_on_failure || fail "$1 See docs/troubleshooting.md."
-    fail "$1 See docs/troubleshooting.md. sudo ./install undo gives the node its radio back."
+    ! $undo_on_failure || fail "$1 See docs/how-to/troubleshooting.md."
+    fail "$1 See docs/how-to/troubleshooting.md. sudo ./install undo gives the node its radio back."
 }

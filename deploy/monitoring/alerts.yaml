@@ -1,4 +1,4 @@
-# The alerts. docs/alerts.md says for each what it means and what to do.
+# The alerts. docs/how-to/alerts.md says for each what it means and what to do.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -19,7 +19,7 @@ spec:
           annotations:
             summary: >-
               Prometheus cannot read the metrics of the Bluetooth operator on node {{ $labels.node }}.
-            runbook: docs/alerts.md#bluetoothoperatordown
+            runbook: docs/how-to/alerts.md#bluetoothoperatordown
         - alert: BluetoothNodeProblem
           expr: bluetooth_node_problem == 1
           for: 10m
@@ -28,7 +28,7 @@ spec:
           annotations:
             summary: >-
               Node {{ $labels.node }} has no usable Bluetooth radio: {{ $labels.reason }}.
-            runbook: docs/alerts.md#bluetoothnodeproblem
+            runbook: docs/how-to/alerts.md#bluetoothnodeproblem
         - alert: BluetoothRelayDown
           expr: bluetooth_relay_up == 0
           for: 5m
@@ -37,7 +37,7 @@ spec:
           annotations:
             summary: >-
               The relay on node {{ $labels.node }} does not answer. Pods there receive no input.
-            runbook: docs/alerts.md#bluetoothrelaydown
+            runbook: docs/how-to/alerts.md#bluetoothrelaydown
         - alert: BluetoothDriverNotRegistered
           expr: draplugin_registered{driver="bluetooth.liken.sh"} == 0
           for: 10m
@@ -46,7 +46,7 @@ spec:
           annotations:
             summary: >-
               The kubelet on node {{ $labels.node }} has not registered the driver. New pods with controllers do not start there.
-            runbook: docs/alerts.md#bluetoothdrivernotregistered
+            runbook: docs/how-to/alerts.md#bluetoothdrivernotregistered
         - alert: BluetoothDevicesNotPublished
           expr: increase(draplugin_publish_failures_total{driver="bluetooth.liken.sh"}[15m]) > 5
           for: 5m
@@ -55,7 +55,7 @@ spec:
           annotations:
             summary: >-
               The operator on node {{ $labels.node }} cannot write its ResourceSlice: {{ $labels.cause }}.
-            runbook: docs/alerts.md#bluetoothdevicesnotpublished
+            runbook: docs/how-to/alerts.md#bluetoothdevicesnotpublished
         - alert: BluetoothTaintsDropped
           expr: bluetooth_device_taints_supported == 0
           for: 15m
@@ -64,7 +64,7 @@ spec:
           annotations:
             summary: >-
               The API server drops the taints of devices, so pods are scheduled with controllers that they cannot use.
-            runbook: docs/alerts.md#bluetoothtaintsdropped
+            runbook: docs/how-to/alerts.md#bluetoothtaintsdropped
         - alert: BluetoothClaimRefused
           expr: increase(draplugin_claim_requests_total{driver="bluetooth.liken.sh", operation="prepare", result="error"}[5m]) > 0
           for: 10m
@@ -73,7 +73,7 @@ spec:
           annotations:
             summary: >-
               Node {{ $labels.node }} keeps refusing a claim, so its pod does not start.
-            runbook: docs/alerts.md#bluetoothclaimrefused
+            runbook: docs/how-to/alerts.md#bluetoothclaimrefused
         - alert: BluetoothActionsFailing
           # A conflict is normal, unless the action never succeeds.
           expr: >-
@@ -86,7 +86,7 @@ spec:
           annotations:
             summary: >-
               The action {{ $labels.action }} keeps failing on node {{ $labels.node }}.
-            runbook: docs/alerts.md#bluetoothactionsfailing
+            runbook: docs/how-to/alerts.md#bluetoothactionsfailing
         - alert: BluetoothPassesFailing
           expr: increase(bluetooth_pass_failures_total[15m]) > 0
           for: 5m
@@ -95,7 +95,7 @@ spec:
           annotations:
             summary: >-
               The operator on node {{ $labels.node }} has an internal error and no longer applies changes.
-            runbook: docs/alerts.md#bluetoothpassesfailing
+            runbook: docs/how-to/alerts.md#bluetoothpassesfailing
         - alert: BluetoothBondUnusable
           expr: bluetooth_peripherals{condition=~"Bonded|BondStored", status="False", reason!="SavingBond"} > 0
           for: 10m
@@ -104,7 +104,7 @@ spec:
           annotations:
             summary: >-
               {{ $value }} controllers of node {{ $labels.node }} have a problem with their keys: {{ $labels.reason }}.
-            runbook: docs/alerts.md#bluetoothbondunusable
+            runbook: docs/how-to/alerts.md#bluetoothbondunusable
         - alert: BluetoothInputNodeFailed
           expr: bluetooth_peripheral_failed_input_nodes > 0
           for: 5m
@@ -113,7 +113,7 @@ spec:
           annotations:
             summary: >-
               Pods do not receive all input of controller {{ $labels.peripheral }} on node {{ $labels.node }}.
-            runbook: docs/alerts.md#bluetoothinputnodefailed
+            runbook: docs/how-to/alerts.md#bluetoothinputnodefailed
         - alert: BluetoothControllerFlapping
           expr: max_over_time(bluetooth_peripheral_flapping[5m]) == 1
           for: 10m
@@ -122,7 +122,7 @@ spec:
           annotations:
             summary: >-
               Controller {{ $labels.peripheral }} keeps losing its connection to node {{ $labels.node }}.
-            runbook: docs/alerts.md#bluetoothcontrollerflapping
+            runbook: docs/how-to/alerts.md#bluetoothcontrollerflapping
         - alert: BluetoothEventsLost
           expr: increase(bluetooth_peripheral_event_losses_total[10m]) > 5
           for: 5m
@@ -131,7 +131,7 @@ spec:
           annotations:
             summary: >-
               Node {{ $labels.node }} is too busy to read all input of controller {{ $labels.peripheral }}.
-            runbook: docs/alerts.md#bluetootheventslost
+            runbook: docs/how-to/alerts.md#bluetootheventslost
         - alert: BluetoothBatteryLow
           expr: bluetooth_peripheral_last_battery_ratio and bluetooth_peripheral_battery_low == 1
           for: 5m
@@ -140,4 +140,4 @@ spec:
           annotations:
             summary: >-
               The battery of controller {{ $labels.peripheral }} is at {{ $value | humanizePercentage }}.
-            runbook: docs/alerts.md#bluetoothbatterylow
+            runbook: docs/how-to/alerts.md#bluetoothbatterylow

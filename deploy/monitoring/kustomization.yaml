@@ -1,4 +1,4 @@
-# Metrics, alerts and a dashboard for Prometheus and Grafana. docs/metrics.md says how to use this component.
+# Metrics, alerts and a dashboard for Prometheus and Grafana. docs/reference/metrics.md says how to use this component.
 # Its objects need the kinds of the Prometheus Operator.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

@@ -47,7 +47,7 @@ class ApiClient:
 
         self._kubeconfig = kubeconfig
         self._settings = client.Configuration(retries=0, proxy="")
-        config.load_kube_config(str(kubeconfig), client_configuration=self._settings)
+        config.load_kube_config(str(kubeconfig), client_configuration=self._settings)  # type: ignore[no-untyped-call]
         self.server: str = self._settings.host
         self._headers = {"Content-Type": "application/json"}
         if token is not None:

@@ -42,7 +42,7 @@ pytestmark = [
     pytest.mark.timeout(1800),
 ]
 
-INSTALL, HELM = "docs/install.md", "docs/helm.md"
+INSTALL, HELM = "docs/start/install.md", "docs/start/helm.md"
 MODULES = Path("/etc/modules-load.d/bluetooth.liken.sh.conf")
 WITH_TIMES = 'while IFS= read -r line; do echo "$(date -u +%T) $line"; done'
 EVENT = ":firstTimestamp,:involvedObject.fieldPath,:reason,:count"

@@ -159,7 +159,7 @@ async def test_a_remote_keeps_its_low_charge_while_it_sleeps_and_warns_once(
 @pytest.fixture
 def hwdb():
     """Types the recipe of the manual, for the key Enter of the TV remote."""
-    manual = (REPOSITORY / "docs/keyboards.md").read_text()
+    manual = (REPOSITORY / "docs/how-to/keyboards.md").read_text()
     (recipe,) = re.findall(r"```sh\n(sudo tee /etc/udev/hwdb.*?)```", manual, re.DOTALL)
     own = recipe.replace("v1234p5678", "v1209p0004").replace("c0041=enter", "70028=ok")
     yield lambda: subprocess.run(["sh", "-ec", own.replace("sudo ", "")], check=True)

@@ -1,6 +1,6 @@
 """Who may do what: each row of the table is tried on a real API server.
 
-docs/threat-model.md explains the results. Creating an object that already exists counts as allowed,
+docs/how-it-works/threat-model.md explains the results. Creating an object that already exists counts as allowed,
 because the API server reports that only after it has checked permissions and policies.
 """
 

@@ -21,7 +21,7 @@ from .conftest import APPLY
 pytestmark = pytest.mark.api
 
 NAMESPACE = "bluetooth-system"
-PAGE = (DEPLOY.parent / "docs/helm.md").read_text()
+PAGE = (DEPLOY.parent / "docs/start/helm.md").read_text()
 
 
 def helm(*arguments, values=None, check=True, program="helm"):
@@ -312,7 +312,7 @@ def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
 @pytest.mark.parametrize("program", ["helm", "helm 3"])
 def test_an_update_keeps_the_values_the_key_file_and_the_logins(empty_cluster, program):
     kubectl = empty_cluster.kubectl
-    _, *typed = block("docs/helm.md", "Install with Helm").splitlines()[-1].split()
+    _, *typed = block("docs/start/helm.md", "Install with Helm").splitlines()[-1].split()
     typed = [CHART if word.startswith("charts/") else word for word in typed]
 
     def upgrade(*options, check=True):

@@ -1,4 +1,4 @@
-"""The commands of docs/install.md, run on a control plane of their own.
+"""The commands of docs/start/install.md, run on a control plane of their own.
 
 No operator runs here, so the objects have no finalizers.
 """

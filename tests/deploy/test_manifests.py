@@ -335,7 +335,7 @@ def test_selectors_of_samples_have_addresses_in_upper_case_with_colons() -> None
 
 
 def test_the_install_page_names_every_component() -> None:
-    install_page = (DEPLOY.parent / "docs" / "install.md").read_text()
+    install_page = (DEPLOY.parent / "docs/start/install.md").read_text()
     folders = [path for path in (DEPLOY / "components").iterdir() if path.is_dir()]
     assert folders
     for folder in folders:

@@ -192,7 +192,7 @@ def test_the_way_back_starts_the_go_operator_again(kubectl, plugin):
         "KUBECONFIG": str(kubectl.kubeconfig),
         "PATH": f"{Path(kubectl.program).parent}:/usr/bin",
     }
-    commands = block("docs/migrating.md", "The way back")
+    commands = block("docs/start/migrating.md", "The way back")
     subprocess.run(["sh", "-ec", commands], env=os.environ | variables, check=True)
     (daemonset,) = items(kubectl, "daemonsets", "-n", go_operator.NAMESPACE)
     assert not daemonset["spec"]["template"]["spec"].get("nodeSelector")

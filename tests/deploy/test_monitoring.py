@@ -117,16 +117,18 @@ def test_a_query_uses_only_metrics_that_exist(name: str, query: str) -> None:
 
 
 def test_the_manual_lists_every_metric_and_no_other() -> None:
-    table = "\n".join(re.findall(r"^\| `.+", (DOCS / "metrics.md").read_text(), re.MULTILINE))
+    table = "\n".join(
+        re.findall(r"^\| `.+", (DOCS / "reference/metrics.md").read_text(), re.MULTILINE)
+    )
     histograms = {re.sub("_(bucket|count|sum)$", "", name) for name in exported()}
     assert used(table) == {name for name in histograms if not name.startswith("process_")}
 
 
 def test_every_alert_has_a_section_in_the_manual_and_links_to_it() -> None:
-    sections = re.findall(r"^## (\w+)$", (DOCS / "alerts.md").read_text(), re.MULTILINE)
+    sections = re.findall(r"^## (\w+)$", (DOCS / "how-to/alerts.md").read_text(), re.MULTILINE)
     assert sections == list(ALERTS)
     for name, rule in ALERTS.items():
-        assert rule["annotations"]["runbook"] == f"docs/alerts.md#{name.lower()}"
+        assert rule["annotations"]["runbook"] == f"docs/how-to/alerts.md#{name.lower()}"
 
 
 def test_the_port_of_the_metrics_is_the_one_that_prometheus_reads() -> None:

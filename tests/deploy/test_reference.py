@@ -11,5 +11,5 @@ def test_the_reference_pages_are_generated_from_the_current_schemas() -> None:
         for crd in reference.definitions()
     }
     assert len(expected) == 3
-    committed = {path.name: path.read_text() for path in reference.PAGES.iterdir()}
+    committed = {name: (reference.PAGES / name).read_text() for name in expected}
     assert committed == expected, "run ./dev nox -s reference"

@@ -53,7 +53,7 @@ def prometheus_crd(kind):
 
 def test_the_settings_of_the_page_last_over_an_update_and_an_undo(node):
     (command,) = re.findall(
-        r"^    sudo (\./install .*ingress.*)", (ROOT / "docs/web.md").read_text(), re.M
+        r"^    sudo (\./install .*ingress.*)", (ROOT / "docs/how-to/web.md").read_text(), re.M
     )
     node.succeed(command)
     expected = {
@@ -84,7 +84,7 @@ def test_one_command_gives_a_new_page_a_port_and_an_update_opens_none(node):
         ]
 
     said = node.succeed(
-        re.findall(r"^    sudo (\./install .*)", (ROOT / "docs/web.md").read_text(), re.M)[0]
+        re.findall(r"^    sudo (\./install .*)", (ROOT / "docs/how-to/web.md").read_text(), re.M)[0]
     )
     assert ("bluetooth invite NAME" in said, "deprecated" in said) == (True, False)
     assert (exposure(), page(node)["RADIOS"]) == (("https", "NodePort"), "*")

@@ -1,4 +1,4 @@
-"""docs/architecture.md names the modules that do the work; each of them has to exist."""
+"""docs/how-it-works/architecture.md names the modules that do the work; each of them has to exist."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def exists(module: str) -> bool:
 
 
 def test_every_module_in_the_architecture_page_exists() -> None:
-    text = (ROOT / "docs/architecture.md").read_text()
+    text = (ROOT / "docs/how-it-works/architecture.md").read_text()
     modules = re.findall(rf"`((?:{'|'.join(PACKAGES)})(?:\.[a-z_]+)+)`", text)
     assert len(modules) > 20
     assert [module for module in modules if not exists(module)] == []

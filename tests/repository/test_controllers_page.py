@@ -1,4 +1,4 @@
-"""docs/controllers.md is generated from the table that the tests of the models use."""
+"""docs/reference/controllers.md is generated from the table that the tests of the models use."""
 
 from harness.bluetooth.controllers.page import PAGE, page
 

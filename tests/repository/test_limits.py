@@ -1,4 +1,4 @@
-"""The limits of docs/limits.md give one clear line, under a cap on memory and on CPU time."""
+"""The limits of docs/reference/limits.md give one clear line, under a cap on memory and on CPU time."""
 
 import json
 import os

@@ -35,3 +35,22 @@ def test_links_of_a_page_lead_somewhere(page: Path) -> None:
         if not target.exists() or (anchor and anchor not in anchors(target)):
             broken.append(link)
     assert broken == []
+
+
+def test_each_page_that_a_message_an_alert_or_the_chart_names_exists() -> None:
+    pattern = r"\bdocs/[a-zA-Z/-]+\.md(#[a-z-]+)?"
+    command = [
+        "git",
+        "grep",
+        "-Ihow",
+        "-E",
+        pattern,
+        "packages/*/src/*",
+        "deploy",
+        "charts",
+        "install",
+    ]
+    named = set(subprocess.check_output(command, cwd=ROOT, text=True).split())
+    assert len(named) > 20
+    for path, _, anchor in (name.partition("#") for name in named - {"docs/cri/config.md"}):
+        assert anchor in {"", *anchors(ROOT / path)}, path

@@ -90,7 +90,7 @@ def test_the_objects_on_a_page_are_valid(page: Path) -> None:
     reports = [lint(shown_object, context) for shown_object in shown if is_checked(shown_object)]
     assert [error for report in reports for error in report.errors] == []
     # That page explains warnings; a test of draplugin compares them.
-    if page != Path("docs/deviceclass.md"):
+    if page != Path("docs/how-to/deviceclass.md"):
         assert [warning for report in reports for warning in report.warnings] == []
 
 
@@ -180,7 +180,7 @@ def test_the_navigation_of_the_website_has_every_page_once() -> None:
 
 
 def test_the_program_that_prints_buttons_knows_all_buttons(tmp_path: Path) -> None:
-    text = read(Path("docs/first-controller.md"))
+    text = read(Path("docs/start/first-controller.md"))
     (pod,) = yaml_objects(text)
     program = pod["spec"]["containers"][0]["command"][-1]
     node = tmp_path / "event0"

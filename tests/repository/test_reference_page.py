@@ -1,4 +1,4 @@
-"""docs/reference.md lists every attribute, taint, parameter and condition reason of the operator."""
+"""docs/reference/devices.md lists every attribute, taint, parameter and condition reason of the operator."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from bluezclient import classify
 from harness.pages import section
 
 ROOT = Path(__file__).parents[2]
-TEXT = (ROOT / "docs" / "reference.md").read_text()
+TEXT = (ROOT / "docs/reference/devices.md").read_text()
 
 
 def rows(title: str) -> list[tuple[str, ...]]:

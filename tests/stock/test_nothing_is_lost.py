@@ -23,7 +23,7 @@ def installed(stock):
             stock.gamepad("wait_usable")
         for how in PROGRAMS:
             sensor.read(stock, how)
-        readme.install(stock, block("docs/host-bus.md", "Switch it on"), imports=True)
+        readme.install(stock, block("docs/start/host-bus.md", "Switch it on"), imports=True)
     return stock
 
 

@@ -1,7 +1,7 @@
 """The file api.txt of a release: one line for each thing that a program may use.
 
 A line has a kind, a name and for some kinds a detail, separated by tabs. A leading `!` marks an
-exception: the thing cannot be kept, and docs/upgrading.md has a row for it.
+exception: the thing cannot be kept, and docs/how-to/upgrading.md has a row for it.
 """
 
 from __future__ import annotations

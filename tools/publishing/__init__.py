@@ -1,1 +1,1 @@
-"""Build and upload what one tag releases. docs/release.md describes a release."""
+"""Build and upload what one tag releases. docs/contributing/release.md describes a release."""

@@ -1,5 +1,5 @@
 # Puts bluetoothd on the system bus of each node, so that programs such as Home Assistant keep Bluetooth.
-# Every local user can then call bluetoothd, and read what is typed on an LE keyboard: docs/host-bus.md.
+# Every local user can then call bluetoothd, and read what is typed on an LE keyboard: docs/start/host-bus.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

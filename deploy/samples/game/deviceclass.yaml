@@ -1,4 +1,4 @@
-# Gamepads for games, emulators and browsers, with rumble. docs/programs.md explains the parameters.
+# Gamepads for games, emulators and browsers, with rumble. docs/how-to/programs.md explains the parameters.
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass
 metadata:

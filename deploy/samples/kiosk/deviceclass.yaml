@@ -1,4 +1,4 @@
-# Remotes and keyboards for desktops, browsers and media players. docs/programs.md explains the parameters.
+# Remotes and keyboards for desktops, browsers and media players. docs/how-to/programs.md explains the parameters.
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass
 metadata:

@@ -1,4 +1,4 @@
-"""The emulated models of controllers that people own. docs/controllers.md is generated from them."""
+"""The emulated models of controllers that people own. docs/reference/controllers.md is generated from them."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ class Model:
 
 _XBOX_PAIRING = "Switch it on, and hold the button beside the USB port until the logo flashes fast."
 _SWITCH = (
-    "It [needs a radio whose name starts with `Nintendo`](troubleshooting.md). The node needs Linux"
+    "It [needs a radio whose name starts with `Nintendo`](../how-to/troubleshooting.md). The node needs Linux"
     " 5.16."
 )
 
@@ -190,7 +190,7 @@ MODELS = {
         reports=(reports.TYPING, reports.MEDIA),
         input_class="keyboard",
         button=("KEY_ENTER", 2, reports.KEY_ENTER),
-        advice="Its address changes until it is paired. [Keyboards](keyboards.md) has more.",
+        advice="Its address changes until it is paired. [Keyboards](../how-to/keyboards.md) has more.",
     ),
     "tv-remote": Model(
         title="A TV remote",
@@ -204,7 +204,7 @@ MODELS = {
         button=("KEY_ENTER", 0, reports.KEY_ENTER),
         advice=(
             "If it does not announce itself as a keyboard, [the key that wakes it can be"
-            " lost](keyboards.md#after-a-sleep)."
+            " lost](../how-to/keyboards.md#after-a-sleep)."
         ),
     ),
     "scanner": Model(
@@ -219,7 +219,7 @@ MODELS = {
         button=("KEY_ENTER", 2, reports.KEY_ENTER),
         advice=(
             "Put it into its keyboard mode (HID). [The code that wakes it arrives"
-            " whole](keyboards.md#after-a-sleep)."
+            " whole](../how-to/keyboards.md#after-a-sleep)."
         ),
     ),
 }

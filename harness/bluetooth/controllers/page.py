@@ -1,4 +1,4 @@
-"""Generate docs/controllers.md from the table of the emulated models: `nox -s reference`."""
+"""Generate docs/reference/controllers.md from the table of the emulated models: `nox -s reference`."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 from harness.bluetooth.controllers.models import MODELS, Model
 
-PAGE = Path(__file__).parents[3] / "docs/controllers.md"
+PAGE = Path(__file__).parents[3] / "docs/reference/controllers.md"
 _TEXT = """\
 <!-- Generated from harness/bluetooth/controllers/models.py: ./dev nox -s reference -->
 
@@ -28,7 +28,7 @@ Other devices that use the HID profile should work like these.
 
 ## What does not work
 
-* **Adaptive triggers, trigger motors and speakers.** [Rumble and player lights](programs.md) work if the claim asks for them.
+* **Adaptive triggers, trigger motors and speakers.** [Rumble and player lights](../how-to/programs.md) work if the claim asks for them.
 * **Steam Controller.** Over Bluetooth it is a keyboard and a mouse. Its gamepad mode needs `hidraw`, which no pod gets.
 * **DualShock 3.** It pairs only by cable.
 * **Xbox controllers without Bluetooth**, which use Microsoft's own radio.

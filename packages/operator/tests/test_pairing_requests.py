@@ -233,7 +233,7 @@ def test_a_device_that_a_claim_of_another_namespace_has_is_not_paired(build: Any
         "DeviceNotOwned",
         (
             "A0:AB:51:33:B7:12 belongs to another namespace. Pair it from there, or ask a cluster"
-            " administrator to hand it over as docs/troubleshooting.md says."
+            " administrator to hand it over as docs/how-to/troubleshooting.md says."
         ),
     )
 

@@ -50,7 +50,7 @@ def test_a_known_node_is_grabbed_before_udev_even_while_a_key_is_down(bench, plu
 
 
 def test_the_time_until_a_known_node_is_grabbed_is_printed_beside_that_of_udev(bench, plug):
-    """docs/threat-model.md has the figures."""
+    """docs/how-it-works/threat-model.md has the figures."""
     bench.apply(REMOTE)
     grabbed, announced = [], []
     for times in [grabbed, announced] * 9:

@@ -119,7 +119,7 @@ async def test_switch_off_names_the_present_connection_and_spares_the_nodes_keyb
 @pytest.mark.parametrize(
     "message",
     [
-        "Hand it over as docs/troubleshooting.md says.",
+        "Hand it over as docs/how-to/troubleshooting.md says.",
         "Set spec.confirm.",
         'Run "kubectl get adapters".',
         "See the DaemonSet.",

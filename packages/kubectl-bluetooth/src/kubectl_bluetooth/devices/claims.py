@@ -20,7 +20,7 @@ DEVICE_CLASS = "bluetooth-input"
 TOLERATES_SLEEP = {"key": f"{GROUP}/disconnected", "operator": "Exists", "effect": "NoExecute"}
 NO_INPUT = (
     "It is no input device, so no pod can claim it. Programs of the node can use it with the"
-    " component host-bus: docs/host-bus.md."
+    " component host-bus: docs/start/host-bus.md."
 )
 _REQUEST = "controller"
 

@@ -86,9 +86,7 @@ def _is_ours(item: Object) -> bool:
         is_kind = item["kind"] in ("Adapter", "Peripheral")
         return is_kind and item["apiVersion"].startswith(f"{GROUP}/")
     if item.get("type") == "Opaque" and stored.RADIO in stored.marks(item, "labels"):
-        message = (
-            "The backup has keys of liken's Go operator. docs/migrating.md says how to use it."
-        )
+        message = "The backup has keys of liken's Go operator. See docs/start/migrating.md."
         raise Problem(message, USAGE)
     return item.get("type") == stored.SECRET_TYPE and bool(stored.role(metadata["name"]))
 

@@ -89,7 +89,9 @@ def _add_radio(
         new.adapters[radio] = _object("Adapter", radio, {}, {"privacy": privacy})
     elif privacy != "" and not cluster.adapters.get(radio, {}).get("spec", {}).get("privacy"):
         # Not set here: LE devices that were paired without privacy cannot resolve such addresses.
-        advice = "If an imported LE device does not connect, set spec.privacy: docs/import.md."
+        advice = (
+            "If an imported LE device does not connect, set spec.privacy: docs/start/import.md."
+        )
         return [f"Radio {radio} has used private addresses. {advice}"]
     return []
 

@@ -40,7 +40,7 @@ def _notes(work: Restore, others: Sequence[str]) -> list[str]:
     names = {stored.marks(secret, "labels").get(stored.KEY, "") for secret in secrets.values()}
     if needed := ", ".join(sorted(names - {""})):
         notes.append(
-            f"The nodes need these keys in their key file: {needed}. See docs/encryption.md."
+            f"The nodes need these keys in their key file: {needed}. See docs/how-to/encryption.md."
         )
     if any(stored.role(n) == "identity" and stored.address(n) in work.replaced for n in secrets):
         notes.append("A replaced identity key is used after a restart of the operator's pod.")

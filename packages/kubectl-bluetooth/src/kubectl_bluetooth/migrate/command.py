@@ -18,7 +18,8 @@ from . import go_operator
 from .plan import PAIRINGS, Found, Step, notes, steps, stops
 
 NEXT = """
-Now install the operator as docs/migrating.md says. If programs read the status or the metrics of
+Now install the operator as docs/start/migrating.md says.
+If programs read the status or the metrics of
 the Go operator, as liken's media-operator does, add the component liken-status or the Helm value
 likenStatus. For liken's audio-operator, add trusted-sound-server or trustedSoundServer."""
 

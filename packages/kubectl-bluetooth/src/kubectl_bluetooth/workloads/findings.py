@@ -165,7 +165,7 @@ def _with_controllers(
         yield Finding("problem", text, f"kubectl get {workload.arguments} -o yaml")
     elif spec.get("hostUsers") is False and not _is_for_user_namespace(claim, held):
         again = "run kubectl bluetooth use again as before"
-        cure = again if entry["name"] == OWN_CLAIM else "create it again: docs/workloads.md"
+        cure = again if entry["name"] == OWN_CLAIM else "create it again: docs/how-to/workloads.md"
         text = "With hostUsers: false it cannot open its controllers."
         yield Finding(
             "problem", f"{text} Its claim needs the parameter hostUsers: false, so {cure}."

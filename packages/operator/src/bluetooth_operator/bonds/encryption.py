@@ -35,7 +35,7 @@ _NONCE, _KEY = 12, 32  # bytes
 # The name of a key is also the value of a label.
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?")
 _MARKER = re.compile(r"# *format +(\d{1,9}) *")
-_REMEDY = "Add the key to the key file of the node. If it is lost, see docs/encryption.md."
+_REMEDY = "Add the key to the key file of the node. If it is lost, see docs/how-to/encryption.md."
 _NAME_TWICE = (
     "%s:%d: an earlier key also has the name %s. Both are tried; keep both until a key with a new "
     "name has encrypted all Secrets"

@@ -237,7 +237,9 @@ def image(facts: Facts) -> Iterator[Finding]:
         if age < OLD_IMAGE:
             yield _ok(text)
         else:  # no problem, because the exit status must not change with the date alone
-            advice = "Build it again for security updates; docs/install.md has the steps for Helm:"
+            advice = (
+                "Build it again for security updates; docs/start/install.md has the steps for Helm:"
+            )
             yield Finding("ok", f"{text} {advice}", REBUILD)
 
 

@@ -75,7 +75,7 @@ def parse_secret(raw: RawObject) -> StoredBond:
     if raw.get("type") != names.SECRET_TYPE:
         raise MalformedObject(
             f"Secret {metadata.key}: its type is {raw.get('type')!r}, not {names.SECRET_TYPE!r}."
-            " It may have the only copy of a key of the Go operator; see docs/migrating.md"
+            " It may have the only copy of a key of the Go operator; see docs/start/migrating.md"
         )
     if metadata.deleting:  # its key may be that of an unpaired device
         raise MalformedObject(f"Secret {metadata.key}: it is deleted, and waits for its finalizers")

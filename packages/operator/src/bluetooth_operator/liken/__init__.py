@@ -1,1 +1,1 @@
-"""Everything for liken's Go operator, which has the same kinds and names: docs/migrating.md."""
+"""All for liken's Go operator, which has the same kinds and names: docs/start/migrating.md."""

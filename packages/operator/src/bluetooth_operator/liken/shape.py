@@ -1,4 +1,4 @@
-"""The status of liken's Go operator, which has the same kinds: docs/migrating.md.
+"""The status of liken's Go operator, which has the same kinds: docs/start/migrating.md.
 
 Each status is read into this operator's shape, whichever it has. The members that only the Go
 operator has are a value of their own beside it, which `status` decides.

@@ -1,7 +1,7 @@
 """What the operator measures while it runs: nothing without the option `--metrics-address`.
 
-The module `exporter` serves metrics for Prometheus; docs/metrics.md lists them. It is imported only
-when they are on, because `prometheus-client` needs memory and time at the start. States are derived
+The module `exporter` serves metrics for Prometheus; docs/reference/metrics.md lists them.
+It is imported only when they are on, because `prometheus-client` needs memory and time at the start. States are derived
 from the World, and only events are counted.
 """
 

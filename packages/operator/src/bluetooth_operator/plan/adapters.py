@@ -40,7 +40,7 @@ _TRACE = condition(
     True,
     Reason.BTMON_IGNORED,
     "spec.btmon has no effect, because a trace would put the keys into a log. Remove it, and start"
-    " btmon in a debug container as docs/troubleshooting.md shows.",
+    " btmon in a debug container as docs/how-to/troubleshooting.md shows.",
 )
 
 
@@ -217,7 +217,7 @@ def _removed(world: World, address: Address) -> str:
     if world.radios():
         message += (
             " If the node has only one radio, that has another address now:"
-            " docs/troubleshooting.md says how to keep it."
+            " docs/how-to/troubleshooting.md says how to keep it."
         )
     return message
 

@@ -43,7 +43,7 @@ def refusal(world: World, request: PairingRequest) -> tuple[Reason, str] | None:
         return None
     message = (
         f"{device} belongs to another namespace. Pair it from there, or ask a cluster"
-        " administrator to hand it over as docs/troubleshooting.md says."
+        " administrator to hand it over as docs/how-to/troubleshooting.md says."
     )
     return Reason.DEVICE_NOT_OWNED, message
 

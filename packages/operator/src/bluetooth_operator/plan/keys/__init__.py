@@ -1,1 +1,1 @@
-"""All decisions about keys. `states` has the table, and docs/keys.md explains its cases."""
+"""All decisions about keys. `states` has the table, and docs/how-it-works/keys.md explains it."""

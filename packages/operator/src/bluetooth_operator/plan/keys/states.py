@@ -1,4 +1,4 @@
-"""Which key wins: one state for each bond of this node. docs/keys.md has the same cases in words.
+"""Which key wins: one state for each bond of this node. docs/how-it-works/keys.md explains them.
 
 A device has one valid key, that of its last pairing. Numbers order the pairings: see `Ticket`. But
 a restored datastore hands its numbers out again, and lacks Secrets that nobody has deleted. So a

@@ -157,6 +157,11 @@ class Installation:
         running = (status for status in await self.containers() if "running" in status["state"])
         return {status["name"]: _memory(self.cgroup(status)) for status in running}
 
+    async def proportional_memory(self) -> dict[str, float]:
+        """Return the PSS of each container in MiB. A shared page counts once in their sum."""
+        running = (status for status in await self.containers() if "running" in status["state"])
+        return {status["name"]: _proportional(self.cgroup(status)) for status in running}
+
     async def containers(self) -> list[Mapping[str, Any]]:
         """Return the status of each container of the product."""
         return [
@@ -189,6 +194,14 @@ def _parents(cgroup: Path, name: str) -> dict[int, int]:
 def _memory(cgroup: Path) -> tuple[float, float]:
     peak, limit = (int((cgroup / f"memory.{name}").read_text()) for name in ("peak", "max"))
     return peak / 2**20, limit / 2**20
+
+
+def _proportional(cgroup: Path) -> float:
+    total = 0
+    for pid in (cgroup / "cgroup.procs").read_text().split():
+        with suppress(OSError):  # a probe has ended
+            total += int(Path(f"/proc/{pid}/smaps_rollup").read_text().split("Pss:")[1].split()[0])
+    return total / 1024
 
 
 def container_statuses(pod: Object) -> list[Mapping[str, Any]]:

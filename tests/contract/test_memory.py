@@ -51,6 +51,7 @@ async def test_no_container_reaches_its_limit_with_sixteen_controllers_and_three
 
     expected = f"{load.CONTROLLERS} Peripherals"
     await until(expected, count_peripherals, load.CONTROLLERS.__eq__, logs=product.logs)
+    idle = await product.proportional_memory()
     await load.open_window(client, Address(adapter), room)
 
     async def count_seen() -> int:
@@ -61,9 +62,12 @@ async def test_no_container_reaches_its_limit_with_sixteen_controllers_and_three
         await crowd.advertise()
         await until(f"{LISTED} devices", count_seen, LISTED.__eq__, logs=product.logs, seconds=600)
         peaks = await product.memory()
+        crowded = await product.proportional_memory()
         containers = await product.containers()
     for name, (peak, limit) in peaks.items():
-        print(f"{name:12} {peak:6.1f} MiB of {limit:.0f}")
+        print(
+            f"{name:12} PSS {idle[name]:.1f} MiB, in the crowd {crowded[name]:.1f}; peak {peak:.1f} of {limit:.0f}"
+        )
     # A container that the kernel has killed for its memory starts again with a low peak.
     assert [status["name"] for status in containers if status["restartCount"]] == []
     assert set(peaks) == {"operator", "bluetoothd", "media-bus", "relay"}

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import asyncio.sslproto
 import io
 import logging
 import signal
@@ -148,6 +149,9 @@ def _versions() -> str:
 
 async def _run_until_signal(configuration: config.Config) -> int:
     """Run until SIGTERM or SIGINT. Mirrors, slices and prepared claims stay in place."""
+    # asyncio's buffer for each TLS connection is 256 KiB, and a TLS record has at most 16. The
+    # attribute is undocumented; if Python drops it, this line has no effect.
+    asyncio.sslproto.SSLProtocol.max_size = 32 * 1024
     task = asyncio.current_task()
     assert task is not None
     loop = asyncio.get_running_loop()

@@ -22,8 +22,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Self, cast
 
-from draplugin.api import files
-
 from .. import names
 from ..kinds.bond_secret import StoredBond, parse_secret
 from ..kinds.form import RawObject
@@ -130,6 +128,8 @@ NO_KEYS = Keyring()
 
 
 def _lines(path: Path) -> list[str]:
+    from draplugin.api import files  # it loads yaml, which costs memory on every node
+
     with path.open("rb") as file:
         try:
             return [line.strip() for line in files.read_text(file).splitlines()]

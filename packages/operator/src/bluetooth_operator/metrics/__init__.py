@@ -1,8 +1,8 @@
 """What the operator measures while it runs: nothing without the option `--metrics-address`.
 
 The module `exporter` serves metrics for Prometheus; docs/reference/metrics.md lists them.
-It is imported only when they are on, because `prometheus-client` needs memory and time at the start. States are derived
-from the World, and only events are counted.
+It is imported only when they are on, because `prometheus-client` needs memory and time at the
+start. States are derived from the World, and only events are counted.
 """
 
 from __future__ import annotations

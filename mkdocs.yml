@@ -61,6 +61,7 @@ nav:
       - What to do about each alert: docs/how-to/alerts.md
       - DeviceClasses and claims: docs/how-to/deviceclass.md
       - Write a DRA driver: docs/how-to/driver.md
+      - Write a claim by hand: docs/how-to/single-pod.md
       - Samples:
           - All samples: deploy/samples/README.md
           - A DeviceClass for all input devices: deploy/samples/bluetooth-input/README.md

@@ -415,6 +415,7 @@ def bench(session: nox.Session) -> None:
         ("bluezclient", "adverts"),
         ("draplugin", "prepare"),
         ("draplugin", "idle"),
+        ("kubectl-bluetooth", "listing"),
         ("operator", "load"),
         ("operator", "passes"),
         ("operator", "prepare"),

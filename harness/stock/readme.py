@@ -16,7 +16,9 @@ _LINES = {"press": "button 304 pressed", "release": "button 304 released"}
 
 def block(heading: str, language: str = "sh") -> str:
     """Return the first block in this language of the section whose heading starts so."""
-    return pages.block("README.md", heading, language)
+    return pages.block(
+        "docs/how-to/single-pod.md" if heading == USE else "README.md", heading, language
+    )
 
 
 def install(node: StockNode, commands: str = "", *, imports: bool = False) -> str:

@@ -1,4 +1,4 @@
-"""A real API server accepts the objects in the root README."""
+"""A real API server accepts the objects of the manual's single pod."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .test_apply import DRY_RUN
 
 pytestmark = pytest.mark.api
 
-README = Path(__file__).parents[2] / "README.md"
+README = Path(__file__).parents[2] / "docs/how-to/single-pod.md"
 
 
 def test_the_objects_in_the_readme_are_accepted(deployed: ControlPlane, tmp_path: Path) -> None:

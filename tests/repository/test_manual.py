@@ -6,11 +6,7 @@ tests/deploy and the packages run the commands of some pages as well.
 from __future__ import annotations
 
 import json
-import os
 import re
-import struct
-import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -177,29 +173,6 @@ def test_the_navigation_of_the_website_has_every_page_once() -> None:
         r"^ +- (?:.+: )?(\S+\.md)$", (ROOT / "mkdocs.yml").read_text(), re.MULTILINE
     )
     assert sorted(listed) == sorted(map(str, PAGES))
-
-
-def test_the_program_that_prints_buttons_knows_all_buttons(tmp_path: Path) -> None:
-    text = read(Path("docs/start/first-controller.md"))
-    (pod,) = yaml_objects(text)
-    program = pod["spec"]["containers"][0]["command"][-1]
-    node = tmp_path / "event0"
-    os.mkfifo(node)
-    codes = range(0x130, 0x13F)  # BTN_SOUTH to BTN_THUMBR in linux/input-event-codes.h
-    command = [sys.executable, "-uc", program.replace("/dev/input", str(tmp_path))]
-    with (
-        subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process,
-        node.open("wb", buffering=0) as events,
-    ):
-        assert process.stdout
-        for code in codes:
-            for value in (1, 0):
-                events.write(struct.pack("@llHHi", 0, 0, 1, code, value))
-        printed = [process.stdout.readline() for _ in range(1 + 2 * len(codes))]
-        process.kill()
-    assert blocks(text, "text") == ["".join(printed[:3])]
-    pressed = [line.removesuffix(" pressed\n") for line in printed[1::2]]
-    assert [inputid.code_of(name) for name in pressed] == [(1, code) for code in codes]
 
 
 def test_the_content_of_list_items_is_indented_for_the_website() -> None:

@@ -2,6 +2,7 @@
 
 import re
 from contextlib import suppress
+from functools import partial
 
 import pytest
 
@@ -60,6 +61,34 @@ def test_the_installer_names_the_keyboard_and_asks_before_it_takes_the_radio(sto
     assert adapter["metadata"]["name"] in after
     assert stock.run("systemctl is-enabled bluetooth")[1] == "masked"
     assert stock.type("sudo docker images --quiet") == ""
+
+
+def test_the_first_page_leads_from_the_pairing_to_a_program_a_backup_and_a_repair(installed):
+    node, commands = installed, partial(block, "docs/start/first-controller.md")
+    readme.pair(node)
+    with node.terminal(commands("Test it")) as terminal:
+        terminal.expect("Press each button")
+        node.gamepad("tap", "BTN_SOUTH")
+        for text, key in {"BTN_SOUTH": "\n", "Did it rumble": "y", "controller off": "s"}.items():
+            terminal.expect(text)
+            terminal.press(key)
+        assert terminal.finish() == 0, terminal.plain
+    program = (
+        "head -c 24 /dev/input/by-request/*-1/joystick | wc -c & trap exit TERM; sleep 9999 & wait"
+    )
+    node.type(f"sudo kubectl create deployment retroarch --image=busybox -- sh -c '{program}'")
+    node.type(commands("Give it"))
+    node.gamepad("tap", "BTN_SOUTH")
+    node.wait(
+        "the program reads an event",
+        lambda: node.kubectl("logs", "deployment/retroarch").split() == ["24"],
+    )
+    node.type(f"cd /tmp; {commands('Back it up')}")
+    node.type("sudo kubectl delete deviceclass bluetooth-input")
+    advice = node.run(commands("If something"))[1]
+    node.type("sudo " + re.search(r"kubectl apply .*", advice)[0])
+    node.type(commands("If something"))
+    node.type("sudo kubectl delete deployment retroarch --cascade=foreground")
 
 
 def test_the_log_of_the_pod_is_still_until_a_button_arrives(playing):

@@ -23,7 +23,7 @@ exit status:
   1    kubectl or the API server reported an error
   2    the arguments are wrong
   3    nothing was paired, unpaired, saved or changed, the pod of use has not started,
-       or doctor has found a problem
+       or doctor or test has found a problem
   130  Ctrl-C
 """
 DISCOVERY = ("udev", "names", "joydev")
@@ -71,6 +71,7 @@ def parser() -> argparse.ArgumentParser:
 
     _add_pair_options(add("pair", "Pair a device, and print a claim for it"))
     _add_use_options(add("use", "Give controllers to a Deployment or a StatefulSet", ("yaml",)))
+    _add_test_options(add("test", "Try a controller in a pod, and print a report", formats=()))
     add("list", "List the paired devices, and the pods that use them", (*FORMATS, "wide"))
     add("watch", "Show the paired devices and their changes until Ctrl-C")
     unpair = add("unpair", "Unpair a device", formats=())
@@ -135,13 +136,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
         help="what the program is; by default a game for gamepads, and a kiosk for others",
     )
     add("--container", default="", metavar="NAME", help="by default the first")
-    add(
-        "--class",
-        dest="device_class",
-        default="bluetooth-input",
-        metavar="NAME",
-        help="the DeviceClass; the default is %(default)s",
-    )
+    _add_class_option(command)
     _add_wake_press_option(command)
     add("--page-only", action="store_true", help="only let the web page restart it")
     add("--undo", action="store_true", help="take the controllers away again")
@@ -153,6 +148,25 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
         default=120,
         metavar="SECONDS",
         help="how long to wait for the pod; the default is 120, and 0 does not wait",
+    )
+
+
+def _add_test_options(command: argparse.ArgumentParser) -> None:
+    add = command.add_argument
+    add("device", metavar="DEVICE", help="its address or name")
+    add("--image", default="", help="the operator's image, if you may not list its pods")
+    _add_class_option(command)
+    text = "how long to wait for the pod; the default is 120"
+    add("--timeout", type=_duration, default=120, metavar="SECONDS", help=text)
+
+
+def _add_class_option(command: argparse.ArgumentParser) -> None:
+    command.add_argument(
+        "--class",
+        dest="device_class",
+        default="bluetooth-input",
+        metavar="NAME",
+        help="the DeviceClass; the default is %(default)s",
     )
 
 
@@ -338,6 +352,11 @@ def run(options: argparse.Namespace) -> int:
 
             given = {field.name: getattr(options, field.name) for field in fields(use.Options)}
             return use.use(kubectl, terminal, use.Options(**given))
+        case "test":
+            from .trial.command import try_device
+
+            wishes = (options.device, options.image, options.device_class, options.timeout)
+            return try_device(kubectl, terminal, *wishes)
         case "list" | "watch" | "unpair" | "block" | "unblock" | "disconnect" | "rename" | "claim":
             return _run_for_devices(options, kubectl, terminal)
         case "invite" | "logins" | "revoke":

@@ -59,7 +59,7 @@ def _values(
 ) -> Iterator[str]:
     """Yield the values of an option or argument. kubectl completes names and its own options."""
     if action.choices:
-        yield from (choice for choice in action.choices if choice.startswith(last))
+        yield from (choice for choice in map(str, action.choices) if choice.startswith(last))
         return
     selected = list(_kubectl_options(options, words))
     if action.dest == "kubectl":

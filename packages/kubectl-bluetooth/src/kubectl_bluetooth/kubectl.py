@@ -9,8 +9,9 @@ import subprocess
 import sys
 import threading
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from itertools import chain
 from typing import IO
 
 from .shared.objects import Object as Object
@@ -150,6 +151,24 @@ class Kubectl:
                 reader.join()
         if process.returncode and not received:
             raise KubectlError(errors)
+
+    @contextmanager
+    def lines(self, *arguments: str) -> Iterator[queue.Queue[str]]:
+        """Run kubectl within the context. The queue gets its output, its errors, and then ""."""
+        lines: queue.Queue[str] = queue.Queue()
+        with self._start(*arguments, stdin=subprocess.DEVNULL) as process:
+
+            def read() -> None:
+                for line in chain(process.stdout or (), process.stderr or (), [""]):
+                    lines.put(line)
+
+            reader = threading.Thread(target=read, daemon=True)
+            reader.start()
+            try:
+                yield lines
+            finally:
+                process.kill()
+                reader.join()
 
     def _start(self, *arguments: str, stdin: int | None) -> subprocess.Popen[str]:
         # What follows "--" belongs to the command of `kubectl exec`.

@@ -44,7 +44,9 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
         write(found, output)
     elif peripherals:
         places = {it.address: (it.node, it.radio) for it in peripherals} if output else None
-        terminal.result(PeripheralTable(rows(with_pods(kubectl, peripherals)), places))
+        table = PeripheralTable(rows(with_pods(kubectl, peripherals)), places)
+        if not terminal.plain_table(table.cells):
+            terminal.result(table)
         for line in problems(peripherals):
             terminal.say(f"\n{line}")
     else:
@@ -131,16 +133,20 @@ class PeripheralTable:
     rows: Sequence[Row]
     places: Mapping[str, tuple[str, str]] | None = None  # node and radio by address, for -o wide
 
+    @property
+    def cells(self) -> list[Sequence[str]]:
+        """The titles, and then the rows."""
+        titles = ("NAME", "ADDRESS", "STATE", "BATTERY", "USED BY")
+        if self.places is None:
+            return [titles, *self.rows]
+        return [(*titles, "NODE", "RADIO"), *((*it, *self.places[it.address]) for it in self.rows)]
+
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
         """Draw the table for this width."""
         from ..terminal.tables import device_table
 
-        titles = ("NAME", "ADDRESS", "STATE", "BATTERY", "USED BY")
-        if self.places is None:
-            yield device_table(options.max_width, titles, self.rows)
-            return
-        wide = [(*row, *self.places[row.address]) for row in self.rows]
-        yield device_table(options.max_width, (*titles, "NODE", "RADIO"), wide)
+        titles, *cells = self.cells
+        yield device_table(options.max_width, titles, cells)
 
 
 def with_pods(kubectl: Kubectl, peripherals: Collection[Peripheral]) -> list[Peripheral]:

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+import shutil
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING
 
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
     from rich.live import Live
 
 WAITING = "Asking the cluster ..."
-UNLIMITED = 10_000  # columns
+NARROW, UNLIMITED = 80, 10_000  # columns
 
 
 class Terminal:
@@ -62,6 +63,17 @@ class Terminal:
         """Print a line or a table to stdout."""
         self.ready()
         self._console(stderr=False).print(content, style=style or None)
+
+    def plain_table(self, rows: Sequence[Sequence[str]]) -> bool:
+        """Print a table without loading `rich`. Returns False unless it is ASCII and fits."""
+        widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+        lines = ["  ".join(map(str.ljust, row, widths)) for row in rows]
+        room = shutil.get_terminal_size().columns if sys.stdout.isatty() else UNLIMITED
+        fits = max(len(lines[0]), NARROW) <= room and all(map(str.isascii, lines))
+        if fits:
+            self.ready()
+            print(*lines, sep="\n", flush=True)
+        return fits
 
     def confirm(self, question: str, instead: str) -> bool:
         """Ask for yes or no. Without a terminal, raise Problem with what to do `instead`."""

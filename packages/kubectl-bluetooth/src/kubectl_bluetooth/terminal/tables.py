@@ -10,7 +10,8 @@ from collections.abc import Iterable, Sequence
 from rich.table import Table
 from rich.text import Text
 
-NARROW = 80  # columns
+from . import NARROW
+
 _ADDRESS = len("A0:AB:51:33:B7:12")
 _LONG = ("NAME", "KIND", "STATE", "USED BY")  # these columns can have several lines
 

@@ -1,0 +1,82 @@
+"""Connect the steps of the test with the pod, the Peripheral and the terminal."""
+
+from __future__ import annotations
+
+import json
+import queue
+
+from .. import __version__
+from ..devices.claims import NO_INPUT, is_missing
+from ..devices.finding import find
+from ..kubectl import Kubectl
+from ..problem import OK, UNFINISHED, Problem
+from ..shared.objects import PERIPHERALS, Peripheral
+from ..shared.text import readable
+from ..terminal import Terminal
+from . import pod
+from .steps import Trial
+
+_TICK = 0.1  # seconds
+_SHARE = 'Please paste this into an issue of the kind "Controller report", even if all has passed:'
+
+
+def try_device(
+    kubectl: Kubectl, terminal: Terminal, text: str, image: str, device_class: str, seconds: int
+) -> int:
+    """Run the test, and print its report even if it ends early. Returns the exit status."""
+    if not terminal.interactive:
+        raise Problem("The test asks questions, so it needs a terminal. With ssh, add -t.")
+    terminal.wait()
+    device = find(kubectl, text)
+    if problem := obstacle(device):
+        raise Problem(f"{device.label} cannot be tested. {problem}", UNFINISHED)
+    if is_missing(kubectl, device_class):
+        advice = 'Name another with --class, or run "kubectl bluetooth doctor".'
+        raise Problem(f"There is no DeviceClass {device_class}. {advice}", UNFINISHED)
+    image = image or pod.operator_image(kubectl, device.node)
+    trial = Trial({"plugin": __version__}, is_connected=device.connected.status == "True")
+    with pod.created(kubectl, device, image, device_class) as name:
+        terminal.say(f"Starting the pod {name}. Its log has each key, so type no password.")
+        pod.wait_for_start(kubectl, name, seconds)
+        try:
+            with terminal.live(), kubectl.lines("logs", "--follow", name) as lines:
+                _converse(kubectl, terminal, device, trial, lines)
+        finally:
+            terminal.say(f"{_SHARE}\n")
+            print(trial.report(), flush=True)
+            terminal.say("\nDeleting the pod and its claim.")
+    return OK if trial.has_passed else UNFINISHED
+
+
+def obstacle(device: Peripheral) -> str:
+    """Return why no new pod can get the device, or an empty text."""
+    if not device.has_input:
+        return NO_INPUT
+    if device.users:
+        return f"It is in use by {', '.join(device.users)}. Stop that first."
+    return device.advice or device.ready.message if device.ready.status == "False" else ""
+
+
+def _converse(
+    kubectl: Kubectl, terminal: Terminal, device: Peripheral, trial: Trial, lines: queue.Queue[str]
+) -> None:
+    shown, errors = "", list[str]()
+    for event in kubectl.watch(PERIPHERALS, device.name, tick=_TICK):
+        if event and event.object:
+            trial.is_connected = Peripheral.parse(event.object).connected.status == "True"
+        while not lines.empty():
+            if not (line := lines.get()):
+                raise Problem(f"The pod's log has ended. {''.join(errors[-1:])}", UNFINISHED)
+            try:
+                trial.read(json.loads(line))
+            except ValueError:
+                errors.append(readable(line))
+        keys = terminal.read()
+        if "model" not in trial.facts:  # the pod has not opened the nodes yet
+            continue
+        for key in (*keys, ""):
+            trial.answer(key)
+        if not trial.step:
+            return
+        if shown != (shown := trial.screen()):
+            terminal.show(shown)

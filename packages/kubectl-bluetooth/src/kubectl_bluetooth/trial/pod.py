@@ -1,0 +1,116 @@
+"""The test's pod and its claim."""
+
+from __future__ import annotations
+
+import secrets
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from importlib.resources import files
+
+from ..devices.claims import claim
+from ..kubectl import Kubectl, KubectlError, Object
+from ..problem import UNFINISHED, Problem
+from ..shared.objects import Condition, Peripheral
+from ..shared.text import readable
+
+# Seconds. If the plugin is killed, the pod ends by itself, and that frees the controller.
+_LIFETIME = 1800
+
+
+def operator_image(kubectl: Kubectl, node: str) -> str:
+    """Return the image of the operator on this node, which therefore needs no download."""
+    selectors = (
+        "-l=app.kubernetes.io/name=bluetooth-operator",
+        f"--field-selector=spec.nodeName={node}",
+    )
+    try:
+        pods = kubectl.without_namespace().items("pods", "--all-namespaces", *selectors)
+    except KubectlError as error:
+        if error.reason != "Forbidden":
+            raise
+        raise Problem(
+            "You may not list the operator's pods. Name its image with --image."
+        ) from None
+    images = {
+        container["image"]
+        for pod in pods
+        if pod["spec"].get("hostNetwork")  # any user can give a pod that label
+        for container in (*pod["spec"].get("initContainers", ()), *pod["spec"]["containers"])
+        if container["name"] == "operator"
+    }
+    if len(images) != 1:
+        advice = 'Run "kubectl bluetooth doctor", or name its image with --image.'
+        raise Problem(f"Node {node} does not have exactly one operator. {advice}", UNFINISHED)
+    return str(images.pop())
+
+
+def manifest(name: str, image: str) -> Object:
+    """Return a pod that the Pod Security Standard `restricted` accepts."""
+    amounts = {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"memory": "64Mi"}}
+    container = {
+        "name": "test",
+        "image": image,
+        "imagePullPolicy": "IfNotPresent",
+        "command": ["python3", "-uc", (files(__package__) / "probe.py").read_text()],
+        "resources": {"claims": [{"name": "controller"}], **amounts},
+        "securityContext": {
+            "runAsNonRoot": True,
+            "runAsUser": 65532,
+            "allowPrivilegeEscalation": False,
+            "readOnlyRootFilesystem": True,
+            "capabilities": {"drop": ["ALL"]},
+            "seccompProfile": {"type": "RuntimeDefault"},
+        },
+    }
+    spec = {
+        "restartPolicy": "Never",
+        "activeDeadlineSeconds": _LIFETIME,
+        "terminationGracePeriodSeconds": 2,
+        "automountServiceAccountToken": False,
+        # The radio decides about the node, which may be reserved for a kiosk.
+        "tolerations": [{"operator": "Exists"}],
+        "resourceClaims": [{"name": "controller", "resourceClaimName": name}],
+        "containers": [container],
+    }
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
+
+
+@contextmanager
+def created(kubectl: Kubectl, device: Peripheral, image: str, device_class: str) -> Iterator[str]:
+    """Create the claim and the pod, yield their name, and delete both."""
+    name = f"bluetooth-test-{secrets.token_hex(3)}"
+    inputs = [kind for kind in device.inputs if kind != "accelerometer"]
+    wanted = claim(device, name, more={"inputs": inputs, "feedback": ["rumble"]})
+    wanted["spec"]["devices"]["requests"][0]["exactly"]["deviceClassName"] = device_class
+    try:
+        kubectl.create(wanted)
+        kubectl.create(manifest(name, image))
+        yield name
+    except BaseException:
+        with suppress(KubectlError):  # the first error says more
+            _delete(kubectl, name)
+        raise
+    _delete(kubectl, name)
+
+
+def _delete(kubectl: Kubectl, name: str) -> None:
+    """Wait for the end, so that the next command finds the controller free."""
+    kubectl.run("delete", "pod,resourceclaim", name, "--ignore-not-found", "--timeout=90s")
+
+
+def wait_for_start(kubectl: Kubectl, name: str, seconds: float) -> None:
+    """Raise Problem with the reason unless the pod starts in time."""
+    end, pod = time.monotonic() + seconds, Object()
+    for event in kubectl.watch("pods", name, tick=1.0):
+        pod = event.object if event and event.object else pod
+        if pod.get("status", {}).get("phase", "Pending") != "Pending":
+            return
+        if time.monotonic() > end or (event and event.type == "DELETED"):
+            break
+    reasons = [Condition.of(pod, "PodScheduled").message]
+    with suppress(KubectlError):
+        selector = f"--field-selector=involvedObject.name={name},type=Warning"
+        reasons += [readable(it.get("message", "")) for it in kubectl.items("events", selector)]
+    why = " ".join(dict.fromkeys(filter(None, reasons))) or 'Run "kubectl bluetooth doctor".'
+    raise Problem(f"The test's pod has not started. {why}", UNFINISHED)

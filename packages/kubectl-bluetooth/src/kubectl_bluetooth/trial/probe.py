@@ -1,0 +1,134 @@
+"""The program of the test's pod. It prints what it has read as lines of JSON.
+
+The plugin sends this file as text, so it has to run in the operator's image of every release.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import importlib
+import json
+import os
+import select
+import signal
+import struct
+import sys
+import time
+from contextlib import suppress
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+inputid = importlib.import_module("inputid")  # the image has it, and the plugin does not
+
+# From linux/input.h, on a 64-bit kernel.
+EVENT, EFFECT = struct.Struct("llHHi"), struct.Struct("HhH4xHH2xHH28x")
+EV_KEY, EV_REL, EV_ABS, EV_FF, FF_RUMBLE, KEY_UNKNOWN = 1, 2, 3, 0x15, 0x50, 240
+EVIOCGNAME, EVIOCGABS, EVIOCSFF = 0x81004506, 0x80184540, 0x40304580
+INTERVAL = 0.1  # seconds between two lines
+
+
+def open_nodes() -> dict[int, Any]:
+    """Open all nodes except motion sensors, and return their capabilities by descriptor."""
+    nodes = {}
+    for path in sorted(Path("/dev/input").glob("event*")):
+        found = inputid.Capabilities.from_node(path)
+        if "accelerometer" not in inputid.classes(found):
+            nodes[os.open(path, os.O_RDWR if found.ff else os.O_RDONLY)] = found
+    return nodes
+
+
+def hardware(nodes: dict[int, Any]) -> dict[str, str]:
+    """Describe the controller and the node's radios. Every container can read sysfs."""
+    names = [fcntl.ioctl(fd, EVIOCGNAME, bytes(256)).partition(b"\0")[0] for fd in nodes]
+    name = min(names, key=len).decode(errors="replace")
+    first = next(iter(nodes.values()))
+    ids = f"{first.vendor:04X}:{first.product:04X}"
+    radios = Path("/sys/class/bluetooth").glob("hci*")
+    return {
+        "model": f"{name} ({ids}, version {first.version:x})",
+        "driver": uevents(Path("/sys/bus/hid/devices").glob(f"0005:{ids}.*")),
+        "radio": uevents(radio / "device" for radio in radios if ":" not in radio.name),
+        "kernel": f"{os.uname().release} {os.uname().machine}",
+    }
+
+
+def uevents(folders: Any) -> str:
+    """Return the drivers and product IDs of these devices."""
+    found = set()
+    for folder in folders:
+        with suppress(OSError):
+            lines = (
+                line.partition("=")
+                for line in (folder / "uevent").read_text(errors="replace").splitlines()
+            )
+            wanted = ("DRIVER", "PRODUCT", "OF_COMPATIBLE_0")
+            found.add(" ".join(value for name, _, value in lines if name in wanted))
+    return ", ".join(sorted(found))
+
+
+def rumble(nodes: dict[int, Any]) -> str:
+    """Run both motors for a second. Returns "sent", "none" or the error."""
+    for fd in (fd for fd, found in nodes.items() if found.ff >> FF_RUMBLE & 1):
+        try:
+            effect = fcntl.ioctl(
+                fd, EVIOCSFF, EFFECT.pack(FF_RUMBLE, -1, 0, 1000, 0, 0xC000, 0xC000)
+            )
+            os.write(fd, EVENT.pack(0, 0, EV_FF, EFFECT.unpack(effect)[1], 1))
+        except OSError as error:
+            return str(error)
+        return "sent"
+    return "none"
+
+
+def positions(nodes: dict[int, Any]) -> dict[str, int]:
+    """Return each axis of a gamepad in percent of its range."""
+    axes = {}
+    for fd in (fd for fd, found in nodes.items() if "joystick" in inputid.classes(found)):
+        for code in (code for code in range(64) if nodes[fd].abs >> code & 1):
+            value, low, high = struct.unpack("3i12x", fcntl.ioctl(fd, EVIOCGABS + code, bytes(24)))
+            axes[name_of(EV_ABS, code)] = 5 * round(20 * (value - low) / (high - low or 1))
+    return axes
+
+
+@cache
+def name_of(kind: int, code: int) -> str:
+    """Return the kernel's name for a code, and not that of the range which it starts."""
+    name: str = inputid.name_of(kind, code)
+    return {"BTN_GAMEPAD": "BTN_SOUTH", "BTN_MOUSE": "BTN_LEFT"}.get(name, name)
+
+
+def events(nodes: dict[int, Any]) -> list[tuple[int, int, int]]:
+    """Collect the types, codes and values of one interval."""
+    end, data = time.monotonic() + INTERVAL, b""
+    while (left := end - time.monotonic()) > 0:
+        for fd in select.select(list(nodes), [], [], left)[0]:
+            data += os.read(fd, 256 * EVENT.size)
+    return [event[2:] for event in EVENT.iter_unpack(data)]
+
+
+def main() -> None:
+    """Print until the pod is deleted. Rumble at the first press, when the pad is in a hand."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+    nodes = open_nodes()
+    if not nodes:
+        sys.exit("The pod has no input node. The container runtime may ignore CDI.")
+    print(json.dumps({"hardware": hardware(nodes)}))
+    has_rumbled, last = False, None
+    while True:
+        read = events(nodes)
+        # KEY_UNKNOWN is the operator's own press after a sleep.
+        keys = [
+            (name_of(t, c), v) for t, c, v in read if t == EV_KEY and c != KEY_UNKNOWN and v < 2
+        ]
+        state = {"axes": positions(nodes), "pointer": any(it[0] == EV_REL for it in read)}
+        if keys or state != last:
+            print(json.dumps({"keys": keys, **state}))
+        last = state
+        if keys and not has_rumbled:
+            has_rumbled = True
+            print(json.dumps({"rumble": rumble(nodes), "hardware": hardware(nodes)}))
+
+
+if __name__ == "__main__":
+    main()

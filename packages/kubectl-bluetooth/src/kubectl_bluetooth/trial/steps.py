@@ -1,0 +1,97 @@
+"""The steps of the test, what the screen shows, and the report. No input or output."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+
+from ..kubectl import Object
+from ..shared.text import readable
+
+PROMPTS = {
+    "input": "Press each button and move the sticks. Then press Enter on this computer.",
+    "rumble": "Did it rumble at the first button? Press y or n.",
+    "sleep": "Switch the controller off, or let it fall asleep. Press s to skip this.",
+    "wake": "Switch it on, and press a button until this text changes. Press n if nothing happens.",
+}
+_MOVED = 25  # percent of an axis; noise is less
+# Some devices have their address in their name.
+_ADDRESS = r"(?i)[0-9a-f]{2}([:_-]?[0-9a-f]{2}){5}"
+
+
+@dataclass
+class Trial:
+    """What is known so far. A step is over when it has a result."""
+
+    facts: dict[str, str] = field(default_factory=dict)
+    results: dict[str, str] = field(default_factory=dict)
+    is_connected: bool = False
+    buttons: dict[str, bool] = field(default_factory=dict)  # whether each is down
+    axes: dict[str, int] = field(default_factory=dict)
+    rest: dict[str, int] = field(default_factory=dict)
+    moved: set[str] = field(default_factory=set)
+
+    @property
+    def step(self) -> str:
+        """The present step, or an empty text after the last one."""
+        return next((step for step in PROMPTS if step not in self.results), "")
+
+    @property
+    def has_passed(self) -> bool:
+        """Whether all steps are over, and none has failed."""
+        return not self.step and not any(it.startswith("failed") for it in self.results.values())
+
+    def read(self, line: Object) -> None:
+        """Take a line of the pod."""
+        self.facts |= line.get("hardware", {})
+        if (rumble := line.get("rumble", "sent")) != "sent":
+            self.results["rumble"] = "not offered" if rumble == "none" else f"failed: {rumble}"
+        for name, value in line.get("keys", ()):
+            self.buttons[name] = bool(value)
+            if value and self.step == "wake":
+                self.results["wake"] = "passed"
+        self.axes = line.get("axes", self.axes)
+        self.rest = self.rest or self.axes
+        self.moved |= {name for name, at in self.axes.items() if abs(at - self.rest[name]) > _MOVED}
+        self.moved |= {"pointer"} if line.get("pointer") else set()
+
+    def answer(self, key: str) -> None:
+        """Take a key of the terminal, or an empty text if only time has passed."""
+        match self.step, key.lower():
+            case "input", "\n" | "\r" if self.buttons:
+                self.results["input"] = "passed"
+            case "input", "\n" | "\r":
+                self.results = dict.fromkeys(PROMPTS, "skipped") | {"input": "failed: no button"}
+            case "rumble", "y":
+                self.results["rumble"] = "passed"
+            case "rumble" | "wake", "n":
+                self.results[self.step] = "failed"
+            case "sleep", _ if not self.is_connected:
+                self.results["sleep"] = "passed"
+            case "sleep", "s":
+                self.results |= {"sleep": "skipped", "wake": "skipped"}
+
+    def screen(self) -> str:
+        """Return the changing text."""
+        names = " ".join(f"[{name}]" if is_down else name for name, is_down in self.buttons.items())
+        bars = [
+            f"{name:10} |{'o'.rjust(min(at, 100) // 5 + 1, '-'):-<21}|"
+            for name, at in self.axes.items()
+        ]
+        state = "It is connected." if self.is_connected else "It is not connected."
+        return "\n".join(
+            [PROMPTS.get(self.step, ""), state, f"Buttons: {names or 'none yet'}", *bars]
+        )
+
+    def report(self) -> str:
+        """Return the text for an issue. It has no address, no alias, and no typed key."""
+        named = sorted(name for name in self.buttons if name.startswith("BTN_"))
+        keys = len(self.buttons) - len(named)
+        rows = {
+            **self.facts,
+            "buttons": " ".join([*named, *[f"{keys} keys"] * bool(keys)]) or "none",
+            "moved": " ".join(sorted(self.moved)) or "none",
+            **{step: self.results.get(step, "not reached") for step in PROMPTS},
+        }
+        lines = (f"{name + ':':12}{readable(value) or 'unknown'}" for name, value in rows.items())
+        return re.sub(_ADDRESS, "ADDRESS", "\n".join(lines))

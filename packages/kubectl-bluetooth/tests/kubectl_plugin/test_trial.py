@@ -1,0 +1,83 @@
+"""The steps of `kubectl bluetooth test`, its report, and what it leaves behind."""
+
+from unittest.mock import Mock
+
+import pytest
+from kubectl_bluetooth.kubectl import KubectlError
+from kubectl_bluetooth.shared.objects import Peripheral
+from kubectl_bluetooth.trial import pod
+from kubectl_bluetooth.trial.command import obstacle
+from kubectl_bluetooth.trial.steps import PROMPTS, Trial
+
+PRESS, RELEASE, OFF = {"keys": [["BTN_SOUTH", 1]]}, {"keys": [["BTN_SOUTH", 0]]}, None
+PAD = {"metadata": {"name": "a0-ab-51-33-b7-12"}}
+
+
+def after(*happenings):
+    trial = Trial(is_connected=True)
+    for it in happenings:
+        trial.is_connected &= it is not OFF
+        trial.read(it) if isinstance(it, dict) else trial.answer(it or "")
+    return trial
+
+
+@pytest.mark.parametrize(
+    ("happenings", "results", "has_passed"),
+    [
+        ([PRESS, "\n", "y", OFF, PRESS], "passed, passed, passed, passed", True),
+        ([PRESS, {"rumble": "none"}, "\r", "s"], "passed, not offered, skipped, skipped", True),
+        ([PRESS, "\n", "n", "s"], "passed, failed, skipped, skipped", False),
+        ([PRESS, "\n", "y", PRESS, OFF, RELEASE, "n"], "passed, passed, passed, failed", False),
+        (["\n"], "failed: no button, skipped, skipped, skipped", False),
+        ([PRESS, "\n", "\n"], "passed, -, -, -", False),
+    ],
+)
+def test_the_results_follow_what_has_happened(happenings, results, has_passed):
+    trial = after(*happenings)
+    assert (", ".join(trial.results.get(step, "-") for step in PROMPTS), trial.has_passed) == (
+        results,
+        has_passed,
+    )
+
+
+def test_a_trembling_stick_has_not_moved():
+    assert after(
+        {"axes": {"ABS_X": 50, "ABS_Y": 50}}, {"axes": {"ABS_X": 55, "ABS_Y": 0}}
+    ).moved == {"ABS_Y"}
+
+
+@pytest.mark.parametrize("address", ["A0:AB:51:33:B7:12", "a0-ab-51-33-b7-12", "A0AB5133B712"])
+def test_the_report_has_no_address_no_typed_key_and_no_control_character(address):
+    report = after(
+        {"hardware": {"model": f"Remote\x1b {address}"}, "keys": [["KEY_P", 1], ["KEY_W", 1]]}
+    ).report()
+    assert report.splitlines()[:2] == ["model:      Remote ADDRESS", "buttons:    2 keys"]
+
+
+def test_a_controller_in_use_is_not_taken_away():
+    assert "in use by games/player" in obstacle(
+        Peripheral.parse(PAD | {"status": {"pods": ["games/player"]}})
+    )
+
+
+@pytest.mark.parametrize("error", [KeyboardInterrupt(), KubectlError("exceeded quota")])
+def test_the_claim_is_deleted_if_the_pod_is_not_created(error):
+    kubectl = Mock(create=Mock(side_effect=[{}, error]))
+    with pytest.raises(type(error)), pod.created(kubectl, Peripheral.parse(PAD), "image", "class"):
+        pytest.fail("there is no pod")
+    name = kubectl.create.call_args_list[0].args[0]["metadata"]["name"]
+    assert kubectl.run.call_args.args[:3] == ("delete", "pod,resourceclaim", name)
+
+
+def test_a_tenants_pod_with_the_operators_label_does_not_choose_the_image():
+    kubectl = Mock()
+    kubectl.without_namespace().items.return_value = [
+        {
+            "spec": {
+                "hostNetwork": image == "ours",
+                "containers": [{"name": "operator", "image": image}],
+            }
+        }
+        for image in ("theirs", "ours")
+    ]
+    assert pod.operator_image(kubectl, "den") == "ours"

@@ -33,6 +33,12 @@ def test_each_form_gives_the_gamepad(mapping):
     assert classes(mapping) == ("joystick",)
 
 
+def test_keys_of_the_json_form_and_of_sysfs_can_be_mixed():
+    assert classes({"ev": "b", "abs": "3", "key": KEYS, "properties": "40"}) == ("accelerometer",)
+    mixed = Capabilities.from_mapping({"EV": "b", "capabilities/key": KEYS, "vendor": 1})
+    assert mixed == Capabilities(ev=11, key=3 << 304, vendor=1)
+
+
 def test_the_property_product_has_the_ids():
     assert Capabilities.from_attributes({"EV": "1", "PRODUCT": "5/54c/ce6/8100"}).to_mapping()[
         "id"

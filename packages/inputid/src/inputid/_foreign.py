@@ -60,6 +60,16 @@ def attribute_texts(given: Any) -> dict[str, str]:
     return {name: _text(value) for name, value in found.items()}
 
 
+def texts_under_other_keys(given: Mapping[Any, Any]) -> dict[str, str]:
+    """Return the texts by field, for the keys that the JSON form does not have."""
+    return {
+        name: _text(given[key])
+        for name, (_, *keys) in _KEYS.items()
+        for key in keys
+        if isinstance(given.get(key), (str, bytes))
+    }
+
+
 def _text(value: object) -> str:
     if not isinstance(value, (str, bytes)):
         raise ValueError(f"an attribute is text, not {type(value).__name__}; use from_mapping")

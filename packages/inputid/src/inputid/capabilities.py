@@ -239,8 +239,10 @@ class Capabilities:
             return cls.from_attributes(mapping)
         if mapping.get("format", _FORMAT) not in range(1, _FORMAT + 1):
             raise ValueError(f"format: this release of inputid reads only 1 to {_FORMAT}")
-        fields: dict[str, int] = {n: _bits(n, mapping[n]) for n in bitmap.NAMES if n in mapping}
-        fields.update(_identity(mapping))
+        fields = sources.attribute_fields(_foreign.texts_under_other_keys(mapping), 64)
+        fields.update({n: _bits(n, mapping[n]) for n in bitmap.NAMES if n in mapping})
+        if any(name in mapping for name in ("id", *sources.IDS)):
+            fields.update(_identity(mapping))
         return cls(**fields, x=_axis("x", mapping.get("x")), y=_axis("y", mapping.get("y")))
 
     def to_mapping(self) -> dict[str, object]:

@@ -339,7 +339,7 @@ def test_the_install_page_names_every_component() -> None:
     folders = [path for path in (DEPLOY / "components").iterdir() if path.is_dir()]
     assert folders
     for folder in folders:
-        assert f"](../deploy/components/{folder.name}" in install_page
+        assert f"](../../deploy/components/{folder.name}" in install_page
 
 
 @VARIANTS

@@ -14,7 +14,7 @@ from .problem import OK, Problem
 from .shared import logins
 from .shared.logins import NAMESPACE
 from .shared.text import readable
-from .terminal import Terminal
+from .terminal import NARROW, Terminal
 
 
 class Login(NamedTuple):
@@ -83,7 +83,7 @@ def _qr_code(link: str) -> str:
 
 def list_logins(kubectl: Kubectl, terminal: Terminal) -> int:
     """Print the logins and invitations. Returns the exit status."""
-    from .terminal.tables import NARROW, device_table
+    from .terminal.tables import device_table
 
     terminal.wait()
     if known := _logins(_in_own_namespace(kubectl)):

@@ -27,14 +27,16 @@ class Pods:
     namespace: str
     driver: str
 
-    async def create(self, name, limits=None, **request):
+    async def create(self, name, limits=None, constraints=(), gates=(), **request):
         metadata = {"name": name, "namespace": self.namespace}
         container = {"name": "main", "image": "none", "resources": {"limits": limits or {}}}
         spec = {"containers": [container], "tolerations": [{"operator": "Exists"}]}
+        spec["schedulingGates"] = list(gates)
         if not limits:
             requests = [{"name": "r", "exactly": {"deviceClassName": self.driver, **request}}]
+            devices = {"requests": requests, "constraints": list(constraints)}
             await self.api.create(
-                RESOURCECLAIMS, {"metadata": metadata, "spec": {"devices": {"requests": requests}}}
+                RESOURCECLAIMS, {"metadata": metadata, "spec": {"devices": devices}}
             )
             spec["resourceClaims"] = [{"name": "c", "resourceClaimName": name}]
             container["resources"]["claims"] = [{"name": "c"}]
@@ -88,9 +90,9 @@ async def slices(client, driver, node):
 
 @pytest.fixture
 def explained(api, namespace, capsys):
-    async def explain(pod):
+    async def explain(name, kind="pod"):
         await asyncio.to_thread(
-            main, ["explain", "pod", pod, "-n", namespace, f"--kubeconfig={api}"]
+            main, ["explain", kind, name, "-n", namespace, f"--kubeconfig={api}"]
         )
         return "".join(capsys.readouterr())
 
@@ -107,6 +109,39 @@ async def test_a_whole_gpu_is_not_allocated_beside_its_partitions(pods, slices, 
     assert [it["device"] for it in await pods.run("a", count=2)] == ["half-1", "half-2"]
     await pods.refused("b")
     assert "in use  by the claim of another partition" in await explained("b")
+
+
+@pytest.mark.parametrize("count", [3, 4])
+async def test_explain_suggests_as_many_partitions_as_their_counters_allow(
+    pods, slices, explained, count
+):
+    sizes = {"whole": "2", "half-1": "1", "half-2": "1"}
+    devices = [Device(name, consumes_counters={"gpu": {"cores": n}}) for name, n in sizes.items()]
+    await slices.publish(devices, counters={"gpu": {"cores": "2"}})
+    await pods.refused("a", count=count)
+    assert "request at most 2 devices in request r: more partitions" in await explained("a")
+    await pods.run("b", count=2)
+
+
+@pytest.mark.parametrize(
+    ("kind", "values", "fits"),
+    [
+        ("matchAttribute", [[1, 2], [2, 3]], True),
+        ("matchAttribute", [[1, 2], 2], True),
+        ("matchAttribute", [[1], [True]], False),
+        ("matchAttribute", [[1, 2], [2, 3], [1, 3]], False),
+        ("distinctAttribute", [[1, 2], [2, 3]], False),
+        ("distinctAttribute", [[1, 2], 3], True),
+    ],
+)
+async def test_explain_and_the_scheduler_compare_lists_as_sets(
+    pods, slices, explained, driver, kind, values, fits
+):
+    await slices.publish([Device(f"d{n}", {"x": value}) for n, value in enumerate(values)])
+    request = {"constraints": [{kind: f"{driver}/x"}], "count": len(values)}
+    await pods.create("held", gates=[{"name": "test"}], **request)
+    assert ("relax the constraint" in await explained("held", "claim")) != fits
+    await (pods.run if fits else pods.refused)("a", **request)
 
 
 async def test_claims_get_the_default_of_a_capacity_or_the_next_valid_amount(pods, slices):

@@ -10,11 +10,12 @@ from dataclasses import replace
 from itertools import chain
 
 from draplugin.api import ResourceClaim
+from draplugin.api.claim import DeviceClaim, DeviceRequest, DeviceSubRequest, RequestOption
 from draplugin.api.slice import Device
 from draplugin.cel import CompileError, compile_stored
 
 from .allocator import MAX_DEVICES, Outcome, allocate
-from .cluster import ClusterState
+from .cluster import ClusterState, Node
 from .eviction import Eviction, _find_device
 from .matching import DeviceId, Status, untolerated_taint
 from .rows import Row
@@ -29,6 +30,7 @@ _CHANGES = {
     Status.BAD_POOL: "wait until the driver updates pool {pool}, which is {row.reason}",
     Status.OTHER_NODE: "run the pod on a node that can access {row.device}",
 }
+_FREE = (Status.AVAILABLE, Status.CHOSEN)
 _LISTED = 5
 _MISSING_KEY = re.compile(r"no such key: (\S+)")
 
@@ -117,19 +119,36 @@ def _no_devices(cluster: ClusterState, _: ResourceClaim, rows: Sequence[Row]) ->
     return "start a DRA driver: there is no ResourceSlice"
 
 
-def _too_many(_: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
+def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
     for option in claim.spec.devices.options:
-        request_rows = [row for row in rows if row.request == option.name]
-        available_by_node = Counter(
-            row.node for row in request_rows if row.status in (Status.AVAILABLE, Status.CHOSEN)
-        )
-        available = min(max(available_by_node.values(), default=0), MAX_DEVICES)
-        if 0 < available < (option.spec.count or 1):
-            return (
-                f"request at most {count_devices(available)} in request {option.name}: no node has"
-                " more available"
-            )
+        free = [row for row in rows if row.request == option.name and row.status in _FREE]
+        by_node = Counter(row.node for row in free)
+        available, count = min(max(by_node.values(), default=0), MAX_DEVICES), option.spec.count
+        reason = "no node has more available"
+        if any(_device(cluster, row).consumes_counters for row in free):
+            nodes = [node for node in cluster.known_nodes() if node.name in by_node]
+            counts = range(min(available, count or 1), 0, -1)
+            fitting = next((n for n in counts if _fits(cluster, claim, option, n, nodes)), 0)
+            if fitting < min(available, count or 1):
+                available, reason = fitting, "more partitions would exceed their shared counters"
+        if 0 < available < (count or 1):
+            return f"request at most {count_devices(available)} in request {option.name}: {reason}"
     return ""
+
+
+def _fits(
+    cluster: ClusterState, claim: ResourceClaim, option: RequestOption, count: int, on: list[Node]
+) -> bool:
+    """Whether one of these nodes has so many devices for this option alone."""
+    spec = replace(option.spec, count=count)
+    name = option.name.partition("/")[0]
+    request = (
+        DeviceRequest(name, first_available=(spec,))
+        if isinstance(spec, DeviceSubRequest)
+        else DeviceRequest(name, exactly=spec)
+    )
+    alone = replace(claim, spec=replace(claim.spec, devices=DeviceClaim(requests=(request,))))
+    return any(allocate(cluster, alone, node).devices for node in on)
 
 
 def _tainted(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:

@@ -11,12 +11,12 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from fractions import Fraction
-from functools import partial
+from functools import lru_cache, partial
 from itertools import islice
 
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceConstraint, RequestOption, RequestSpec
-from draplugin.api.codec import QuantityText
+from draplugin.api.codec import QuantityText, encode
 from draplugin.api.quantity import QuantityError
 from draplugin.api.slice import Device, DeviceAttribute
 
@@ -239,14 +239,12 @@ class _Search:
         if not _applies(constraint, demand.option.name):
             return True
         name = constraint.match_attribute or constraint.distinct_attribute or ""
-        value = _attribute(offered, name)
+        own = _values(_attribute(offered, name))
         others = (o for d, o in self.chosen if _applies(constraint, d.option.name))
-        values = (_attribute(other, name) for other in others)
-        if value is None:
-            return False
+        values = (_values(_attribute(other, name)) for other in others)
         if constraint.match_attribute is not None:
-            return all(other == value for other in islice(values, 1))
-        return value not in values
+            return bool(own.intersection(*values))
+        return bool(own) and all(map(own.isdisjoint, values))
 
 
 def _result(option: RequestOption, offered: OfferedDevice) -> AllocatedDevice:
@@ -282,3 +280,13 @@ def _attribute(offered: OfferedDevice, name: str) -> DeviceAttribute | None:
         return attributes[name]
     domain, _, rest = name.partition("/")
     return attributes.get(rest) if domain == offered.id.driver else None
+
+
+@lru_cache(maxsize=1024)
+def _values(attribute: DeviceAttribute | None) -> frozenset[tuple[str, object]]:
+    """Constraints compare sets, and one value is a list of one (attributeAsSet in Kubernetes)."""
+    return frozenset(
+        (kind.removesuffix("s"), value)
+        for kind, given in (encode(attribute) if attribute else {}).items()
+        for value in (given if isinstance(given, list) else [given])
+    )

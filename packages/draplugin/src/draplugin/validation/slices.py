@@ -144,7 +144,9 @@ def _check_attribute(field: Field, attribute: DeviceAttribute) -> None:
     string, version = attribute.string_value, attribute.version_value
     singles = (attribute.int_value, attribute.bool_value, string, version)
     if sum(value is not None for value in singles) != 1:
-        field.add(INVALID, "must have exactly one value", declarative=True)
+        has_list = encode(attribute).keys() & LIST_KINDS
+        hint = "; a list needs the feature gate DRAListTypeAttributes" if has_list else ""
+        field.add(INVALID, f"must have exactly one value{hint}", declarative=True)
     if version is not None and not formats.SEMVER.match(version):
         text = "must be a semantic version (semver.org 2.0.0), such as 1.2.0"
         field.at("version").add(INVALID, text)

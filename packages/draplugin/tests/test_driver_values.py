@@ -21,6 +21,8 @@ from .builders import DRIVER, ref
         (lambda: Prepared("a", "p", annotations={"baud": 115200}), "baud'] must be str, not int"),
         (lambda: Prepared("a", "p", requests="pad"), "requests must be a tuple or list"),
         (lambda: Prepared("a", "p", device_nodes=["/dev/null"]), "must be DeviceNode, not str"),
+        (lambda: Prepared("a", "p", device_nodes=[{"path": 1}]), "path must be a string"),
+        (lambda: Prepared("a", "p", status="x"), "status must be Mapping"),
         (lambda: DeviceNode("/dev/a", major="13"), "major must be int"),
         (lambda: Mount("/a", "/b", "ro"), "options must be a tuple"),
         (lambda: Device("a", binding_conditions="Ready"), "must be a tuple"),
@@ -38,7 +40,10 @@ def test_a_wrong_type_is_refused_by_the_constructor(make, message):
         {"device_nodes": [DeviceNode("/a", type="char")]},
         {"device_nodes": [DeviceNode("/a", permissions="ro")]},
         {"mounts": [Mount("/a", None)]},
+        {"device_nodes": [DeviceNode("/a", uid=-1)]},
         {"env": {"": "a"}},
+        {"env": {"A=B": "a"}},
+        {"env": {"A": None}},
     ],
     ids=str,
 )
@@ -46,6 +51,13 @@ def test_no_file_is_written_that_the_driver_or_the_runtime_cannot_read(store, fi
     with pytest.raises(cdi.CdiError):
         store.write(ref(), [Prepared("a", "p", **fields)])
     assert not store.directory.exists()
+
+
+def test_device_nodes_and_mounts_can_be_given_as_json():
+    mount = {"hostPath": "/a", "containerPath": "/b", "options": ["bind"]}
+    device = Prepared("a", "p", device_nodes=[{"path": "/dev/a"}], mounts=[mount])
+    assert device.device_nodes == (DeviceNode("/dev/a"),)
+    assert device.mounts == (Mount("/a", "/b", ("bind",)),)
 
 
 def test_lists_and_paths_are_stored_and_can_be_read_until_unprepare_has_ended(store):
@@ -106,6 +118,8 @@ Mode = enum.StrEnum("Mode", {"FAST": "fast"})
         (typing.NewType("Id", str), "a", "a", 1, "must be a string"),
         (tuple[str, int], ["a", 1], ("a", 1), ["a"], "2 items"),
         (dict[int, str], {"1": "a"}, {1: "a"}, {"b": "a"}, "must be an integer"),
+        (dict[float, str], {"0.5": "a"}, {0.5: "a"}, {"[]": "a"}, "must be a number"),
+        (dict[bool, str], {"true": "a"}, {True: "a"}, {"1": "a"}, "must be"),
     ],
 )
 def test_the_types_of_parameters(kind, right, decoded, wrong, message):

@@ -5,6 +5,7 @@ import json
 import pytest
 from draplugin import Api, SlicePublisher
 from draplugin.api import read, to_model
+from draplugin.driver.claims import from_object
 from draplugin.explain.cluster import read_cluster
 from draplugin.explain.lint import lint
 from draplugin.kube import (
@@ -104,5 +105,6 @@ async def test_models_are_written_read_checked_and_converted(
             type(model),
         )
     assert json.loads(model.spec.devices[0].to_json()) == device
+    assert from_object(listed[RESOURCECLAIMS].items[0], driver).name == driver
     assert list(read_cluster(listed.values()).classes) == [driver]
     await client.delete(DEVICECLASSES, driver)

@@ -235,6 +235,37 @@ async def test_a_renamed_pool_replaces_the_old_one_and_two_pools_with_one_prefix
             await until(lambda: "its own prefix" in old.publication.problem)
 
 
+async def test_a_new_version_deletes_the_pools_that_it_does_not_publish(client, driver, node):
+    def publisher(name):
+        return SlicePublisher(client, driver, node, name, f"{node}-{name}")
+
+    async def uids_after_publishing(*names):
+        async with publisher(names[0]) as first, publisher(names[1]) as second:
+            await first.publish([Device("a")])
+            await second.publish([Device("b")])
+        slices = await slices_of(client, driver)
+        return {it["spec"]["pool"]["name"]: it["metadata"]["uid"] for it in slices}
+
+    before = await uids_after_publishing("old", "kept")
+    after = await uids_after_publishing("new", "kept")
+    assert after.keys() == {"new", "kept"}
+    assert after["kept"] == before["kept"]
+
+
+async def test_a_pool_with_the_name_of_another_pools_second_slice_deletes_nothing(
+    client, driver, node
+):
+    async with (
+        SlicePublisher(client, driver, node, "first", node, max_devices=1) as first,
+        SlicePublisher(client, driver, node, "second", f"{node}-2") as second,
+    ):
+        await first.publish([Device("a"), Device("b")])
+        second.set_devices([Device("c")])
+        await until(lambda: "followed by a number" in second.publication.problem)
+        pools = [it["spec"]["pool"]["name"] for it in await slices_of(client, driver)]
+        assert pools == ["first", "first"]
+
+
 async def test_what_the_server_does_not_take_is_named_with_its_reason(client, driver, node):
     devices = [
         Device("list", {"bauds": [1]}),

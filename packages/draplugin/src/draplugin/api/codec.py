@@ -169,8 +169,11 @@ class _Decoder:
         """JSON has only text as keys, also for numbers."""
         if kind in (str, Any, object) or not isinstance(kind, type):
             return name
-        is_number = issubclass(kind, int) and str(name).removeprefix("-").isdecimal()
-        return self.value(kind, int(name) if is_number else name, path)
+        key: Any = name
+        if issubclass(kind, (int, float)):
+            with contextlib.suppress(TypeError, ValueError):
+                key = int(name) if str(name).removeprefix("-").isdecimal() else json.loads(name)
+        return self.value(kind, key if isinstance(key, (int, float)) else name, path)
 
     def _fixed(self, kinds: tuple[Any, ...], value: Any, path: str) -> tuple[Any, ...]:
         if not isinstance(value, list) or len(value) != len(kinds):

@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from dataclasses import is_dataclass
+from typing import Any
+
+from draplugin.api.codec import decode
 
 
 def check_type(label: str, value: object, kind: type) -> None:
@@ -28,6 +32,15 @@ def check_items(owner: object, **kinds: type) -> None:
         label, items = f"{type(owner).__name__}.{name}", getattr(owner, name) or ()
         if isinstance(items, str) or not isinstance(items, Iterable):
             raise TypeError(f"{label} must be a tuple or list, not {type(items).__name__}")
-        object.__setattr__(owner, name, items := tuple(items))
-        for item in items:
-            check_type(f"an item of {label}", item, kind)
+        checked = tuple(_item(f"an item of {label}", item, kind) for item in items)
+        object.__setattr__(owner, name, checked)
+
+
+def _item(label: str, item: Any, kind: type) -> Any:
+    """Releases up to 0.2.0 also accept the JSON form of a device node or a mount."""
+    if isinstance(item, Mapping) and is_dataclass(kind):
+        item, problems = decode(kind, dict(item))
+        if problems:
+            raise TypeError(f"{label}: {problems[0].path} {problems[0].message}")
+    check_type(label, item, kind)
+    return item

@@ -9,9 +9,11 @@ from __future__ import annotations
 
 import asyncio
 import fcntl
+import logging
 import os
 from pathlib import Path
 
+_log = logging.getLogger(__name__)
 # Seconds. A thread that waits in flock() could not be cancelled.
 _POLL = 0.02
 
@@ -25,7 +27,9 @@ class InstanceLock:
         self._users = 0
 
     async def __aenter__(self) -> None:
-        while self._descriptor is None and not self._acquire():  # noqa: ASYNC110 - see _POLL
+        if not self._acquire():
+            _log.info("waiting until the other instance of this driver has finished its claims")
+        while not self._acquire():  # noqa: ASYNC110 - see _POLL
             await asyncio.sleep(_POLL)
         self._users += 1
 
@@ -38,6 +42,8 @@ class InstanceLock:
             self._descriptor = None
 
     def _acquire(self) -> bool:
+        if self._descriptor is not None:
+            return True
         try:
             descriptor = os.open(self._directory, os.O_RDONLY | os.O_DIRECTORY)
         except (FileNotFoundError, NotADirectoryError):

@@ -363,13 +363,16 @@ def _edits(device: Prepared) -> dict[str, Any]:
 
 def _check_edits(device: Prepared) -> None:
     """Raise ValueError for what makes a runtime reject the file (CDI, container-edits.go)."""
-    if "" in device.env:
-        raise ValueError("an environment variable has no name")
+    for name, value in device.env.items():
+        if not name or "=" in name or value is None:
+            raise ValueError(f"the environment variable {name!r} needs a plain name and a value")
     if not all(mount.host_path and mount.container_path for mount in device.mounts):
         raise ValueError("a mount has no path")
     for node in device.device_nodes:
         if not node.path:
             raise ValueError("a device node has no path")
+        if min(node.file_mode or 0, node.uid or 0, node.gid or 0) < 0:
+            raise ValueError(f"the mode, the user or the group of {node.path} is negative")
         if node.type not in (None, "", "b", "c", "u", "p"):
             raise ValueError(f"the type of {node.path} is {node.type!r}, not b, c, u or p")
         if (node.permissions or "").strip("rwm") and node.permissions != "none":

@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Any
 
 from draplugin.api import DecodeProblem, DeviceClass, ResourceClaim
+from draplugin.api._models import Readable, plain
 from draplugin.api.claim import DeviceAllocationConfiguration, DeviceAllocationResult, RequestSpec
 from draplugin.api.reading import read_lenient
 from draplugin.api.versions import Object
@@ -22,7 +23,7 @@ from .model import Allocation, Claim, OpaqueConfig, Refused
 _CONFIG = "status.allocation.devices.config"
 
 
-def from_object(obj: Object, driver: str) -> Claim:
+def from_object(obj: Readable, driver: str) -> Claim:
     """Return the part of the claim that concerns `driver`.
 
     Ignores unknown fields. Refuses wrong types, and configurations of an unknown kind.
@@ -47,9 +48,9 @@ def from_object(obj: Object, driver: str) -> Claim:
     )
 
 
-def _read(resource: Resource, obj: Object) -> tuple[Any, list[DecodeProblem]]:
+def _read(resource: Resource, obj: Readable) -> tuple[Any, list[DecodeProblem]]:
     kind = {"apiVersion": resource.api_version, "kind": resource.kind}
-    value, problems = read_lenient({**obj, **kind})
+    value, problems = read_lenient({**plain(obj), **kind})
     wrong = next((problem for problem in problems if not problem.unknown), None)
     if wrong is not None:
         raise Refused(

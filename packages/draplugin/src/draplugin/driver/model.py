@@ -152,6 +152,7 @@ class Prepared:
     def __post_init__(self) -> None:
         check_fields(self, str, "device", "pool", "share_id")
         check_items(self, requests=str, device_nodes=DeviceNode, mounts=Mount)
+        check_fields(self, Mapping, "status")
         for key, value in dict(self.annotations).items():
             check_type(f"Prepared.annotations[{key!r}]", value, str)
 

@@ -39,6 +39,8 @@ RECREATE_RESET = 60.0
 # Seconds between two corrections of what another client has written. In a rolling update, both
 # instances would otherwise overwrite each other without a pause. Go: DefaultSyncDelay.
 _CORRECTION_INTERVAL = 30.0
+# The pools of all publishers that are running in this process.
+_running: list[Pool] = []
 
 
 @with_old_names
@@ -72,7 +74,8 @@ class SlicePublisher(BackgroundTask):
     Nothing is written before `set_devices()` or `publish()` is called. `stop()` keeps the slices.
 
     For several pools, run a publisher for each, with its own `pool` and `prefix`. Both must be
-    unique in the cluster, so include the node's name.
+    unique in the cluster, so include the node's name. Start all of them before the first publishes:
+    it deletes the driver's slices on this node that belong to no running publisher.
     """
 
     def __init__(
@@ -100,7 +103,7 @@ class SlicePublisher(BackgroundTask):
         self._desired: tuple[Device, ...] | None = None
         self._counters: Counters = {}
         self._next_correction: asyncio.TimerHandle | None = None
-        self._earlier_pool: str | None = None
+        self._abandoned: set[str] | None = None  # UIDs
         self._revision = 0
         self._published_revision = 0
         self._progress = asyncio.Condition()
@@ -171,6 +174,13 @@ class SlicePublisher(BackgroundTask):
 
     async def run(self) -> None:
         """Watch and publish until cancelled."""
+        _running.append(self.pool)
+        try:
+            await self._keep_published()
+        finally:
+            _running.remove(self.pool)
+
+    async def _keep_published(self) -> None:
         async with self._reflector:
             await self._reflector.wait_synced()
             self._wake.set()
@@ -255,12 +265,17 @@ class SlicePublisher(BackgroundTask):
         self._wake.set()
 
     def _of_pool(self, slices: list[Object]) -> list[Object]:
-        """Leave out other pools. One that has this prefix at the start is this pool's old name."""
-        pools = {key_of(slice_): slice_["spec"]["pool"]["name"] for slice_ in slices}
-        if self._earlier_pool is None:
-            self._earlier_pool = pools.get(self.pool.slice_name(), "")
-        own = (self.pool.name, "" if self._published_revision else self._earlier_pool)
-        return [slice_ for slice_ in slices if pools[key_of(slice_)] in own]
+        """Return the pool's slices, and those that were abandoned at the first publication.
+
+        A publisher in another process creates its slices again, with new UIDs, and then keeps them.
+        """
+        pools = {uid_of(slice_): slice_["spec"]["pool"]["name"] for slice_ in slices}
+        if self._abandoned is None:
+            own = (self.pool.driver, self.pool.node)
+            running = {pool.name for pool in _running if (pool.driver, pool.node) == own}
+            self._abandoned = {uid for uid, name in pools.items() if name not in running}
+        wanted = self._abandoned | {uid for uid, name in pools.items() if name == self.pool.name}
+        return [slice_ for slice_ in slices if uid_of(slice_) in wanted]
 
     def _valid_devices(self) -> tuple[tuple[Device, ...] | None, tuple[Omission, ...]]:
         if self._desired is None:
@@ -290,7 +305,8 @@ class SlicePublisher(BackgroundTask):
                 raise Conflict(f"slice {name} belongs to driver {owner[0]} on node {owner[1]}")
             if (pool := spec["pool"]["name"]) != self.pool.name:
                 raise Conflict(
-                    f"slice {name} belongs to pool {pool}; give each pool its own prefix"
+                    f"slice {name} belongs to pool {pool}; give each pool its own prefix, which"
+                    " is not another one followed by a number"
                 )
 
     async def _put(self, body: Object, request: Awaitable[Object]) -> None:

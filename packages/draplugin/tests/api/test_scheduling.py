@@ -27,11 +27,10 @@ class Pods:
     namespace: str
     driver: str
 
-    async def create(self, name, limits=None, constraints=(), gates=(), **request):
+    async def create(self, name, limits=None, constraints=(), with_pod=True, **request):
         metadata = {"name": name, "namespace": self.namespace}
         container = {"name": "main", "image": "none", "resources": {"limits": limits or {}}}
         spec = {"containers": [container], "tolerations": [{"operator": "Exists"}]}
-        spec["schedulingGates"] = list(gates)
         if not limits:
             requests = [{"name": "r", "exactly": {"deviceClassName": self.driver, **request}}]
             devices = {"requests": requests, "constraints": list(constraints)}
@@ -40,7 +39,8 @@ class Pods:
             )
             spec["resourceClaims"] = [{"name": "c", "resourceClaimName": name}]
             container["resources"]["claims"] = [{"name": "c"}]
-        await self.api.create(PODS, {"metadata": metadata, "spec": spec})
+        if with_pod:
+            await self.api.create(PODS, {"metadata": metadata, "spec": spec})
 
     async def get(self, name, resource=PODS):
         return await self.api.get(resource, name, self.namespace)
@@ -70,9 +70,12 @@ class Pods:
 
 @pytest.fixture
 async def pods(client, namespace, driver, node):
-    await client.patch(
-        NODES, node, {"status": {"capacity": {"pods": "9", "cpu": "4"}}}, subresource="status"
-    )
+    # The server refuses a slice with a feature that the node's kubelet has not declared.
+    status = {
+        "capacity": {"pods": "9", "cpu": "4"},
+        "declaredFeatures": ["DRANodeAllocatableResources"],
+    }
+    await client.patch(NODES, node, {"status": status}, subresource="status")
     spec = {
         "selectors": [{"cel": {"expression": f'device.driver == "{driver}"'}}],
         "extendedResourceName": f"{driver}/gpu",
@@ -139,8 +142,8 @@ async def test_explain_and_the_scheduler_compare_lists_as_sets(
 ):
     await slices.publish([Device(f"d{n}", {"x": value}) for n, value in enumerate(values)])
     request = {"constraints": [{kind: f"{driver}/x"}], "count": len(values)}
-    await pods.create("held", gates=[{"name": "test"}], **request)
-    assert ("relax the constraint" in await explained("held", "claim")) != fits
+    await pods.create("alone", with_pod=False, **request)
+    assert ("relax the constraint" in await explained("alone", "claim")) != fits
     await (pods.run if fits else pods.refused)("a", **request)
 
 

@@ -56,7 +56,7 @@ nav:
       - Back up and move the pairings: docs/how-to/backup.md
       - Encrypt the Bluetooth keys: docs/how-to/encryption.md
       - Settings of bluetoothd: docs/how-to/settings.md
-      - Update programs and manifests: docs/how-to/upgrading.md
+      - Upgrading: docs/how-to/upgrading.md
       - Troubleshooting: docs/how-to/troubleshooting.md
       - What to do about each alert: docs/how-to/alerts.md
       - DeviceClasses and claims: docs/how-to/deviceclass.md

@@ -151,13 +151,13 @@ spec:
                     Ready is True if the radio can pair and connect devices. DeletionRefused appears
                     if the Adapter is deleted while its radio is still connected to a node. Unplug the
                     radio to complete the deletion. ForeignBonds appears if the radio is paired with
-                    devices that were not paired through a PairingRequest. These devices are blocked;
-                    the message lists them and says what to do. AddressInUse appears if a radio of
-                    another node has the same address; only one of them is used. PrivacyConflict
+                    devices that the operator has neither paired nor restored. These devices are blocked;
+                    the message lists them and says what to do. AddressInUse appears if another
+                    radio, on any node, has the same address; only one of them is used. PrivacyConflict
                     appears if the radios of a node have different values of spec.privacy.
                     RestartPending appears while a restart of bluetoothd or of the radio waits for
-                    devices that are in use. SettingsIgnored lists the lines of the ConfigMap
-                    bluetoothd that are left out. HeldKeys lists the devices whose keys wait for
+                    devices that are in use. SettingsIgnored lists the lines of bluetoothd's
+                    ConfigMap that were not applied. HeldKeys lists the devices whose keys wait for
                     "kubectl bluetooth adopt". DatastoreRestored appears for a day after the API
                     server has gone back to an earlier state. Unplugged appears if bluetoothd is
                     unavailable and the node no longer has the radio.

@@ -150,7 +150,8 @@ spec:
                     The number of seconds after which a PairingRequest that is Paired, Expired or
                     Failed is deleted. The default is 86400 (one day). The Peripheral is not deleted.
                     A request that Argo CD, Flux, Helm or k3s manages stays, because they would create
-                    it again. With the default time, so does one whose manifest has the device.
+                    it again. A request whose manifest sets spec.device also stays, unless you set
+                    another time.
             status:
               type: object
               description: The observed state of the request. Only the operator writes it.
@@ -205,7 +206,7 @@ spec:
                       signal:
                         type: string
                         enum: [weak, medium, strong]
-                        description: The strongest signal of the device so far. It is strong near the radio.
+                        description: The best signal strength of the device so far. It is strong in the same room.
                       usedOn:
                         type: string
                         maxLength: 253
@@ -247,7 +248,7 @@ spec:
                   type: string
                   maxLength: 1024
                   description: >-
-                    Why the request may make no progress, and what to do. The message ends with it.
+                    The likely reason why the request is stuck, and the remedy. It also ends the message.
                 conditions:
                   type: array
                   description: >-

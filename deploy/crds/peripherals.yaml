@@ -214,11 +214,11 @@ spec:
                     low:
                       type: boolean
                       description: >-
-                        True from a charge below 15 % until the device has 20 % or is charging.
+                        Becomes true below 15 %, and false again at 20 % or when charging starts.
                     time:
                       type: string
                       format: date-time
-                      description: When the device last had this charge. Not set while it reports it.
+                      description: When the device last had this charge. Not set while it is connected and reports a charge.
                 inputs:
                   type: array
                   description: >-
@@ -254,7 +254,7 @@ spec:
                   format: date-time
                   description: >-
                     When the last connection of the device ended. Not set while it is connected.
-                    Of the disconnected devices, a claim gets the one with the latest time.
+                    If several disconnected devices match a claim, the most recent one is allocated.
                 secret:
                   type: string
                   maxLength: 253
@@ -283,7 +283,7 @@ spec:
                   type: string
                   maxLength: 1024
                   description: >-
-                    Only with liken-status. The reason that the condition Connected has without it.
+                    Only with liken-status. The reason that Connected would have without that component.
                 bond:
                   type: object
                   description: Only with liken-status. The bond as liken's Go operator reports it.

@@ -130,18 +130,19 @@ spec:
                 description: Ready is True if the radio can pair and connect devices.
                   DeletionRefused appears if the Adapter is deleted while its radio
                   is still connected to a node. Unplug the radio to complete the deletion.
-                  ForeignBonds appears if the radio is paired with devices that were
-                  not paired through a PairingRequest. These devices are blocked;
+                  ForeignBonds appears if the radio is paired with devices that the
+                  operator has neither paired nor restored. These devices are blocked;
                   the message lists them and says what to do. AddressInUse appears
-                  if a radio of another node has the same address; only one of them
-                  is used. PrivacyConflict appears if the radios of a node have different
-                  values of spec.privacy. RestartPending appears while a restart of
-                  bluetoothd or of the radio waits for devices that are in use. SettingsIgnored
-                  lists the lines of the ConfigMap bluetoothd that are left out. HeldKeys
-                  lists the devices whose keys wait for "kubectl bluetooth adopt".
-                  DatastoreRestored appears for a day after the API server has gone
-                  back to an earlier state. Unplugged appears if bluetoothd is unavailable
-                  and the node no longer has the radio.
+                  if another radio, on any node, has the same address; only one of
+                  them is used. PrivacyConflict appears if the radios of a node have
+                  different values of spec.privacy. RestartPending appears while a
+                  restart of bluetoothd or of the radio waits for devices that are
+                  in use. SettingsIgnored lists the lines of bluetoothd's ConfigMap
+                  that were not applied. HeldKeys lists the devices whose keys wait
+                  for "kubectl bluetooth adopt". DatastoreRestored appears for a day
+                  after the API server has gone back to an earlier state. Unplugged
+                  appears if bluetoothd is unavailable and the node no longer has
+                  the radio.
                 items:
                   description: One aspect of the state of the object.
                   properties:
@@ -360,8 +361,9 @@ spec:
                 description: The number of seconds after which a PairingRequest that
                   is Paired, Expired or Failed is deleted. The default is 86400 (one
                   day). The Peripheral is not deleted. A request that Argo CD, Flux,
-                  Helm or k3s manages stays, because they would create it again. With
-                  the default time, so does one whose manifest has the device.
+                  Helm or k3s manages stays, because they would create it again. A
+                  request whose manifest sets spec.device also stays, unless you set
+                  another time.
                 format: int32
                 maximum: 2147483647
                 minimum: 0
@@ -440,8 +442,8 @@ spec:
                 format: date-time
                 type: string
               likelyCause:
-                description: Why the request may make no progress, and what to do.
-                  The message ends with it.
+                description: The likely reason why the request is stuck, and the remedy.
+                  It also ends the message.
                 maxLength: 1024
                 type: string
               message:
@@ -515,8 +517,8 @@ spec:
                       maxLength: 248
                       type: string
                     signal:
-                      description: The strongest signal of the device so far. It is
-                        strong near the radio.
+                      description: The best signal strength of the device so far.
+                        It is strong in the same room.
                       enum:
                       - weak
                       - medium
@@ -849,8 +851,8 @@ spec:
                   is off.
                 properties:
                   low:
-                    description: True from a charge below 15 % until the device has
-                      20 % or is charging.
+                    description: Becomes true below 15 %, and false again at 20 %
+                      or when charging starts.
                     type: boolean
                   percentage:
                     description: The charge in percent.
@@ -859,19 +861,19 @@ spec:
                     type: integer
                   time:
                     description: When the device last had this charge. Not set while
-                      it reports it.
+                      it is connected and reports a charge.
                     format: date-time
                     type: string
                 type: object
               lastConnectedAt:
                 description: When the last connection of the device ended. Not set
-                  while it is connected. Of the disconnected devices, a claim gets
-                  the one with the latest time.
+                  while it is connected. If several disconnected devices match a claim,
+                  the most recent one is allocated.
                 format: date-time
                 type: string
               linkReason:
-                description: Only with liken-status. The reason that the condition
-                  Connected has without it.
+                description: Only with liken-status. The reason that Connected would
+                  have without that component.
                 maxLength: 1024
                 type: string
               name:

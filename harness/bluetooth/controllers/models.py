@@ -103,7 +103,7 @@ MODELS = {
         driver="microsoft",
         reports=reports.XBOX_ELITE,
         mirrors=2,
-        advice=f"{_XBOX_PAIRING} Keys that it sends in place of its paddles have their own node.",
+        advice=f"{_XBOX_PAIRING} Keys that are mapped to its paddles arrive on a second device.",
     ),
     "xbox-one-s": Model(
         title="Xbox One S, firmware 3 or 4",
@@ -149,7 +149,7 @@ MODELS = {
         sleep=Sleep.FALLS_SILENT,
         driver="microsoft",
         reports=reports.X_INPUT,
-        advice="Switch it on with X and Start, and hold its pair button. Each mode is another device.",
+        advice="Switch it on with X and Start, and hold its pair button. Pair each mode separately.",
     ),
     "stadia": Model(
         title="Google Stadia",
@@ -176,8 +176,8 @@ MODELS = {
         input_class="key",
         button=("BTN_SOUTH", 0, 1 << 11),
         advice=(
-            "Press the red button under the battery cover, not 1 and 2. The class `gamepad` does not"
-            " select it. Plug an extension in before the pod starts."
+            "Press the red button under the battery cover, not 1 and 2. The DeviceClass `gamepad`"
+            " does not match it. Plug an extension in before the pod starts."
         ),
     ),
     "keyboard": Model(
@@ -218,8 +218,8 @@ MODELS = {
         input_class="keyboard",
         button=("KEY_ENTER", 2, reports.KEY_ENTER),
         advice=(
-            "Put it into its keyboard mode (HID). [The code that wakes it arrives"
-            " whole](../how-to/keyboards.md#after-a-sleep)."
+            "Put it into its keyboard mode (HID). [The first scan after a sleep is"
+            " complete](../how-to/keyboards.md#after-a-sleep)."
         ),
     ),
 }

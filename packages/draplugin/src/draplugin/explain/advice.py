@@ -10,7 +10,13 @@ from dataclasses import replace
 from itertools import chain
 
 from draplugin.api import ResourceClaim
-from draplugin.api.claim import DeviceClaim, DeviceRequest, DeviceSubRequest, RequestOption
+from draplugin.api.claim import (
+    DeviceClaim,
+    DeviceRequest,
+    DeviceSubRequest,
+    ExactDeviceRequest,
+    RequestOption,
+)
 from draplugin.api.slice import Device
 from draplugin.cel import CompileError, compile_stored
 
@@ -140,12 +146,11 @@ def _fits(
     cluster: ClusterState, claim: ResourceClaim, option: RequestOption, count: int, on: list[Node]
 ) -> bool:
     """Whether one of these nodes has so many devices for this option alone."""
-    spec = replace(option.spec, count=count)
-    name = option.name.partition("/")[0]
-    request = (
-        DeviceRequest(name, first_available=(spec,))
-        if isinstance(spec, DeviceSubRequest)
-        else DeviceRequest(name, exactly=spec)
+    name, spec = option.name.partition("/")[0], replace(option.spec, count=count)
+    request = DeviceRequest(
+        name,
+        exactly=spec if isinstance(spec, ExactDeviceRequest) else None,
+        first_available=(spec,) if isinstance(spec, DeviceSubRequest) else (),
     )
     alone = replace(claim, spec=replace(claim.spec, devices=DeviceClaim(requests=(request,))))
     return any(allocate(cluster, alone, node).devices for node in on)

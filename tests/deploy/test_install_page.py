@@ -13,7 +13,7 @@ import pytest
 
 from harness.cluster import controlplane
 from harness.cluster.kubectl import Kubectl
-from harness.pages import block
+from harness.pages import ROOT, block
 from tools.manifests import INSTALL_PAGE
 
 pytestmark = pytest.mark.api
@@ -32,7 +32,7 @@ def commands(heading: str) -> list[list[str]]:
 @pytest.fixture
 def kubectl(monkeypatch: pytest.MonkeyPatch) -> Iterator[Kubectl]:
     """kubectl for an empty cluster with one node, in the root folder of the repository."""
-    monkeypatch.chdir(INSTALL_PAGE.parents[1])
+    monkeypatch.chdir(ROOT)
     with controlplane.start() as running:
         running.kubectl.apply({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "here"}})
         yield running.kubectl

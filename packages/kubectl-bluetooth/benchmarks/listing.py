@@ -9,12 +9,13 @@ import statistics
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 from harness.cluster.controlplane import start
-from tools.compatibility.values import api_objects
 
 COMMANDS = ("kubectl get peripherals", "kubectl bluetooth list", "kubectl bluetooth version")
 ROUNDS = 15
+SAMPLE = Path("tests/releases/0.2.0/data/peripheral.json")
 
 
 def cpu_seconds(command: str, environment: dict[str, str]) -> float:
@@ -27,7 +28,7 @@ def main() -> None:
     with start() as plane, tempfile.TemporaryDirectory() as home:
         plane.kubectl("apply", "--server-side", "-f", "deploy/crds.yaml")
         plane.kubectl("wait", "crds", "--all", "--for=condition=Established")
-        sample = api_objects()["Peripheral"]
+        sample = json.loads(SAMPLE.read_text())
         status = json.dumps({"status": sample["status"] | {"claims": []}})
         for name in (f"02-00-00-00-00-0{number}" for number in range(4)):
             plane.kubectl("create", "-f-", stdin=json.dumps(sample | {"metadata": {"name": name}}))

@@ -182,11 +182,22 @@ async def test_a_controller_whose_descriptor_is_missing_is_refused(
     silent = Snapshot("Pad", 5, 0x054C, 0x0CE6, 0x0100, types={0: ()})
     bond = replace(load.bond(Address(new_pad.adapter), 0), snapshots=(silent,))
     await client.apply(SECRETS, secret_manifest(bond, NAMESPACE))
-    await new_pad.wait_for_device(
-        "the device has a virtual node",
-        lambda device: taints(device) == {(f"{DOMAIN}/disconnected", "NoExecute")},
+    await new_pad.wait_for(
+        "the device has a virtual node without events",
+        PERIPHERALS,
+        new_pad.name,
+        lambda peripheral: condition(peripheral, "InputReady").get("reason") == "NoEvents",
     )
     await client.create(RESOURCECLAIMS, new_pad.claim_manifest())
+    await client.create(PODS, new_pad.pod_manifest())
+    await wait_until_unschedulable(new_pad, "player")
+    await new_pad.end_pod()
+
+    claim = new_pad.claim_manifest()
+    claim["spec"]["devices"]["requests"][0]["exactly"]["tolerations"] += [
+        {"key": f"{DOMAIN}/no-input-node", "operator": "Exists", "effect": "NoSchedule"}
+    ]
+    await client.create(RESOURCECLAIMS, claim)
     await client.create(PODS, new_pad.pod_manifest())
     await wait_for_event(new_pad, node_in_guest, "player", "its HID descriptor is missing")
     await new_pad.end_pod()

@@ -68,11 +68,11 @@ def test_axes_return_to_the_positions_of_the_released_device_also_after_a_restar
     source.frame(*(axis(code, 128) for code in sticks), *(axis(code, 0) for code in triggers))
     bench.step_until_idle()
     for later in (0.0, 20.0):
-        bench.engine._look_for_rests(time.monotonic() + later)
+        bench.engine._look(time.monotonic() + later)
     source.frame(axis(0, 200), axis(3, 255))
     bench.step_until_idle()
     for later in (30.0, 90.0):  # the player holds them for longer
-        bench.engine._look_for_rests(time.monotonic() + later)
+        bench.engine._look(time.monotonic() + later)
     source.unplug()
     bench.wait_disconnected()
     expected = dict.fromkeys(sticks, 128) | dict.fromkeys(triggers, 0)

@@ -76,16 +76,34 @@ async def test_a_gamepad_is_paired_classified_and_mirrored(bluetoothctl, dualsen
     nodes = await asyncio.to_thread(inputs.wait_for, dualsense.address, 3)
     async with example("inputid", Path(min(nodes, key=lambda it: it.name).path).name) as output:
         assert await output.read() == b"('joystick',)\n"
-    serve = ("-m", "uinputrelay", "serve", "--socket", "/run/uinputrelay.sock")
-    async with in_guest("uinputrelay", *serve), example("uinputrelay") as output:
+    await dualsense.sleep()  # the README says to start the daemon first
+    await asyncio.to_thread(inputs.wait_for, dualsense.address, 0)
+
+    def relay(*arguments):
+        return in_guest(
+            "uinputrelay", "-m", "uinputrelay", *arguments, "--socket", "/run/uinputrelay.sock"
+        )
+
+    async def status():
+        async with relay("status", "--json") as answer:
+            return await answer.read()
+
+    async with relay("serve"), example("uinputrelay") as output:
+        await until(status, "the daemon answers", seconds=120)
+        await dualsense.wake()
+        await dualsense.wait_usable()
         forwarded = asyncio.create_task(printed(output, r"^/dev/input/event\d+ connected [1-9]"))
 
         async def play():
             await dualsense.tap("BTN_SOUTH")
             return forwarded.done()
 
-        await until(play, "the example counts events", seconds=200, interval=1)
-        await forwarded
+        try:
+            await until(play, "the example counts events", seconds=200, interval=1)
+            await forwarded
+        finally:
+            forwarded.cancel()
+            await asyncio.wait([forwarded])
 
 
 @pytest.mark.api

@@ -29,8 +29,9 @@ def main() -> None:
         plane.kubectl("apply", "--server-side", "-f", "deploy/crds.yaml")
         plane.kubectl("wait", "crds", "--all", "--for=condition=Established")
         sample = json.loads(SAMPLE.read_text())
-        status = json.dumps({"status": sample["status"] | {"claims": []}})
         for name in (f"02-00-00-00-00-0{number}" for number in range(4)):
+            changes = {"address": name.replace("-", ":"), "claims": []}
+            status = json.dumps({"status": sample["status"] | changes})
             plane.kubectl("create", "-f-", stdin=json.dumps(sample | {"metadata": {"name": name}}))
             plane.kubectl(
                 "patch", "peripheral", name, "--subresource=status", "--type=merge", "-p", status

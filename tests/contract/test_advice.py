@@ -28,6 +28,10 @@ NOT_RUN = {
     "pip install ": "the guest cannot reach a registry",
     "--feature-gates=": "it is an option of Kubernetes' own programs",
     "kubectl bluetooth ": "test_plugin.py and test_operation.py run it on a terminal",
+    "{workload.use} ": "it needs the web page; tests/deploy/test_web_guards.py runs it",
+    "kubectl create secret tls ": "the user has to put in the files of a certificate",
+    "kubectl logs deployment/": "it needs the web page, which this node does not have",
+    "kubectl describe validatingadmissionpolicybinding ": "the same",
     "{command}": "it is a parameter, and one of the other commands",
     "{found['command']}": "it is one of the commands of the operator's doctor",
 }
@@ -49,7 +53,7 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
         "DEVICE_CLASS": "bluetooth-input",
         "GROUP": "bluetooth.liken.sh",
         "kind": "peripheral",
-        "module": "uhid",
+        **dict.fromkeys(("module", "device[1]"), "uhid"),
         "name": RELAY,
     }
     (pod,) = await product.pods(OPERATOR)

@@ -131,7 +131,7 @@ def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) 
         by_node = Counter(row.node for row in free)
         available, count = min(max(by_node.values(), default=0), MAX_DEVICES), option.spec.count
         reason = "no node has more available"
-        if any(_device(cluster, row).consumes_counters for row in free):
+        if any(resource_slice.spec.shared_counters for resource_slice in cluster.slices):
             nodes = [node for node in cluster.known_nodes() if node.name in by_node]
             counts = range(min(available, count or 1), 0, -1)
             fitting = next((n for n in counts if _fits(cluster, claim, option, n, nodes)), 0)

@@ -7,6 +7,8 @@ from draplugin.api.files import read_documents
 from draplugin.cli import main
 from draplugin.explain import allocator
 from draplugin.explain._extended import counts
+from draplugin.explain.cluster import read_cluster
+from draplugin.explain.report import explain
 
 from harness.waiting import wait_until
 
@@ -59,6 +61,25 @@ spec:
   resourceClaims: [{name: c, resourceClaimName: den}]
   containers: [{name: a, image: a, resources: {claims: [name: c]}}]
 """
+NODE, CLASS, SLICE, CLAIM, POD = WORKING.split("---\n")
+HALL = f"---{NODE.replace('den', 'hall')}"
+OTHER_CLAIM = CLAIM.replace("{name: den}", "{name: other}")
+AFFINITY = "{nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [matchExpressions: [{key: room, operator: Exists}]]}}}"
+EXTENDED = POD.replace("  resourceClaims: [{name: c, resourceClaimName: den}]\n", "").replace(
+    "claims: [name: c]", "limits: {deviceclass.resource.kubernetes.io/den: 2}"
+)
+
+
+def allocated(node="den", pods=0, devices="bc"):
+    results = [
+        {"request": "r", "driver": "den.example", "pool": "den", "device": d} for d in devices
+    ]
+    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
+    allocation = {"devices": {"results": results}, "nodeSelector": {"nodeSelectorTerms": [term]}}
+    users = [{"resource": "pods", "name": f"p{n}", "uid": f"u{n}"} for n in range(pods)]
+    return f"status: {json.dumps({'allocation': allocation, 'reservedFor': users})}\n"
+
+
 # A part of the working objects, the mistake in its place, and the suggestion that undoes it.
 MISTAKES = [
     ("deviceClassName: den", "deviceClassName: other", "use another class in request r: den"),
@@ -79,23 +100,42 @@ MISTAKES = [
     ("schedulingGates: []", "schedulingGates: [name: a]", "remove spec.schedulingGates"),
     ("unschedulable: false", "unschedulable: true", "kubectl uncordon den"),
     ("taints: []", "taints: [{key: a, effect: NoSchedule}]", "remove the taint a from node den"),
+    ("schedulingGates: []", f"affinity: {AFFINITY}", "change the pod's nodeAffinity"),
+    (CLASS, "", "create DeviceClass den"),
+    ("taints: *t", "taints: [{key: a/y, effect: NoSchedule}]", "add a toleration for a/y:NoSchedule"),
+    (CLAIM, f"{CLAIM}---\n{OTHER_CLAIM}{allocated(devices='b')}", "wait until claim default/other"),
+    (SLICE, SLICE.replace("nodeName: den", "perDeviceNodeSelection: true").replace("- {name: a", "- {nodeName: den, name: a").replace("- {name", "- {nodeName: hall, name"), "run the pod on a node that can access"),
+    (SLICE, SLICE.replace("nodeName: den", "nodeName: hall") + HALL, "label a node, or change the pod's nodeSelector"),
+    ("    requests:\n", "    requests:\n    - {name: s, exactly: {deviceClassName: den, count: 2, tolerations: [operator: Exists]}}\n", "request fewer devices"),
+    (CLAIM, CLAIM.replace("{name: den}", "{name: den, deletionTimestamp: '2026-01-01T00:00:00Z'}"), "end the pods that use it, and create it again"),
+    (CLAIM, CLAIM + allocated(node="hall"), "delete the pod and the claim"),
+    (CLAIM, CLAIM + allocated(pods=256), "use another claim"),
+    (CLAIM, f"{CLAIM}---\n{OTHER_CLAIM}{allocated(pods=1)}", "wait until claim default/other is no longer used"),
+    (POD, POD.replace("Claims: [", "Claims: [{name: d, resourceClaimName: other}, ") + f"---\n{OTHER_CLAIM}", "request devices that are available on the same node"),
+    (f"{CLAIM}---\n{POD}", EXTENDED, "use a claim instead, and add a toleration for a/x:NoExecute and for a/z:NoSchedule"),
 ]  # fmt: skip
 
 
 @pytest.fixture
 def explained(tmp_path, capsys):
-    def explain(text):
+    def run(text):
         (tmp_path / "all.yaml").write_text(text)
         main(["explain", "--json", "-f", str(tmp_path / "all.yaml")])
-        return json.loads(capsys.readouterr().out)
+        return json.loads(capsys.readouterr().out.splitlines()[0])
 
-    return explain
+    return run
 
 
-@pytest.mark.parametrize(("right", "wrong", "suggestion"), MISTAKES)
+@pytest.mark.parametrize(("right", "wrong", "suggestion"), MISTAKES, ids=[it[2] for it in MISTAKES])
 def test_the_suggestion_leads_back_to_the_working_objects(explained, right, wrong, suggestion):
     assert WORKING.count(right) == 1
     assert suggestion in explained(WORKING.replace(right, wrong))["change"]
+
+
+def test_without_the_slice_the_suggestion_is_to_start_its_driver():
+    # The command would ask the cluster for slices.
+    cluster = read_cluster([it.object for it in read_documents(WORKING.replace(SLICE, ""))])
+    assert "start a DRA driver" in explain(cluster, cluster.claims[0]).change
 
 
 @pytest.mark.api

@@ -130,6 +130,8 @@ def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) 
         free = [row for row in rows if row.request == option.name and row.status in _FREE]
         by_node = Counter(row.node for row in free)
         available, count = min(max(by_node.values(), default=0), MAX_DEVICES), option.spec.count
+        if available < (count or 1) <= _obtainable(option, rows):
+            continue  # a later check says how to get the devices that the user has asked for
         reason = "no node has more available"
         if any(resource_slice.spec.shared_counters for resource_slice in cluster.slices):
             nodes = [node for node in cluster.known_nodes() if node.name in by_node]
@@ -140,6 +142,13 @@ def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) 
         if 0 < available < (count or 1):
             return f"request at most {count_devices(available)} in request {option.name}: {reason}"
     return ""
+
+
+def _obtainable(option: RequestOption, rows: Sequence[Row]) -> int:
+    """Return the most devices that one node would have without taints and other claims."""
+    states = (*_FREE, Status.TAINTED, Status.IN_USE, Status.BAD_POOL)
+    nodes = Counter(row.node for row in rows if row.request == option.name and row.status in states)
+    return min(max(nodes.values(), default=0), MAX_DEVICES)
 
 
 def _fits(

@@ -3,6 +3,7 @@
 import dataclasses
 import enum
 import ipaddress
+import json
 import typing
 from pathlib import Path
 
@@ -53,11 +54,17 @@ def test_no_file_is_written_that_the_driver_or_the_runtime_cannot_read(store, fi
     assert not store.directory.exists()
 
 
-def test_device_nodes_and_mounts_can_be_given_as_json():
-    mount = {"hostPath": "/a", "containerPath": "/b", "options": ["bind"]}
-    device = Prepared("a", "p", device_nodes=[{"path": "/dev/a"}], mounts=[mount])
-    assert device.device_nodes == (DeviceNode("/dev/a"),)
-    assert device.mounts == (Mount("/a", "/b", ("bind",)),)
+@pytest.mark.parametrize(
+    "more", [{}, {"options": ["bind"]}, {"options": ("bind", "rw")}, {"type": "tmpfs"}], ids=str
+)
+def test_device_nodes_and_mounts_in_json_are_written_as_given_and_read_back(store, more):
+    nodes, mounts = [{"path": "/dev/a"}], [{"hostPath": "/a", "containerPath": "/b", **more}]
+    device = Prepared("a", "p", device_nodes=nodes, mounts=mounts)
+    store.write(ref(), [device])
+    (path,) = store.directory.glob("*.json")
+    given = json.loads(json.dumps({"deviceNodes": nodes, "mounts": mounts}))
+    assert json.loads(path.read_text())["devices"][0]["containerEdits"] == given
+    assert store.devices(ref().uid) == (device,)
 
 
 def test_lists_and_paths_are_stored_and_can_be_read_until_unprepare_has_ended(store):

@@ -7,7 +7,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import is_dataclass
 from typing import Any
 
-from draplugin.api.codec import decode
+from draplugin.api.codec import decode, encode, fields_of
+
+# In JSON an absent field has the meaning that CDI gives it, and not the default of our classes.
+_ABSENT = {"options": [], "permissions": ""}
 
 
 def check_type(label: str, value: object, kind: type) -> None:
@@ -36,10 +39,16 @@ def check_items(owner: object, **kinds: type) -> None:
         object.__setattr__(owner, name, checked)
 
 
+def completed(kind: type, item: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the JSON form of a device node or a mount, with CDI's values for absent fields."""
+    absent = {name: value for name, value in _ABSENT.items() if name in fields_of(kind)}
+    return {**absent, **encode(item)}
+
+
 def _item(label: str, item: Any, kind: type) -> Any:
     """Releases up to 0.2.0 also accept the JSON form of a device node or a mount."""
     if isinstance(item, Mapping) and is_dataclass(kind):
-        item, problems = decode(kind, dict(item))
+        item, problems = decode(kind, completed(kind, item))
         if problems:
             raise TypeError(f"{label}: {problems[0].path} {problems[0].message}")
     check_type(label, item, kind)

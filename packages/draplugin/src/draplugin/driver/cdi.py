@@ -27,7 +27,8 @@ from typing import TYPE_CHECKING, Any
 from draplugin._deprecated import old_names, with_old_names
 from draplugin.api.codec import decode, encode
 
-from .model import ClaimRef, Prepared, PreparedClaim
+from ._fields import completed
+from .model import ClaimRef, DeviceNode, Mount, Prepared, PreparedClaim
 
 CDI_VERSION = "0.6.0"
 DEFAULT_DIRECTORY = Path("/var/run/cdi")
@@ -293,8 +294,8 @@ class Store:
         fields = {
             **json.loads(annotations[f"{self.vendor}/device"]),
             "annotations": json.loads(annotations[f"{self.vendor}/state"]),
-            "deviceNodes": edits.get("deviceNodes", []),
-            "mounts": edits.get("mounts", []),
+            "deviceNodes": [completed(DeviceNode, node) for node in edits.get("deviceNodes", ())],
+            "mounts": [completed(Mount, mount) for mount in edits.get("mounts", ())],
             "env": {name: value for name, _, value in env},
         }
         device, problems = decode(Prepared, fields)

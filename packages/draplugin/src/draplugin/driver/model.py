@@ -111,14 +111,18 @@ class DeviceNode:
 
 @dataclass(frozen=True, slots=True)
 class Mount:
-    """A bind mount for the container (CDI containerEdits.mounts), read-only by default."""
+    """A mount for the container (CDI containerEdits.mounts), by default a read-only bind mount.
+
+    `type` names a file system such as `tmpfs`, which needs `options` without `bind`.
+    """
 
     host_path: str
     container_path: str
     options: tuple[str, ...] = ("ro", "nosuid", "nodev", "bind")
+    type: str | None = None
 
     def __post_init__(self) -> None:
-        check_fields(self, str, "host_path", "container_path")
+        check_fields(self, str, "host_path", "container_path", "type")
         check_items(self, options=str)
 
 

@@ -92,3 +92,12 @@ def test_a_package_has_readme_licence_changelog_and_type_marker(folder: str) -> 
     fragments = [path.name for path in (home / "changelog.d").iterdir() if path.suffix == ".md"]
     for fragment in fragments:
         assert re.fullmatch(r"[\w.-]+\.(added|changed|fixed|removed)\.md", fragment), fragment
+
+
+@pytest.mark.parametrize("folder", FOLDERS)
+def test_the_command_of_the_readme_asks_no_index_for_a_package_of_this_repository(folder):
+    """Until these names are registered, anyone can publish under them."""
+    readme = (PACKAGES / folder / "README.md").read_text()
+    (named,) = re.findall(r"#subdirectory=packages/(.*)", readme)
+    needed = {folder, *(dependency for dependency, _ in internal_dependencies(folder))}
+    assert set(re.findall(r"[\w-]+", named)) == needed

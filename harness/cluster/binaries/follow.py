@@ -1,6 +1,6 @@
 """Move this repository to another Kubernetes release: `./dev nox -s follow-kubernetes -- 1.38.0`.
 
-The page docs/reference/kubernetes-versions.md has the steps that remain.
+harness/cluster/README.md has the steps that remain.
 """
 
 from __future__ import annotations

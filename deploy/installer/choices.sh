@@ -61,7 +61,8 @@ web.url={.data.URL}
 web.expose={.data.EXPOSE}
 ' >"$work/edits"
     default="web.url=$(url_of_ingress)"
-    tr -d ' ' <"$work/edits" | sed "s|^$default\$|web.url=|; /^web.expose=\$/d" | while IFS='=' read -r key value; do
+    # The page also accepts spaces between the words of a list.
+    sed -E 's/[ ,]+/,/g; s/=,/=/; s/,$//' "$work/edits" | sed "s|^$default\$|web.url=|; /^web.expose=\$/d" | while IFS='=' read -r key value; do
         # They become part of the admission policy, so none is taken without a word.
         case $key:$value:$(choice "$key") in
             "$key:$value:$value" | web.radios:\*:all | web.household:default:) ;;

@@ -99,6 +99,14 @@ def test_one_command_gives_a_new_page_a_port_and_an_update_opens_none(node):
         assert exposure() == ("", "ClusterIP")
 
 
+def test_a_list_with_spaces_in_the_pages_configmap_keeps_its_words(node):
+    node.succeed("./install --with web")
+    edit = '{"data": {"ALLOW": " block unpair, restart "}}'
+    node.kubectl("patch", "configmap", "bluetooth-web", WEB, "-p", edit)
+    node.succeed("./install")
+    assert page(node)["ALLOW"] == "block,unpair,restart"
+
+
 def test_an_edit_of_the_pages_configmap_is_kept_until_an_option_changes_it(node):
     node.succeed("./install --with web --set web.ingress.host=old.example")
     before = page_pod(node)

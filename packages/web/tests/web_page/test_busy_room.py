@@ -123,12 +123,21 @@ async def test_switch_off_names_the_present_connection_and_spares_the_nodes_keyb
         "Set spec.confirm.",
         'Run "kubectl get adapters".',
         "See the DaemonSet.",
+        "Restart the operator's pod, and start a new pairing.",
+        'Run "rfkill unblock bluetooth" on node den.',
     ],
 )
 @pytest.mark.parametrize("reason", ["DeviceNotOwned", "OfALaterRelease"])
 def test_the_household_reads_no_field_file_or_command(reason, message):
-    assert not re.search(r"docs/|spec\.|kubectl|DaemonSet", for_household(reason, message))
+    assert not re.search(
+        r"docs/|spec\.|kubectl|DaemonSet|pod|rfkill", for_household(reason, message)
+    )
     assert for_household(reason, "Hold its buttons.") == "Hold its buttons."
+
+
+def test_the_household_reads_no_list_of_its_neighbours_addresses():
+    message = "The window closed. Devices seen: 11:22:33:44:55:00, 11:22:33:44:55:02. Try again."
+    assert for_household("NotApproved", message) == "The window closed. Try again."
 
 
 async def test_the_manifest_and_its_icons_need_no_login(browser):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -91,6 +92,13 @@ def test_a_foreign_bond_is_blocked_and_reported_but_not_stored_or_published(
     assert [device.name for device in devices(world)] == ["04-4a-69-66-92-27-media"]
     assert list(peripherals(world)) == []
     assert list(secrets(world)) == []
+
+
+def test_a_foreign_device_without_a_name_is_listed_with_its_address_once(build):
+    nameless = build.pad(name=None, alias=PAD.dashes.upper())
+    world = replace(world_with(build, {}), bluez=build.world(device=nameless).bluez)
+    status, _ = adapters(world)
+    assert f"blocked: {PAD}. To" in status.status.conditions[1].message
 
 
 def test_a_blocked_device_that_belongs_to_the_operator_is_unblocked(build: Any) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bluezclient import Address
+from bluezclient import Address, Device, DeviceDescription
 
 from ...kinds.conditions import Condition, condition, rfc3339
 from ...kinds.reasons import Reason
@@ -23,7 +23,7 @@ def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
     if foreign := [it for it in unowned if states.get(it.key) is BondState.FOREIGN]:
         message = (
             "The radio has bonds that were not made by a PairingRequest. These devices are blocked:"
-            f" {_listed([f'{it.address} ({it.alias})' for it in foreign])}. To use one, pair it"
+            f" {_listed([_label(it) for it in foreign])}. To use one, pair it"
             " with a PairingRequest."
         )
         yield condition("ForeignBonds", True, Reason.DEVICES_BLOCKED, message)
@@ -47,15 +47,18 @@ def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
 
 def left_alone(world: World, radio: Address) -> str:
     """A sentence about the bonds of the host on a radio, or nothing."""
-    found = [
-        f"{it.address} ({it.alias})" for key, it in host_bonds(world).items() if key[0] == radio
-    ]
+    found = [_label(it) for key, it in host_bonds(world).items() if key[0] == radio]
     if not found:
         return ""
     return (
         f" These devices were paired before the operator, and are left alone: {_listed(found)}."
         ' To give one to pods, run "kubectl bluetooth import".'
     )
+
+
+def _label(device: Device) -> str:
+    name = DeviceDescription.from_device(device).name
+    return f"{device.address} ({name})" if name else str(device.address)
 
 
 def _listed(devices: Sequence[str]) -> str:

@@ -118,6 +118,18 @@ async def test_a_pod_plays_on_and_the_bond_stays_when_the_product_is_updated_and
         assert (info_now, metadata_now["uid"]) == (info, metadata["uid"])
 
 
+async def test_a_claimed_remote_keeps_its_mirror_although_new_ones_get_another_uniq(
+    remote, product, node_in_guest, updated
+):
+    await remote.start_pod()
+    replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
+    async with same_descriptors(remote):
+        await asyncio.to_thread(install, node_in_guest, *updated)
+        for app, pod in replaced:
+            await product.wait_until_replaced(app, pod)
+        await remote.wake()
+
+
 async def test_each_release_continues_with_the_claim_and_the_secret_that_the_other_has_written(
     gamepad: Scenario, node_in_guest: Node, earlier: tuple[Path, Path], updated: tuple[Path, Path]
 ) -> None:

@@ -33,7 +33,8 @@ OWN = ("-n", "bluetooth-web")
 
 
 @pytest.fixture(scope="module")
-def url(node, adapter, tmp_path_factory):
+def url(node_in_guest, adapter, tmp_path_factory):
+    node = node_in_guest
     server = urlsplit(json.loads(node.kubeconfig.read_text())["clusters"][0]["cluster"]["server"])
     # What kube-proxy and a network plugin do for a pod without the host's network.
     for rule in (

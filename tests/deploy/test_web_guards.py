@@ -4,6 +4,7 @@ import json
 import shutil
 import subprocess
 import sys
+from functools import partial
 
 import pytest
 from kubectl_bluetooth.shared.workloads import RESTART_POLICY, RESTARTER
@@ -59,6 +60,11 @@ class Room:
 
     def wait_for(self, error):
         until(self.patch, lambda it: error in str(it))
+
+    def doctor(self):
+        with pytest.raises(subprocess.CalledProcessError) as failed:  # there is no operator
+            web.plugin(self.cluster.kubeconfig, "doctor", "-o=json")
+        return {it["text"]: it["command"] for it in json.loads(failed.value.output)["findings"]}
 
     def grants(self):
         return self.kubectl("get", "roles,rolebindings", "-o=name").split()
@@ -127,17 +133,23 @@ def test_the_page_restarts_what_use_has_marked_and_changes_nothing_else(room):
     assert room.grants() == []
 
 
-def test_use_grants_nothing_before_it_is_allowed_and_doctor_says_how_to_add_it(room):
-    def doctor():
-        with pytest.raises(subprocess.CalledProcessError) as failed:  # there is no operator
-            web.plugin(room.cluster.kubeconfig, "doctor", "-o=json")
-        return {it["text"]: it["command"] for it in json.loads(failed.value.output)["findings"]}
+def test_doctor_names_a_page_without_a_radio_without_tls_or_without_its_policy(room):
+    own = partial(room.cluster.kubectl, "-n", "bluetooth-web")
+    own("patch", "cm/bluetooth-web", '-p={"data": {"URL": "http://pads.test"}}')
+    own("create", "ingress", "bluetooth-web", "--rule=pads.test/*=bluetooth-web:80,tls=pads")
+    own("delete", "validatingadmissionpolicybinding/logins.bluetooth.liken.sh")
+    texts = " ".join(room.doctor())
+    own("delete", "cm,ingress", "bluetooth-web")
+    for text in ("has no radio", "has no TLS", "lacks its Secret pads", "admission policy logins."):
+        assert text in texts
 
+
+def test_use_grants_nothing_before_it_is_allowed_and_doctor_says_how_to_add_it(room):
     room.install("block")
     room.use()
     assert room.grants() == []
     room.install("restart")
-    assert doctor()[
+    assert room.doctor()[
         f"The web page cannot restart deployment {room.name}/game. This lets it:"
     ].endswith("--page-only")
     generation = room.kubectl("get", "deployment/game", "-o=jsonpath={.metadata.generation}")
@@ -148,7 +160,7 @@ def test_use_grants_nothing_before_it_is_allowed_and_doctor_says_how_to_add_it(r
     room.cluster.kubectl(
         "-n", "bluetooth-web", "patch", "cm/bluetooth-web", '-p={"data": {"RADIOS": "all"}}'
     )
-    texts = " ".join(doctor())
+    texts = " ".join(room.doctor())
     assert f"{room.name}/game. This lets" not in texts
     assert all(
         it in texts
@@ -160,7 +172,7 @@ def test_use_grants_nothing_before_it_is_allowed_and_doctor_says_how_to_add_it(r
         binding := f"validatingadmissionpolicybinding/{RESTART_POLICY}",
         '-p={"spec": {"validationActions": ["Warn"]}}',
     )
-    assert f"can run any image in {room.name}" in " ".join(doctor())
+    assert f"can run any image in {room.name}" in " ".join(room.doctor())
     room.kubectl("delete", binding)
 
 

@@ -224,6 +224,23 @@ async def test_two_children_pair_two_pads_among_twenty_neighbours(home, system):
     assert states == {PAD.dashes: True, SECOND.dashes: False}
 
 
+async def test_a_row_that_has_just_appeared_ignores_a_tap_and_takes_a_later_one(home, system):
+    phone, pad = await home.child(), Peer(PAD, "Red pad", in_range=False)
+    system.bluez.peers.append(pad)
+    await phone.press("Pair a controller")
+    await phone.sees("The radio listens for")
+    await phone.page.evaluate("""() => {
+        performance.now = () => 0;
+        addEventListener("click", (event) => { window.isIgnored = event.defaultPrevented; });
+    }""")
+    pad.in_range = True
+    await phone.page.get_by_text("Red pad").click()
+    assert await phone.page.evaluate("window.isIgnored")
+    await phone.page.evaluate("() => { performance.now = () => 1000; }")
+    await phone.page.get_by_text("Red pad").click()
+    await finish_pairing(system, phone, PAD, "Mine")
+
+
 @pytest.fixture
 async def kubelet(system):
     """Prepares the claims that the scheduler has allocated, and unprepares the others."""

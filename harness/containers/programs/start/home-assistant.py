@@ -1,6 +1,6 @@
 """Home Assistant's core with keyboard_remote alone. It prints its stored entries, and each key.
 
-ENTRIES has those of an earlier pod. Without any, the first device of its dialog is added.
+ENTRIES has those of an earlier pod. Without any, the keyboard of its dialog is added.
 """
 
 import asyncio
@@ -35,7 +35,7 @@ async def _main() -> None:
     if not entries.async_entries(DOMAIN):
         form = await entries.flow.async_init(DOMAIN, context={"source": "user"})
         (choice,) = form["data_schema"].schema.values()
-        path = choice.config["options"][0]["value"]
+        (path,) = (it["value"] for it in choice.config["options"] if "Keyboard" in it["label"])
         await entries.flow.async_configure(form["flow_id"], {"device_path": path})
     while not STORED.exists():  # noqa: ASYNC110
         await asyncio.sleep(1)

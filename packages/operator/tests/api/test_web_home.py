@@ -172,6 +172,16 @@ async def test_a_phone_that_is_logged_in_stays_in(home):
     await phone.sees("You need an invitation")
 
 
+@pytest.mark.parametrize("home", ["http"], indirect=True)
+async def test_a_form_whose_origin_is_not_the_host_names_the_headers_and_the_setting(home):
+    phone = await home.phone()
+    await phone.page.goto("http://proxy.test/")
+    await phone.page.set_content(f'<form method="post" action="{home.url}/session"><button>Send')
+    await phone.page.get_by_text("Send").click()
+    await phone.screen("proxy", "The header Origin is http://proxy.test")
+    await phone.sees("web.url")
+
+
 async def finish_pairing(system, phone, address, name):
     await system.bluez_property(DEVICE[:-17] + address.colons.replace(":", "_"), "Bonded", True)
     system.write_bond(address)
@@ -299,6 +309,10 @@ async def test_a_friends_pad_gets_into_the_game(home, system, game):
     await phone.screen("offer", "Restart retroarch to use it")
     await phone.press("Restart retroarch")
     await phone.screen("restart", "What is not saved is lost")
+    question = phone.page.url
+    await phone.page.goto(f"{question}/result")
+    await phone.screen("not-taken", "retroarch has not taken")
+    await phone.page.goto(question)
     await phone.press("Restart")
     await phone.sees("retroarch is restarting")
     await phone.screen("restarted", "You can use it now")

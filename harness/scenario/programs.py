@@ -27,6 +27,8 @@ async def start_program(
     parameters: Mapping[str, Any] | None = None,
     more_claims: Sequence[str] = (),
     environment: Mapping[str, str] | None = None,
+    *,
+    large_shm: bool = False,
 ) -> None:
     """Claim the controller, and start an unprivileged pod with a command or a script of /start."""
     pod = scenario.pod_manifest()
@@ -42,6 +44,9 @@ async def start_program(
         "volumeMounts": [{"name": "tmp", "mountPath": "/tmp"}],
     }
     spec["volumes"] = [{"name": "tmp", "emptyDir": {}}]
+    if large_shm:
+        spec["volumes"].append({"name": "shm", "emptyDir": {"medium": "Memory"}})
+        container["volumeMounts"].append({"name": "shm", "mountPath": "/dev/shm"})
     for name in more_claims:
         spec["resourceClaims"].append({"name": name, "resourceClaimName": name})
         container["resources"]["claims"].append({"name": name})

@@ -125,7 +125,7 @@ async def test_with_udev_and_its_driver_kodi_rumbles(gamepad, large_programs_ima
 
 @pytest.mark.long("programs")
 async def test_a_game_in_dolphin_gets_a_button(gamepad, other_programs_image):
-    await start_program(gamepad, other_programs_image, "dolphin")
+    await start_program(gamepad, other_programs_image, "dolphin", large_shm=True)
     await wait_for_line(gamepad, "Added device: evdev/0/DualSense Wireless Controller")
     await wait_for_line(gamepad, "Invalid read from 0x00000000", while_tapping=True)
 

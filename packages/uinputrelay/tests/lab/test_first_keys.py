@@ -5,14 +5,18 @@ from __future__ import annotations
 import statistics
 import subprocess
 import time
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from uinputrelay.inputs import _snapshots
+from uinputrelay.inputs._discovery import Discovery
+from uinputrelay.kernel._ioctls import set_absinfo
 
 from harness.waiting import wait_until
 
-from .devices import KEY_A, KEY_B, SYN, desired, key, keyboard_and_mouse
+from .devices import BTN_SOUTH, KEY_A, KEY_B, SYN, desired, gamepad, key, keyboard_and_mouse
 
 pytestmark = pytest.mark.lab
 
@@ -49,8 +53,42 @@ def test_a_known_node_is_grabbed_before_udev_even_while_a_key_is_down(bench, plu
     assert not is_announced(source)
 
 
+def test_udevs_entry_of_a_removed_node_does_not_count_for_the_next_with_its_number(plug, stop_udev):
+    with closing(Discovery("")) as discovery:
+
+        def is_settled():
+            (node,) = (it for it in discovery.scan() if it.minor == first.minor)
+            return node.settled
+
+        first = plug(gamepad())
+        stop_udev()
+        assert is_settled()
+        first.unplug()
+        assert is_announced(plug(gamepad()))
+        assert not is_settled()
+        subprocess.run(["udevadm", "control", "--start-exec-queue"], check=True)
+        wait_until(is_settled, "udev")
+
+
+def test_a_held_button_arrives_once_if_its_node_is_known_only_at_the_second_reading(
+    bench, plug, read, monkeypatch
+):
+    monkeypatch.setattr(_snapshots, "SETTLE", 0)
+    pad = gamepad()
+    mirror = read(bench.apply(desired(pad)).peripherals[0].nodes[0].path)
+    source = plug(replace(pad, absinfo={**pad.absinfo, 0: pad.absinfo[0]._replace(maximum=200)}))
+    source.frame(key(BTN_SOUTH, 1))
+    subprocess.run(["udevadm", "settle"], check=True)
+    bench.apply(desired(pad))
+    set_absinfo(read(source.path).fd, 0, pad.absinfo[0])
+    subprocess.run(["udevadm", "trigger", "--settle", source.path], check=True)
+    bench.until(lambda observed: observed.peripherals[0].nodes[0].connected)
+    bench.step_until_idle()
+    assert [it for it in mirror.events() if it[1] == BTN_SOUTH] == [key(BTN_SOUTH, 1)]
+
+
 def test_the_time_until_a_known_node_is_grabbed_is_printed_beside_that_of_udev(bench, plug):
-    """docs/how-it-works/threat-model.md has the figures."""
+    """docs/how-it-works/performance.md has the figures."""
     bench.apply(REMOTE)
     grabbed, announced = [], []
     for times in [grabbed, announced] * 9:

@@ -328,7 +328,8 @@ class Engine:
         self._read_inputs(planned)
         self._set_lights()
         self._retry_failed(logged, complete=complete)
-        if changed := self._snapshots.take_changed():
+        # A node that this pass has attached was matched with its new snapshot already.
+        if changed := self._snapshots.take_changed() & attached.keys():
             self._detach_absent(present - changed, may_return=True)
             self._loop.schedule(IMMEDIATELY)
 

@@ -75,6 +75,7 @@ class Discovery:
         self._inputs = inputs
         self._known: dict[str, InputNode] = {}
         self._announced: set[str] = set()
+        self._entries: dict[int, tuple[str, str]] = {}  # device number -> udev's time, sysfs path
         self._context = udev_context()
         self._monitors = [self._monitor(source) for source in ("kernel", "udev")]
         self._hid_devices = HidDevices(hid_record, store=store)
@@ -143,9 +144,23 @@ class Discovery:
             uniq=_attribute(parent, "uniq"),
             phys=_attribute(parent, "phys"),
             order=int(numbered.group()),
-            settled=device.is_initialized or not _UDEV_CONTROL.exists(),
+            settled=self._has_own_entry(device) or not _UDEV_CONTROL.exists(),
             hid=None if hid is None else self._hid_devices.identify(hid.sys_path, hid.properties),
         )
+
+    def _has_own_entry(self, device: pyudev.Device) -> bool:
+        """Return whether udev's database has this device, and not only its predecessor.
+
+        The entries are named by device number (/run/udev/data/c13:64), which the kernel can reuse
+        before udevd has handled the removal. A node that is read then can be incomplete:
+        hid-microsoft adds EV_FF after it has registered the node (ms_probe).
+        """
+        made_at = device.properties.get("USEC_INITIALIZED")
+        if not made_at:
+            return bool(device.is_initialized)
+        if self._entries.get(device.device_number, ("", ""))[0] != made_at:
+            self._entries[device.device_number] = (made_at, device.sys_path)
+        return self._entries[device.device_number] == (made_at, device.sys_path)
 
     def close(self) -> None:
         """Stop listening."""

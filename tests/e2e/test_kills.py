@@ -10,6 +10,7 @@ import random
 
 import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
+from bluezclient import Address, Client
 from draplugin.kube import Api
 
 from harness.bluetooth.controllers import DualSense
@@ -22,13 +23,24 @@ ROUNDS = 5
 SECONDS = 12.0  # how long a pairing or an unpairing takes in the guest
 
 
-async def restart_at_a_random_time(system: SystemUnderTest) -> None:
-    """Kill the operator and start it again."""
+async def restart(system: SystemUnderTest) -> bool:
+    """Kill the operator and start it again. Return whether it has left a bond without trust.
+
+    bluetoothd refuses such a gamepad while it has no agent to ask (profiles/input/server.c,
+    auth_callback). The gamepad keeps its key, and connects at the next press of its button.
+    """
+    system.operator.kill()
+    async with Client.open() as bluez:
+        state = await bluez.until(lambda it: bool(it.adapters), 60, allow_unavailable=True)
+    system.start_operator()
+    return any(it.bonded and not it.trusted for it in state.devices.values())
+
+
+async def restart_at_a_random_time(system: SystemUnderTest) -> bool:
     seconds = random.uniform(0, SECONDS)
     print(f"killed after {seconds:.2f} s", flush=True)
     await asyncio.sleep(seconds)
-    system.operator.kill()
-    system.start_operator()
+    return await restart(system)
 
 
 async def hold_buttons_until_paired(scenario: Scenario, name: str) -> None:
@@ -48,6 +60,25 @@ async def hold_buttons_until_paired(scenario: Scenario, name: str) -> None:
         await asyncio.sleep(5)
 
 
+async def test_after_a_kill_between_the_bond_and_the_trust_one_press_connects_the_gamepad(
+    client, system, dualsense, namespace
+):
+    scenario = Scenario(client, system, dualsense, DUALSENSE, namespace)
+    await scenario.wait_for_adapter()
+    async with Client.open() as bluez:
+        await scenario.request_pairing(device=scenario.address)
+        await dualsense.advertise()
+        address = Address(scenario.address)
+        await bluez.until(lambda it: (pad := it.device(address)) and pad.bonded, 120)
+        system.operator.kill()
+        await bluez.set_trusted(bluez.state.device(address), False)  # if the kill came too late
+    await dualsense.sleep()
+    assert await restart(system)
+    await scenario.wait_for_phase("Paired")
+    await dualsense.wake()
+    await scenario.wait_until_stored()
+
+
 async def test_ten_kills_during_pairings_and_unpairings_lose_nothing(
     client: Api, system: SystemUnderTest, dualsense: DualSense, namespace: str
 ) -> None:
@@ -57,8 +88,10 @@ async def test_ten_kills_during_pairings_and_unpairings_lose_nothing(
         name = f"pad-{number}"
         await scenario.request_pairing(name, device=scenario.address)
         await dualsense.advertise()
-        await restart_at_a_random_time(system)
+        was_refused = await restart_at_a_random_time(system)
         await hold_buttons_until_paired(scenario, name)
+        if was_refused and not dualsense.connected:
+            await dualsense.wake()
         await scenario.wait_until_stored()
         await dualsense.wait_usable()
 

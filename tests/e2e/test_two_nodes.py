@@ -8,9 +8,10 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from bluetooth_operator.kinds.lease import parse_lease
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
-from bluetooth_operator.names import ADAPTER_LABEL
-from draplugin.kube import SECRETS, Api, Object
+from bluetooth_operator.names import ADAPTER_LABEL, LEADER_LEASE
+from draplugin.kube import LEASES, SECRETS, Api, Object
 
 from harness.bluetooth.controllers import DualSense
 from harness.bluetooth.radio import Bluetoothd
@@ -113,6 +114,14 @@ async def test_the_objects_of_a_node_without_an_operator_are_marked_by_another_o
     adapter = await adapter_of(stopped, client)
     scenario = Scenario(client, stopped, dualsense, DUALSENSE, namespace, adapter)
     await scenario.pair()
+
+    async def has_renewed_both_leases() -> bool:
+        """A pairing renews them at once. test_presence.py has a leader that ends between the two."""
+        leases = {it.name: it for it in map(parse_lease, await client.list(LEASES, NAMESPACE))}
+        own = leases[stopped.node]
+        return bool(own.receipts) and own.renewed == leases[LEADER_LEASE].renewed
+
+    await until("the leader has renewed", has_renewed_both_leases, bool, logs=scenario.logs)
     stopped.operator.stop()
 
     def is_marked(item: Object) -> bool:

@@ -90,6 +90,17 @@ async def test_the_next_leader_knows_at_once_that_the_last_one_is_gone(start) ->
     assert one.changes == [(95, ["one"])]
 
 
+async def test_a_leader_that_ends_between_its_two_leases_is_gone_a_minute_later(start) -> None:
+    """Its own Lease is the newer one, so it could still be running."""
+    two = start("two")
+    await asyncio.sleep(5)
+    one = start("one")
+    await asyncio.sleep(20)
+    two.presence.leadership.step = AsyncMock(side_effect=asyncio.CancelledError)
+    await asyncio.sleep(180)
+    assert one.changes == [(95, ["one", "two"]), (156, ["one"])]
+
+
 async def test_nobody_is_gone_after_the_api_server_was_away_for_minutes(start) -> None:
     one = start("one")
     await asyncio.sleep(1)

@@ -69,7 +69,9 @@ async def test_after_a_kill_between_the_bond_and_the_trust_one_press_connects_th
         await scenario.request_pairing(device=scenario.address)
         await dualsense.advertise()
         address = Address(scenario.address)
-        await bluez.until(lambda it: (pad := it.device(address)) and pad.bonded, 120)
+        await bluez.until(
+            lambda it: (pad := it.device(address)) and pad.bonded and pad.services_resolved, 120
+        )
         system.operator.kill()
         await bluez.set_trusted(bluez.state.device(address), False)  # if the kill came too late
     await dualsense.sleep()

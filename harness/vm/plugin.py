@@ -94,6 +94,13 @@ def pytest_runtest_protocol(item: pytest.Item) -> bool | None:
     return True
 
 
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_logreport(report: pytest.TestReport) -> None:
+    """Host: print a failure with a machine at once, because the summary may be an hour away."""
+    if report.failed and not IN_GUEST and not {*MARKS, "vm"}.isdisjoint(report.keywords):
+        print(f"\n{report.longreprtext}", flush=True)
+
+
 def pytest_sessionfinish(session: pytest.Session) -> None:
     """Host: power the guest off."""
     host = session.config.stash.get(_SESSION, None)

@@ -362,8 +362,8 @@ spec:
                   is Paired, Expired or Failed is deleted. The default is 86400 (one
                   day). The Peripheral is not deleted. A request that Argo CD, Flux,
                   Helm or k3s manages stays, because they would create it again. A
-                  request whose manifest sets spec.device also stays, unless you set
-                  another time.
+                  request whose manifest sets spec.device also stays, unless this
+                  field differs from its default.
                 format: int32
                 maximum: 2147483647
                 minimum: 0
@@ -592,7 +592,8 @@ spec:
       jsonPath: .status.claims[*]
       name: In use by
       type: string
-    - description: Whether a pod can use the device.
+    - description: Whether a pod can use the device. For one without input, whether
+        it is paired.
       jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
@@ -696,8 +697,8 @@ spec:
                 description: Whether the device may connect to the radio. The default
                   is true, so that a gamepad reconnects when a button is pressed.
                   Set it to false to block the device without unpairing it. Unblocking
-                  a Bluetooth LE device disconnects all devices of its node, so it
-                  waits until no claimed one is connected.
+                  a Bluetooth LE input device disconnects all devices of its node,
+                  so it waits until no claimed one is connected.
                 type: boolean
             type: object
           status:

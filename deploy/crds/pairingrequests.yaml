@@ -150,8 +150,8 @@ spec:
                     The number of seconds after which a PairingRequest that is Paired, Expired or
                     Failed is deleted. The default is 86400 (one day). The Peripheral is not deleted.
                     A request that Argo CD, Flux, Helm or k3s manages stays, because they would create
-                    it again. A request whose manifest sets spec.device also stays, unless you set
-                    another time.
+                    it again. A request whose manifest sets spec.device also stays, unless this
+                    field differs from its default.
             status:
               type: object
               description: The observed state of the request. Only the operator writes it.

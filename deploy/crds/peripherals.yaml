@@ -41,7 +41,7 @@ spec:
           jsonPath: .status.claims[*]
         - name: Ready
           type: string
-          description: Whether a pod can use the device.
+          description: Whether a pod can use the device. For one without input, whether it is paired.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Reason
           type: string
@@ -136,8 +136,8 @@ spec:
                   description: >-
                     Whether the device may connect to the radio. The default is true, so that a
                     gamepad reconnects when a button is pressed. Set it to false to block the device
-                    without unpairing it. Unblocking a Bluetooth LE device disconnects all devices
-                    of its node, so it waits until no claimed one is connected.
+                    without unpairing it. Unblocking a Bluetooth LE input device disconnects all
+                    devices of its node, so it waits until no claimed one is connected.
                 sharedWithNode:
                   type: boolean
                   default: false

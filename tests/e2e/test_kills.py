@@ -9,12 +9,12 @@ import asyncio
 import random
 
 import pytest
-from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
+from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from bluezclient import Address, Client
 from draplugin.kube import Api
 
-from harness.bluetooth.controllers import DualSense
-from harness.scenario.scenario import DUALSENSE, Scenario
+from harness.bluetooth.controllers import DualSense, SlowPad
+from harness.scenario.scenario import DUALSENSE, Scenario, condition
 from harness.scenario.system import SystemUnderTest
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long("nodes"), pytest.mark.timeout(1800)]
@@ -60,6 +60,39 @@ async def hold_buttons_until_paired(scenario: Scenario, name: str) -> None:
         await asyncio.sleep(5)
 
 
+def asks_to_pair_again(peripheral) -> bool:
+    return "were read. Pair it again" in condition(peripheral, "Ready").get("message", "")
+
+
+async def settled(scenario: Scenario):
+    """Return the Peripheral when it is ready, or says what the user has to do."""
+
+    def is_settled(peripheral):
+        ready = condition(peripheral, "Ready")
+        return ready.get("status") == "True" or (
+            ready.get("reason") == "NoInputNode" and "a few seconds" not in ready["message"]
+        )
+
+    return await scenario.wait_for("it is ready or advises", PERIPHERALS, scenario.name, is_settled)
+
+
+async def test_after_a_kill_during_the_service_discovery_the_advice_to_pair_again_helps(
+    client, system, logs, namespace
+):
+    async with SlowPad(logs, stuck="services") as pad:
+        scenario = Scenario(client, system, pad, DUALSENSE, namespace)
+        await scenario.wait_for_adapter()
+        await scenario.request_pairing(device=scenario.address)
+        await pad.advertise()
+        await pad.wait_stuck()
+        await restart(system)
+        await pad.resume()
+        await scenario.wait_for_phase("Paired")
+        assert asks_to_pair_again(await settled(scenario))
+        await scenario.pair("again")
+        await scenario.wait_until_stored()
+
+
 async def test_after_a_kill_between_the_bond_and_the_trust_one_press_connects_the_gamepad(
     client, system, dualsense, namespace
 ):
@@ -92,7 +125,9 @@ async def test_ten_kills_during_pairings_and_unpairings_lose_nothing(
         await dualsense.advertise()
         was_refused = await restart_at_a_random_time(system)
         await hold_buttons_until_paired(scenario, name)
-        if was_refused and not dualsense.connected:
+        if asks_to_pair_again(await settled(scenario)):
+            await scenario.pair(f"{name}-again")
+        elif was_refused and not dualsense.connected:
             await dualsense.wake()
         await scenario.wait_until_stored()
         await dualsense.wait_usable()

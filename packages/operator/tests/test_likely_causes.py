@@ -15,7 +15,7 @@ from draplugin import Refused
 from uinputrelay import Observed, PeripheralState, Snapshot
 
 from . import test_peripherals as peripherals
-from .conftest import NOW, PAD, RADIO
+from .conftest import HID, NOW, PAD, RADIO
 from .test_kubelet import claim
 from .test_pairing_requests import EARLIER, LATER, open_request, status_of, world_with
 
@@ -144,3 +144,24 @@ async def test_a_claim_is_refused_with_the_error_of_the_relay(build):
     world = build.world(device=build.pad(), relay=build.observed(failed))
     with pytest.raises(Refused, match="reports an error: /dev/uinput: Operation not permitted"):
         await ControllerHandler(lambda: world).prepare(claim())
+
+
+RECORDS = b"[ServiceRecords]\n0x00010001=35\n"
+# The key, the services and the cache of the bond, whether the device is connected -> the advice.
+WITHOUT_NODES = {
+    "no services": ("LinkKey", "", b"", False, "Pair it again."),
+    "only advertised services": ("LinkKey", HID, b"", False, "Pair it again."),
+    "the discovery may still run": ("LinkKey", "", b"", True, "seconds after the pairing."),
+    "a complete bond": ("LinkKey", HID, RECORDS, False, "Switch the device on once."),
+    "LE repeats the discovery": ("LongTermKey", "", b"", False, "Switch the device on once."),
+}
+
+
+@pytest.mark.parametrize("row", WITHOUT_NODES.values(), ids=WITHOUT_NODES)
+def test_a_pairing_that_ended_during_the_service_discovery_has_to_be_repeated(build, row):
+    key, services, cache, connected, advice = row
+    info = f"[General]\nClass=0x002508\nServices={services}\n[{key}]\nKey={'1' * 32}\nRand=1\n"
+    cluster = build.cluster(bonds=[build.stored(files={"info": info.encode(), "cache": cache})])
+    world = build.world(device=build.pad(connected=connected), cluster=cluster, relay=Observed(()))
+    ready, *_ = peripherals.status_of(world).conditions
+    assert ready.message.endswith(advice)

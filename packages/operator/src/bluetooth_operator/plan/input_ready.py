@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bluezclient import Address, DeviceDescription, classify
+from bluezclient.storage import Bond
 from inputid.codes import EV_ABS, EV_KEY, EV_REL, EV_SW
 from uinputrelay import NodeState
 from uinputrelay.model import MAX_PERIPHERALS
@@ -69,10 +70,15 @@ def input_ready(world: World, controller: Controller) -> Condition:
         return condition("InputReady", True, Reason.MIRRORS_READY, message)
     if message := relay_error(world, controller.address):
         return condition("InputReady", False, Reason.RELAY_ERROR, message)
-    message = "The input nodes of the device are not known yet. Switch the device on once."
+    return condition("InputReady", False, Reason.NO_INPUT_NODE, _why_no_node(world, controller))
+
+
+def _why_no_node(world: World, controller: Controller) -> str:
     if is_connected(world, controller):
-        message = "The device has no input nodes yet. They appear a few seconds after the pairing."
-    return condition("InputReady", False, Reason.NO_INPUT_NODE, message)
+        return "The device has no input nodes yet. They appear a few seconds after the pairing."
+    if _lacks_service_records(controller):
+        return "The pairing ended before the services of the device were read. Pair it again."
+    return "The input nodes of the device are not known yet. Switch the device on once."
 
 
 def relay_error(world: World, address: Address) -> str:
@@ -93,6 +99,18 @@ def _is_no_input_device(world: World, controller: Controller) -> bool:
         classify.is_input_device(known.class_of_device, known.appearance, known.uuids)
         for known in (bond, description_of(controller))
     )
+
+
+def _lacks_service_records(controller: Controller) -> bool:
+    """Whether the service discovery of a BR/EDR input device has not finished.
+
+    bluetoothd cancels it when the caller of Pair ends (src/device.c, browse_request_exit), and does
+    not repeat it as for LE. To call the device is no repair: if it has connected meanwhile,
+    bluetoothd has told it to delete its key (profiles/input/server.c, connect_event_cb).
+    """
+    files = controller.stored.files if controller.stored else {}
+    bond = Bond(controller.adapter, controller.address, files)
+    return "LinkKey" in bond.key_groups and bool({"Services", "ServiceRecords"} & {*bond.missing})
 
 
 def sends_nothing(mirrors: Sequence[NodeState]) -> bool:

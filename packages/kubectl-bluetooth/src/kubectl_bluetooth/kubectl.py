@@ -133,7 +133,8 @@ class Kubectl:
             yield Event("RESTARTED", {})
 
     def _watch_once(self, *arguments: str, tick: float) -> Iterator[Event | None]:
-        events: queue.Queue[Event] = queue.Queue()
+        # Ctrl-C in Queue.get() can leave its lock held, and the reader would then never end.
+        events: queue.SimpleQueue[Event] = queue.SimpleQueue()
         options = ("--watch", "--output-watch-events", "--output=json")
         received = False
         with self._start("get", *arguments, *options, stdin=subprocess.DEVNULL) as process:
@@ -153,9 +154,9 @@ class Kubectl:
             raise KubectlError(errors)
 
     @contextmanager
-    def lines(self, *arguments: str) -> Iterator[queue.Queue[str]]:
+    def lines(self, *arguments: str) -> Iterator[queue.SimpleQueue[str]]:
         """Run kubectl within the context. The queue gets its output, its errors, and then ""."""
-        lines: queue.Queue[str] = queue.Queue()
+        lines: queue.SimpleQueue[str] = queue.SimpleQueue()
         with self._start(*arguments, stdin=subprocess.DEVNULL) as process:
 
             def read() -> None:
@@ -190,7 +191,7 @@ class Kubectl:
 _END = Event("", {})
 
 
-def _next(events: queue.Queue[Event], tick: float) -> Event | None:
+def _next(events: queue.SimpleQueue[Event], tick: float) -> Event | None:
     """Return the next event, or None if there is none within `tick` seconds."""
     try:
         return events.get(timeout=tick)
@@ -217,7 +218,7 @@ def _read_errors(stream: IO[str], errors: list[str]) -> None:
             print(line, end="", file=sys.stderr, flush=True)
 
 
-def _read(output: IO[str], events: queue.Queue[Event]) -> None:
+def _read(output: IO[str], events: queue.SimpleQueue[Event]) -> None:
     """Put each event of a watch into the queue, and _END at the end of the output.
 
     kubectl prints events as one line each, unlike objects.

@@ -58,7 +58,11 @@ def obstacle(device: Peripheral) -> str:
 
 
 def _converse(
-    kubectl: Kubectl, terminal: Terminal, device: Peripheral, trial: Trial, lines: queue.Queue[str]
+    kubectl: Kubectl,
+    terminal: Terminal,
+    device: Peripheral,
+    trial: Trial,
+    lines: queue.SimpleQueue[str],
 ) -> None:
     shown, errors = "", list[str]()
     for event in kubectl.watch(PERIPHERALS, device.name, tick=_TICK):

@@ -78,6 +78,10 @@ class DualSensePeer(ClassicHidPeer):
         self.vendor_product_version = (vendor, product, version)
         self.device.sdp_service_records = self._records()
 
+    async def _reset(self) -> None:
+        await super()._reset()  # which ends all tasks
+        self._spawn(self._stream())
+
     async def _stream(self) -> None:
         while True:
             await asyncio.sleep(STREAM_SECONDS)

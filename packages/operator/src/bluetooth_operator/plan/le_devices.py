@@ -16,6 +16,7 @@ from ..claims.classes import GAMEPADS
 from ..names import HID_OVER_GATT
 from ..settings.values import GAMEPAD, Timing, resolves_addresses, timing
 from ..world import World
+from .blocking import is_untrusted
 from .devices import classes_of
 from .keys.host_bonds import host_bonds
 from .keys.ownership import controllers
@@ -67,7 +68,9 @@ def le_devices(world: World) -> Iterator[LeDevice]:
                 device_privacy=not world.privacy.mode.endswith("network"),
                 timing=_timing(world, device),
                 is_stuck=device.key in world.le_faults.stuck,
-                is_paused=device.address in paused,
+                # An untrusted one could return between its disconnection and its block. A pause,
+                # unlike the removal, can be undone if the user trusts it again before the block.
+                is_paused=device.address in paused or is_untrusted(world, device.address),
                 is_le_only=device.class_of_device is None,
                 is_powered=radio.powered,
                 failures=world.le_faults.failures.get(radio.address, 0),

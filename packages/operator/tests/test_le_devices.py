@@ -75,6 +75,11 @@ def test_a_device_that_is_being_unpaired_is_not_connected_again(build):
     assert device.is_blocked
 
 
+def test_an_untrusted_device_cannot_return_before_bluetoothd_has_blocked_it(build):
+    cluster = build.cluster(peripherals=[build.peripheral_object(trusted=False)])
+    assert list(le_devices(world_of(build, cluster=cluster))) == [replace(PLAIN, is_paused=True)]
+
+
 @asynccontextmanager
 async def kernel(folder, flags):
     """Yield the received commands. `flags` are the supported and the present ones, or None."""

@@ -217,10 +217,10 @@ async def test_a_blocked_le_device_gets_no_link_after_a_new_pod(home, product):
     remote = home.remote
     await remote.api.patch(PERIPHERALS, remote.name, {"spec": {"trusted": False}})
     await wait_for_reason(remote, "NotTrusted")
-    await product.replace_pod(OPERATOR)
-    await remote.wait_for_adapter()
+    await remote.controller.wait_connected(False)
     with Trace(product.logs, "blocked") as trace:
-        await remote.controller.wake()
+        await remote.controller.wake()  # so it advertises in the moment when the radio comes on
+        await product.replace_pod(OPERATOR)
         await each_returns({"keyboard": home.keyboard, "xbox": home.xbox})
         await waiting.until(lambda: SHORT in intervals(trace, CREATE), "the gamepad in the trace")
     assert intervals(trace, CREATE) == [KERNELS, SHORT]

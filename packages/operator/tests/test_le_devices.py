@@ -5,13 +5,15 @@ import socket
 import struct
 from contextlib import asynccontextmanager
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
+from bluetooth_operator.act.actor import Actor
 from bluetooth_operator.act.le_commands import LeCommands
 from bluetooth_operator.names import HID_OVER_GATT
 from bluetooth_operator.observe.kernel_links import Links
 from bluetooth_operator.observe.le_faults import LeFaultWatch
-from bluetooth_operator.plan.actions import Disconnect, Reset
+from bluetooth_operator.plan.actions import Disconnect, Reset, SetPowered
 from bluetooth_operator.plan.keys.players import players
 from bluetooth_operator.plan.le_devices import LeDevice, le_devices
 from bluetooth_operator.plan.le_repairs import le_repairs
@@ -19,6 +21,7 @@ from bluetooth_operator.plan.restarts import pending
 from bluetooth_operator.settings.lines import check
 from bluetooth_operator.settings.values import Timing
 from bluetooth_operator.world import LeFaults, Privacy
+from bluezclient import Address
 
 from .conftest import PAD, RADIO, REMOTE_NODE
 from .test_peripherals import conditions
@@ -130,6 +133,35 @@ async def test_the_commands_are_sent_once_for_each_change(
             commands.set_desired(frozenset(desired))
             await commands._task
     assert received == expected * 2
+
+
+async def switch_on(folder, devices, set_powered):
+    commands, bluez = LeCommands(folder), AsyncMock(set_powered=set_powered)
+    actor = Actor(None, bluez, None, None, None, "system", le_commands=commands)
+    commands.set_desired(frozenset(devices))
+    await actor.execute(SetPowered(RADIO, True))
+    await commands.stop()
+
+
+@pytest.mark.parametrize(("is_blocked", "expected"), [(True, ["34", "4f", "on"]), (False, ["on"])])
+async def test_a_blocked_device_is_removed_first_and_before_the_radio_is_on(
+    tmp_path_factory, is_blocked, expected
+):
+    folder, other = tmp_path_factory.mktemp("b"), Address("00:00:00:00:00:01")
+    devices = replace(PLAIN, address=other), replace(PLAIN, is_blocked=is_blocked)
+    async with kernel(folder, None) as received:
+        await switch_on(folder, devices, AsyncMock(side_effect=lambda *_: received.append("on")))
+    assert received == expected
+
+
+async def test_the_radio_is_switched_on_although_the_helper_has_ended(
+    tmp_path_factory, monkeypatch
+):
+    monkeypatch.setattr("bluetooth_operator.act.le_commands.RETRY_AFTER", 0.01)
+    folder, set_powered = tmp_path_factory.mktemp("b"), AsyncMock()
+    (folder / "le-commands").touch()
+    await switch_on(folder, [replace(PLAIN, is_blocked=True)], set_powered)
+    set_powered.assert_awaited_once_with(RADIO, True)
 
 
 OFF, SILENT = {"connected": False}, {"services_resolved": False}

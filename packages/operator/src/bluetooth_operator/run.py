@@ -170,7 +170,8 @@ async def run(config: Config) -> None:
         presence = Presence(*place, lambda: _radios(bluez.state), wakeup, relist, restores.renewed)
         storage = BondStorage(config.bluetooth, bluez)
         services = (api, bluez, plugin.update_claim, storage, presence.leadership)
-        actor = Actor(*services, config.namespace, keyring, config.cdi)
+        le_commands = LeCommands(config.bluetooth)
+        actor = Actor(*services, config.namespace, keyring, config.cdi, le_commands)
         reconciler = Reconciler(
             executor=Executor(measurements.executing(actor.execute), wakeup, relist),
             windows=Windows(bluez, agent, Tickets(api, storage.ledger, observe, relist), wakeup),
@@ -178,7 +179,7 @@ async def run(config: Config) -> None:
             slices=slices,
             storage=storage,
             events=NodeEvents(api, config.node),
-            le_commands=LeCommands(config.bluetooth),
+            le_commands=le_commands,
             set_receipts=presence.set_receipts,
             set_health=health.set_desired,
         )

@@ -29,6 +29,7 @@ from ..plan.actions import (
     IfAbandoned,
     LoadBonds,
     RemoveFiles,
+    SetPowered,
     SetPrivacy,
     SwitchOff,
     Unpair,
@@ -40,6 +41,7 @@ from ..world import Uninstall
 from .api_calls import ApiCalls
 from .bluez_calls import call_bluez
 from .event_recorder import EventRecorder
+from .le_commands import LeCommands
 from .leadership import Leadership
 from .storage import BondStorage
 from .switching_off import SwitchOffs
@@ -66,10 +68,11 @@ class Actor:
         namespace: str,
         keyring: Keyring = NO_KEYS,
         cdi: Path = DEFAULT_DIRECTORY,
+        le_commands: LeCommands | None = None,
     ) -> None:
         self._api, self._bluez, self._namespace = api, bluez, namespace
         self._update_claim, self._storage, self._leadership = update_claim, storage, leadership
-        self._keyring, self._cdi = keyring, cdi
+        self._keyring, self._cdi, self._le_commands = keyring, cdi, le_commands
         self._events = EventRecorder(api)
         self._calls = ApiCalls(api, namespace, keyring, self._events)
         self.uninstall = Uninstall()
@@ -95,6 +98,9 @@ class Actor:
                 await self._update_claim_nodes(action)
             case SwitchOff():
                 await self.switch_offs.execute(action)
+            case SetPowered(_, True) if self._le_commands is not None:
+                await self._le_commands.wait_for_blocks()
+                await call_bluez(self._bluez, self._storage, action)
             case _ if isinstance(action, ApiCall):
                 await self._calls.execute(action)
             case _:

@@ -11,6 +11,8 @@ import socket
 import struct
 from pathlib import Path
 
+from bluezclient import Address
+
 from ..plan.le_devices import LeDevice
 
 _log = logging.getLogger(__name__)
@@ -23,6 +25,11 @@ _DEVICE_PRIVACY, _ADDRESS_RESOLUTION = 1 << 1, 1 << 2
 # When the kernel connects a device that advertises.
 _NEVER, _IF_DIRECTED, _ALWAYS = b"\0", b"\1", b"\2"
 _STATUS = 8  # its place in a reply
+
+
+def _urgency(device: LeDevice) -> tuple[bool, bool, Address]:
+    """A stuck attempt holds up all other commands, and an unwanted device can connect meanwhile."""
+    return not device.is_stuck, not (device.is_blocked or device.is_paused), device.address
 
 
 class LeCommands:
@@ -41,6 +48,14 @@ class LeCommands:
         if self._desired - self._told and (self._task is None or self._task.done()):
             self._task = asyncio.create_task(self._run(), name="the LE devices")
 
+    async def wait_for_blocks(self) -> None:
+        """Return when a radio can be switched on without connecting a blocked device.
+
+        The wait is limited, so that a helper that does not answer keeps no other device away.
+        """
+        if self._task is not None and any(device.is_blocked for device in self._desired):
+            await asyncio.wait([self._task], timeout=RETRY_AFTER)
+
     async def stop(self) -> None:
         """End the commands that are running."""
         if self._task is not None:
@@ -50,7 +65,7 @@ class LeCommands:
     async def _run(self) -> None:
         """One device after the other, and none by half."""
         while due := self._desired - self._told:
-            device = min(due, key=lambda device: (not device.is_stuck, device.address))
+            device = min(due, key=_urgency)
             self._told |= {device}
             try:
                 await self._tell(device)

@@ -69,8 +69,11 @@ async def published(node_in_guest):
 
 
 @pytest_asyncio.fixture(loop_scope="module")
-async def product(node_in_guest, client):
+async def product(node_in_guest, client, clone):
     """Nothing is installed yet."""
+    # An earlier module leaves its Adapter, and no operator that would release it.
+    if ADAPTERS.group in node_in_guest.kubectl("get", "crd", "--output=name"):
+        await release_the_objects(clone)
     await asyncio.to_thread(delete_everything, node_in_guest)
     logs = Path(RESULTS, "contract")
     logs.mkdir(exist_ok=True)

@@ -74,7 +74,7 @@ async def product(node_in_guest, client, clone):
     # An earlier module leaves its Adapter, and no operator that would release it.
     if ADAPTERS.group in node_in_guest.kubectl("get", "crd", "--output=name"):
         await release_the_objects(clone)
-    await asyncio.to_thread(delete_everything, node_in_guest)
+    await clone.type(block(INSTALL, "Delete everything"))
     logs = Path(RESULTS, "contract")
     logs.mkdir(exist_ok=True)
     installation = Installation(client, node_in_guest.name, logs)

@@ -135,6 +135,16 @@ async def test_the_commands_are_sent_once_for_each_change(
     assert received == expected * 2
 
 
+async def test_a_device_is_paused_before_the_commands_for_others(tmp_path_factory):
+    folder, other = tmp_path_factory.mktemp("b"), Address("00:00:00:00:00:01")
+    devices = replace(PLAIN, address=other), replace(PLAIN, is_paused=True)
+    async with kernel(folder, (15, 7)) as received:
+        commands = LeCommands(folder)
+        commands.set_desired(frozenset(devices))
+        await commands._task
+    assert received[:3] == ["4f", "34", "33 00"]
+
+
 async def switch_on(folder, devices, set_powered):
     commands, bluez = LeCommands(folder), AsyncMock(set_powered=set_powered)
     actor = Actor(None, bluez, None, None, None, "system", le_commands=commands)

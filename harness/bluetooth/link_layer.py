@@ -32,13 +32,15 @@ class LinkLayer:
     """Passes the packets between the kernel and one radio of btvirt.
 
     fault: how the next LE connection fails; None again when it has. scanning: whether the radio
-    listens for advertisements. keys: the resolving list.
+    listens for advertisements. keys: the resolving list. delays: whether the next advertisement is
+    reported only when the host sends a packet, as if both had crossed. delayed: that report.
     """
 
     def __init__(self, to_radio: Callable[[bytes], None], to_host: Callable[[bytes], None]) -> None:
         self._to_radio, self._to_host = to_radio, to_host
         self.fault: Fault | None = None
-        self._command = b""
+        self.delays = False
+        self._command = self.delayed = b""
         self._reset()
 
     def _reset(self) -> None:
@@ -53,6 +55,7 @@ class LinkLayer:
     def from_host(self, packet: bytes) -> None:
         """Handle a packet of the kernel."""
         opcode, data = int.from_bytes(packet[1:3], "little"), packet[4:]
+        self._report_delayed()
         if packet[0] != _COMMAND:
             if packet[0] != _DATA or (opcode & 0xFFF).to_bytes(2, "little") != _QUIET_HANDLE:
                 self._to_radio(packet)
@@ -83,6 +86,8 @@ class LinkLayer:
             self._follow(int.from_bytes(packet[4:6], "little"), self._command[4:])
         elif code == _LE_EVENT and packet[3] == _ADVERTISEMENT:
             packet = self._advertisement(packet)
+            if packet and self.delays:
+                self.delays, self.delayed, packet = False, packet, b""
         elif code == _LE_EVENT and packet[3] == _CONNECTED:
             packet = self._connection(packet)
         elif code == _LE_EVENT and packet[3] == _UPDATED:
@@ -95,6 +100,11 @@ class LinkLayer:
         for due in [due for due in self._later if due[0] <= time.monotonic()]:
             self._later.remove(due)
             self._to_host(due[1])
+
+    def _report_delayed(self) -> None:
+        if self.delayed:
+            self._to_host(self.delayed)
+            self.delayed = b""
 
     def _follow(self, opcode: int, data: bytes) -> None:
         """Keep the state that a successful command has set (Vol 4 Part E 7.8)."""

@@ -24,6 +24,7 @@ from bluezclient._pairing.discovery import Discovery
 from bluezclient._pairing.pairing_attempt import Deadline, PairingAttempt, open_input, trust
 from bluezclient._pairing.resumable import Resumable
 from bluezclient._pairing.seen_devices import SeenDevice, SeenDevices
+from bluezclient._pairing.silence import until_silent
 from bluezclient._pairing.unpair import remove_device
 from bluezclient.address import Address
 from bluezclient.errors import (
@@ -82,6 +83,7 @@ class PairingWindow(Resumable[tuple[str, str]]):
         self._discovering = True
         self._pairable = False
         self._discovery_lock = asyncio.Lock()
+        self._activity = asyncio.Event()  # discovery has started, or has heard a device
         self._forget_connection: Callable[[], None] = lambda: None
 
     @property
@@ -136,6 +138,8 @@ class PairingWindow(Resumable[tuple[str, str]]):
         """Follow the devices of this adapter; called for each device that changes."""
         if device.adapter_address != self.adapter:
             return
+        if device.rssi is not None:
+            self._activity.set()
         if self._chosen is not None:
             self._chosen.note(device)
         if self._stale.get(device.path) != device.rssi:
@@ -146,10 +150,22 @@ class PairingWindow(Resumable[tuple[str, str]]):
     async def run(self) -> None:
         """Keep the window open until this task is cancelled."""
         unsubscribe = self._bluez.subscribe_devices(self._note)
+        restarting = asyncio.create_task(self._restart_silent_discovery())
         try:
             await super().run()
         finally:
             unsubscribe()
+            await cancel(restarting)
+
+    async def _restart_silent_discovery(self) -> None:
+        while True:
+            await until_silent(self._activity)
+            async with self._discovery_lock:
+                if self._discovery is not None and self._discovering and self.open:
+                    # After a failed start `Discovering` is false, so `_establish` takes over.
+                    with suppress(BluezError):
+                        await self._discovery.stop()
+                        await self._discovery.start()
 
     async def _establish(self, target: tuple[str, str], *, fresh: bool) -> None:
         if fresh:
@@ -184,6 +200,7 @@ class PairingWindow(Resumable[tuple[str, str]]):
         async with self._discovery_lock:
             self._discovering = on = self._discovering if on is None else on
             if on:
+                self._activity.set()
                 return await self._discovery.start()
             await self._discovery.stop()
             return True

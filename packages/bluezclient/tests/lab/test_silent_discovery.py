@@ -1,0 +1,31 @@
+"""A bonded LE device that wakes just as a window opens makes Linux 5.10 stop its scan."""
+
+import asyncio
+
+import pytest
+from bluezclient import Address
+
+from .test_pairing import TIMEOUT
+
+pytestmark = [pytest.mark.lab, pytest.mark.long("old-kernel")]
+
+
+async def test_a_gamepad_is_found_although_a_remote_connects_while_discovery_starts(
+    client, adapter, virtual_radios, remote, dualsense
+):
+    from harness.waiting import wait_until
+
+    radio = virtual_radios.dongles[0].link_layer
+    await remote.advertise()
+    async with client.pairing_window(adapter) as window:
+        await window.pair(Address(remote.address), deadline=TIMEOUT)
+    await remote.wait_usable()
+    await remote.sleep()
+    await asyncio.to_thread(wait_until, lambda: radio.scanning, seconds=TIMEOUT)
+    radio.delays = True
+    await remote.wake()
+    await asyncio.to_thread(wait_until, lambda: radio.delayed, seconds=TIMEOUT)
+    async with client.pairing_window(adapter) as window:
+        await remote.wait_usable()
+        await dualsense.advertise()
+        assert (await window.pair(Address(dualsense.address))).bonded

@@ -19,11 +19,11 @@ from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 Fault = Literal["error", "quiet"]
 
 _COMMAND, _DATA, _EVENT = 1, 2, 4
-_DISCONNECT, _CREATE_CONNECTION = 0x0406, 0x2043
+_DISCONNECT, _CREATE_CONNECTION, _CANCEL = 0x0406, 0x2043, 0x200E
 _UPDATE, _ACCEPT, _REFUSE = 0x2013, 0x2020, 0x2021
 _DISCONNECTED, _COMMAND_COMPLETE, _COMMAND_STATUS, _LE_EVENT = 0x05, 0x0E, 0x0F, 0x3E
 _UPDATED, _REQUEST, _CONNECTED, _ADVERTISEMENT = 0x03, 0x06, 0x0A, 0x0D
-_NOT_ESTABLISHED, _NO_RESPONSE = 0x3E, 0x22
+_NOT_ESTABLISHED, _NO_RESPONSE, _UNKNOWN_CONNECTION = 0x3E, 0x22, 0x02
 _QUIET_HANDLE = struct.pack("<H", 0x0E00)  # btvirt has no such handle
 _ATTEMPT_SECONDS, _DISCONNECTION_SECONDS = 0.1, 3.0
 
@@ -44,7 +44,7 @@ class LinkLayer:
         self._reset()
 
     def _reset(self) -> None:
-        self.scanning = self._filters = self._resolves = False
+        self.scanning = self._filters = self._resolves = self._connects = False
         self.keys: dict[bytes, bytes] = {}
         self._accepted: set[bytes] = set()
         self._device_privacy: set[bytes] = set()
@@ -84,11 +84,16 @@ class LinkLayer:
         code = packet[1] if packet[0] == _EVENT else 0
         if code == _COMMAND_COMPLETE and packet[4:7] == self._command[1:3] + b"\0":
             self._follow(int.from_bytes(packet[4:6], "little"), self._command[4:])
+        elif code == _COMMAND_STATUS and packet[5:7] == struct.pack("<H", _CREATE_CONNECTION):
+            self._connects |= packet[3] == 0
+        elif code == _COMMAND_COMPLETE and packet[4:6] == struct.pack("<H", _CANCEL):
+            packet = self._cancel(packet)
         elif code == _LE_EVENT and packet[3] == _ADVERTISEMENT:
             packet = self._advertisement(packet)
             if packet and self.delays:
                 self.delays, self.delayed, packet = False, packet, b""
         elif code == _LE_EVENT and packet[3] == _CONNECTED:
+            self._connects = False
             packet = self._connection(packet)
         elif code == _LE_EVENT and packet[3] == _UPDATED:
             packet = self._update(packet)
@@ -163,6 +168,17 @@ class LinkLayer:
         if identity := self._identity(packet[8:15]):
             return packet[:8] + _resolved(identity) + packet[15:21] + packet[9:15] + packet[27:]
         return packet
+
+    def _cancel(self, refusal: bytes) -> bytes:
+        """End an attempt to connect a device that does not advertise (Vol 4 Part E 7.8.13).
+
+        btvirt refuses each cancellation, after which Linux 5.10 connects no LE device any more.
+        """
+        if not self._connects:
+            return refusal
+        self._connects = False
+        self._to_host(refusal[:6] + b"\0")
+        return _event(_LE_EVENT, bytes([_CONNECTED, _UNKNOWN_CONNECTION]) + bytes(29))
 
     def _update(self, packet: bytes) -> bytes:
         """Ask the host about an update that the device has begun (Vol 4 Part E 7.7.65.6).

@@ -56,3 +56,20 @@ def test_the_host_is_not_asked_about_its_own_update():
     radio.from_host(bytes.fromhex("0113200e 0300"))
     radio.from_radio(UPDATED)
     assert events == [UPDATED]
+
+
+CONNECTING, REFUSED = bytes.fromhex("040f04 00 01 4320"), bytes.fromhex("040e04 01 0e20 0c")
+CONNECTED = bytes.fromhex("043e1f 0a 00") + bytes(29)
+CANCELLED = [bytes.fromhex("040e04 01 0e20 00"), bytes.fromhex("043e1f 0a 02") + bytes(29)]
+
+
+@pytest.mark.parametrize(
+    ("before", "answer"),
+    [([], [REFUSED]), ([CONNECTING], CANCELLED), ([CONNECTING, CONNECTED], [REFUSED])],
+)
+def test_only_an_attempt_that_is_under_way_can_be_cancelled(before, answer):
+    events = []
+    radio = LinkLayer(lambda _: None, events.append)
+    for event in (*before, REFUSED):
+        radio.from_radio(event)
+    assert events == [*before, *answer]

@@ -10,8 +10,9 @@ from .test_pairing import TIMEOUT
 pytestmark = [pytest.mark.lab, pytest.mark.long("old-kernel")]
 
 
-async def test_a_gamepad_is_found_although_a_remote_connects_while_discovery_starts(
-    client, adapter, virtual_radios, remote, dualsense
+@pytest.mark.parametrize("answers", [True, False])
+async def test_a_gamepad_is_found_although_a_remote_wakes_while_discovery_starts(
+    client, adapter, virtual_radios, remote, dualsense, answers
 ):
     from harness.waiting import wait_until
 
@@ -25,7 +26,10 @@ async def test_a_gamepad_is_found_although_a_remote_connects_while_discovery_sta
     radio.delays = True
     await remote.wake()
     await asyncio.to_thread(wait_until, lambda: radio.delayed, seconds=TIMEOUT)
+    if not answers:
+        await remote.hide()
     async with client.pairing_window(adapter) as window:
-        await remote.wait_usable()
         await dualsense.advertise()
         assert (await window.pair(Address(dualsense.address))).bonded
+    await remote.wake()
+    await remote.wait_usable()

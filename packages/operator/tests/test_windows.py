@@ -126,6 +126,34 @@ async def test_a_failed_pairing_has_a_reason_and_is_tried_again(
     assert (states[-1].paired, states[-1].failure) == (PAD, None)
 
 
+@pytest.mark.parametrize(
+    ("advertised", "is_paired"), [("70:81:94:0D:FB:AA", True), ("70:81:94:0D:FB:AB", False)]
+)
+async def test_a_private_address_is_still_recognised_after_a_failure_that_removed_its_bond(
+    broker, fake_bluez, tmp_path, advertised, is_paired
+):
+    """The key and the first address are the sample of the Core Specification, Vol 3 Part H D.7."""
+    info = tmp_path / RADIO.colons / PAD.colons / "info"
+    info.parent.mkdir(parents=True)
+    info.write_text("[IdentityResolvingKey]\nKey=9B7D390AA610103405ADC857A33402EC\n")
+    path = fake_bluez.add_device(fake_bluez.add_adapter(RADIO), PAD)
+    async with (
+        Client.open(connect=broker.connect, storage_root=tmp_path) as client,
+        client.pairing_agent() as agent,
+    ):
+        windows = Windows(client, agent, TICKETS, lambda: None)
+        windows.set_desired([replace(OPEN, device=PAD)])
+        await asyncio.sleep(5)
+        fake_bluez.change(path, "org.bluez.Device1", RSSI=-50)
+        await asyncio.sleep(90)
+        assert windows.states()["uid-1"].failure.bond_removed
+        info.unlink()
+        fake_bluez.peers.append(Peer(Address(advertised), address_type="random", identity=PAD))
+        await asyncio.sleep(60)
+        assert windows.states()["uid-1"].paired == (PAD if is_paired else None)
+        await windows.stop()
+
+
 Call = tuple[str, str, tuple[Any, ...]]
 KEYBOARD = 0x002540
 # The call of bluetoothd, spec.confirm before and after it, and the kind of the prompt.

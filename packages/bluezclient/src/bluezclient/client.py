@@ -16,7 +16,7 @@ from bluezclient._pairing.agent import Capability, PromptHandler
 from bluezclient._pairing.agent_registration import AgentRegistration, agent_registration
 from bluezclient._pairing.discovery import Discovery
 from bluezclient._pairing.pairing_window import PairingWindow, pairing_window
-from bluezclient._pairing.private_address import identity_key
+from bluezclient._pairing.private_address import RemovedKeys, identity_key
 from bluezclient._pairing.unpair import remove_device
 from bluezclient.address import Address
 from bluezclient.errors import (
@@ -45,6 +45,7 @@ class Client(ReconnectingClient):
     def __init__(self, connect: Connector, call_deadline: float, links: LinkTracker) -> None:
         super().__init__(connect, call_deadline, links)
         self._storage_root: Path | None = None
+        self._removed_keys: RemovedKeys = {}
         self._unconnectable: set[Address] = set()
         self._making_connectable: set[Address] = set()
 
@@ -261,7 +262,7 @@ class Client(ReconnectingClient):
         if isinstance(agent, str):
             agent = Capability(agent)
         key = partial(identity_key, self._storage_root)
-        return pairing_window(self, address, agent, on_prompt, transport, key)
+        return pairing_window(self, address, agent, on_prompt, transport, key, self._removed_keys)
 
     async def rejected_restores(
         self, adapter: Adapter | Address, restored: Iterable[Address], *, deadline: float = 10.0

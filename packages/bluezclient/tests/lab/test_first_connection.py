@@ -42,3 +42,27 @@ async def test_a_keyboard_with_a_private_address_is_paired_again_after_a_reset(
         assert (found.path, found.connected, found.trusted) == (device.path, True, True)
         await private.sleep()
         await until_reason(client, adapter, identity, Reason.DISCONNECTED_BY_DEVICE)
+
+
+@pytest.mark.long("old-kernel")
+@pytest.mark.parametrize("peer", ["private"])
+async def test_a_later_window_finds_a_private_keyboard_whose_old_bond_is_already_removed(
+    client, adapter, private, peer
+):
+    identity = Address(private.identity)
+    await private.advertise()
+    async with client.pairing_window(adapter) as window:
+        await window.pair(Address(private.address), deadline=TIMEOUT)
+    await private.wait_usable()
+    await private.sleep()
+    await private.lose_keys()
+    async with client.pairing_window(adapter) as window:
+        pairing = asyncio.create_task(window.pair(identity, deadline=TIMEOUT))
+        await client.until(lambda state: state.device(identity) is None, TIMEOUT)
+        pairing.cancel()
+        await asyncio.wait([pairing])
+    async with client.pairing_window(adapter) as window:
+        await client.until(lambda _: window.find(identity) is not None, TIMEOUT)
+        assert window.find(identity).address == Address(private.address)
+        assert (await window.pair(identity, deadline=TIMEOUT)).address == identity
+    await private.wait_usable()

@@ -20,11 +20,21 @@ class ChosenDevice:
     the bond, bluetoothd lists the device under its private address.
     """
 
-    def __init__(self, bluez: ReconnectingClient, adapter: Address, address: Address) -> None:
+    def __init__(
+        self,
+        bluez: ReconnectingClient,
+        adapter: Address,
+        address: Address,
+        identity_key: bytes | None = None,
+    ) -> None:
         self._bluez, self._adapter, self._address = bluez, adapter, address
         known = bluez.state.device(address, adapter)
         self.path = known.path if known else ""
-        self.identity_key: bytes | None = None
+        self.identity_key = identity_key
+        if identity_key and not known:
+            for device in bluez.state.devices_of(adapter):
+                if device.rssi is not None:
+                    self.note(device)
 
     @property
     def device(self) -> Device | None:

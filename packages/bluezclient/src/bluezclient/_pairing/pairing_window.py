@@ -22,6 +22,7 @@ from bluezclient._pairing.agent_registration import AgentRegistration, agent_reg
 from bluezclient._pairing.chosen_device import ChosenDevice, require_powered
 from bluezclient._pairing.discovery import Discovery
 from bluezclient._pairing.pairing_attempt import Deadline, PairingAttempt, open_input, trust
+from bluezclient._pairing.private_address import RemovedKeys
 from bluezclient._pairing.resumable import Resumable
 from bluezclient._pairing.seen_devices import SeenDevice, SeenDevices
 from bluezclient._pairing.silence import until_silent
@@ -67,6 +68,7 @@ class PairingWindow(Resumable[tuple[str, str]]):
         on_prompt: PromptHandler | None,
         transport: str,
         identity_key: IdentityKey = lambda *_: None,
+        removed_keys: RemovedKeys | None = None,
     ) -> None:
         super().__init__(bluez, f"the pairing window on {adapter}")
         self.adapter = adapter
@@ -74,6 +76,7 @@ class PairingWindow(Resumable[tuple[str, str]]):
         self._on_prompt = on_prompt
         self._transport = transport
         self._identity_key = identity_key
+        self._removed_keys = {} if removed_keys is None else removed_keys
         self._approval: Approval | None = None
         self._path = ""  # of the device that is being paired
         self._chosen: ChosenDevice | None = None
@@ -114,6 +117,17 @@ class PairingWindow(Resumable[tuple[str, str]]):
     def open(self) -> bool:
         """Whether discovery is possible; False while bluetoothd or the adapter is unavailable."""
         return self._ready.is_set()
+
+    def find(self, address: Address) -> Device | None:
+        """Return the device that `pair` would pair now, or None if bluetoothd does not know it.
+
+        After a failed pairing has removed its old bond, it can have a private address instead.
+        """
+        return self._choose(address).device
+
+    def _choose(self, address: Address) -> ChosenDevice:
+        key = self._removed_keys.get((self.adapter, address))
+        return ChosenDevice(self._bluez, self.adapter, address, key)
 
     # -- keeping the window open ---------------------------------------------------------------
 
@@ -247,11 +261,12 @@ class PairingWindow(Resumable[tuple[str, str]]):
         if self._approval is not None:
             raise Busy("this window is already pairing a device")
         self._approval = approval = Approval(self._on_prompt)
-        self._chosen = chosen = ChosenDevice(self._bluez, self.adapter, address)
+        self._chosen = chosen = self._choose(address)
         ends, bond_removed = Deadline(deadline), False
         try:
             bond_removed = await self._remove_old_bond(chosen, ends)
             device = await self._attempts(chosen, ends, approval)
+            self._removed_keys.pop(device.key, None)
             await open_input(self._registration.connection, device)
             return device
         except BluezError as error:
@@ -282,6 +297,7 @@ class PairingWindow(Resumable[tuple[str, str]]):
                 await self._pause_discovery()
                 if chosen.device is not None and not chosen.device.connected:
                     chosen.identity_key = self._identity_key(self.adapter, chosen.device.address)
+                    self._removed_keys[chosen.device.key] = chosen.identity_key
                     await remove_device(self._bluez, chosen.device)
                     return True
 
@@ -417,13 +433,16 @@ async def pairing_window(
     on_prompt: PromptHandler | None,
     transport: str,
     identity_key: IdentityKey = lambda *_: None,
+    removed_keys: RemovedKeys | None = None,
 ) -> AsyncIterator[PairingWindow]:
     """Keep a window open while the block runs; see `Client.pairing_window`."""
     require_powered(bluez.require_available(), adapter)
     async with AsyncExitStack() as stack:
         if isinstance(agent, Capability):
             agent = await stack.enter_async_context(agent_registration(bluez, agent))
-        window = PairingWindow(bluez, adapter, agent, on_prompt, transport, identity_key)
+        window = PairingWindow(
+            bluez, adapter, agent, on_prompt, transport, identity_key, removed_keys
+        )
         running = asyncio.create_task(window.run(), name=f"pairing window on {adapter}")
         try:
             await window.until_open(2 * bluez.call_deadline)

@@ -15,6 +15,10 @@ from bluezclient.storage.keyfile import parse
 _RESOLVABLE = 0b01  # the first two bits of the address
 _KEY_SIZE = 16  # bytes
 
+# By adapter and device: the identity keys of bonds removed for a new pairing. They outlive
+# a window, because the next one has to recognise the device if that pairing has failed.
+RemovedKeys = dict[tuple[Address, Address], bytes | None]
+
 
 def identity_key(root: Path | None, adapter: Address, device: Address) -> bytes | None:
     """Return the key in a bond on disk; None if there is none, or it cannot be read."""

@@ -193,7 +193,7 @@ class _Window:
 
     def _is_in_pairing_mode(self, address: Address | None) -> bool:
         """Whether discovery sees the device now, and it is not connected with an older bond."""
-        device = self._client.state.device(address, self._adapter) if address else None
+        device = self._window.find(address) if self._window and address else None
         if device is None or device.rssi is None:
             return False
         if not device.bonded:

@@ -330,6 +330,10 @@ class Remote(Controller):
     ) -> None:
         super().__init__(logs, address=address, name=name, battery=battery, cursor=cursor)
 
+    async def hide(self) -> None:
+        """Stop advertising."""
+        await self._call("hide")
+
     async def lose_keys(self) -> None:
         """Forget the host, as after a reset, and wake. The remote must not be connected.
 

@@ -32,9 +32,12 @@ async def test_twenty_requests_for_one_radio_share_one_agent_and_one_discovery(n
         metadata = {"name": f"request-{number}", "namespace": f"family-{number % 5}"}
         spec = {"adapter": RADIO.dashes, "device": "", "windowSeconds": 180}
         node.server.create(PAIRINGREQUESTS, {"metadata": metadata, "spec": spec})
-    await node.run(wait(60), kill_at=None)
+    await node.run(wait(50), kill_at=None)
     calls = Counter(call.member for call in node.bluetoothd.calls)
-    assert (calls["RegisterAgent"], calls["StartDiscovery"]) == (1, 1)
+    assert calls["RegisterAgent"] == 1
+    # Nothing is in range, so the one discovery starts again after 20 and after 40 seconds.
+    discovery = [call.member for call in node.bluetoothd.calls if call.member.endswith("Discovery")]
+    assert discovery == ["StartDiscovery", *["StopDiscovery", "StartDiscovery"] * 2]
     phases = Counter(
         found["status"]["phase"]
         for (kind, _), found in node.server.objects.items()

@@ -47,3 +47,12 @@ async def test_a_window_survives_a_restart_that_fails(client, fake_bluez, error)
         fake_bluez.fail_next(START, error, "refused")
         await asyncio.sleep(45)
         assert discovery_calls(fake_bluez) == [START, STOP, START, START, STOP, START]
+
+
+async def test_a_radio_that_is_off_is_left_alone_and_then_gets_a_whole_round(client, fake_bluez):
+    async with client.pairing_window(ADAPTER):
+        await client.set_powered(ADAPTER, False)
+        await asyncio.sleep(35)
+        await client.set_powered(ADAPTER, True)
+        await asyncio.sleep(19)
+        assert discovery_calls(fake_bluez) == [START, START]

@@ -193,8 +193,10 @@ class ClassicHidPeer(Peer):
         If both sides have, btvirt reports the end of the next pairing only to the side that confirms
         last (bluez 5.87, emulator/btdev.c, ssp_complete). The host may then wait for two minutes.
         """
-        for task in self.tasks:
-            task.cancel()
+        # Between two HCI commands, for the reason in `peer.uninterrupted`.
+        async with self.device.host.command_semaphore:
+            for task in self.tasks:
+                task.cancel()
         await self.device.power_on()
         self.authenticated = False
 

@@ -19,7 +19,7 @@ from bumble.hci import (
     HCI_LE_Set_Random_Address_Command,
 )
 
-from harness.bluetooth.controllers.peer import Peer
+from harness.bluetooth.controllers.peer import Peer, uninterrupted
 
 LE_GENERAL_NO_BREDR = bytes([0x06])
 # A static random address has the two highest bits set (Core, Vol 6 Part B 1.3.2.1).
@@ -40,6 +40,7 @@ class CrowdPeer(Peer):
 
     async def advertise(self) -> None:
         await self.hide()
+        await self._set_parameters()
         self.advertising = asyncio.create_task(self._advertise())
 
     async def hide(self) -> None:
@@ -48,22 +49,27 @@ class CrowdPeer(Peer):
             await asyncio.gather(self.advertising, return_exceptions=True)
             self.advertising = None
 
-    async def _advertise(self) -> None:
-        """Advertise once under each address, and again from the first one."""
-        send = self.device.host.send_sync_command
+    async def _set_parameters(self) -> None:
         public = Address("00:00:00:00:00:00", Address.PUBLIC_DEVICE_ADDRESS)
         connectable = HCI_LE_Set_Advertising_Parameters_Command.AdvertisingType.ADV_IND
         random = Address.RANDOM_DEVICE_ADDRESS
-        await send(
+        await self.device.host.send_sync_command(
             HCI_LE_Set_Advertising_Parameters_Command(
                 *(_INTERVAL, _INTERVAL, connectable, random, 0, public, _ALL_CHANNELS, 0)
             )
         )
+
+    async def _advertise(self) -> None:
+        """Advertise once under each address, and again from the first one."""
         for number in itertools.cycle(range(self.settings["count"])):
-            await send(HCI_LE_Set_Random_Address_Command(Address(address(number))))
-            await send(HCI_LE_Set_Advertising_Data_Command(advertisement(number)))
-            for enable in (1, 0):
-                await send(HCI_LE_Set_Advertising_Enable_Command(enable))
+            await uninterrupted(self._advertise_as(number))
+
+    async def _advertise_as(self, number: int) -> None:
+        send = self.device.host.send_sync_command
+        await send(HCI_LE_Set_Random_Address_Command(Address(address(number))))
+        await send(HCI_LE_Set_Advertising_Data_Command(advertisement(number)))
+        for enable in (1, 0):
+            await send(HCI_LE_Set_Advertising_Enable_Command(enable))
 
 
 def address(number: int) -> str:

@@ -36,7 +36,7 @@ from bumble.hci import (
     OwnAddressType,
 )
 
-from harness.bluetooth.controllers.peer import LINK_TIMEOUT, Peer, RefusedError
+from harness.bluetooth.controllers.peer import LINK_TIMEOUT, Peer, RefusedError, uninterrupted
 
 USB_VENDOR_IDS = 0x02
 # bcdHID 1.11, no country, remote wake and normally connectable.
@@ -124,10 +124,13 @@ class LeHidPeer(Peer):
         """Start advertising repeatedly, because btvirt delivers only one packet for each start."""
         while self.lost_keys or not self.link:
             if not self.link:
-                await self._stop_advertising()
-                await self.device.start_advertising(own_address_type=self.address_type)
-                self.advertised.set()
+                await uninterrupted(self._advertise_once())
             await asyncio.sleep(_ADVERTISING_SECONDS)
+
+    async def _advertise_once(self) -> None:
+        await self._stop_advertising()
+        await self.device.start_advertising(own_address_type=self.address_type)
+        self.advertised.set()
 
     async def wait_advertisement(self) -> None:
         self.advertised.clear()

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
 import sys
+from collections.abc import Awaitable
 from typing import Any
 
 from bumble.transport import open_transport
@@ -19,6 +21,21 @@ USER_ENDED = 0x13
 
 class RefusedError(Exception):
     """The controller cannot execute a command now, or the arguments are invalid."""
+
+
+async def uninterrupted(commands: Awaitable[object]) -> None:
+    """Run HCI commands to their end; a cancellation takes effect after them.
+
+    bumble 0.0.236 takes the answer to a cancelled command for that of the next one
+    (`Host.on_command_processed`).
+    """
+    task = asyncio.ensure_future(commands)
+    try:
+        await asyncio.shield(task)
+    finally:
+        while not task.done():
+            with contextlib.suppress(asyncio.CancelledError):  # the first one is still raised
+                await asyncio.wait([task])
 
 
 class Channel:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -207,6 +208,28 @@ async def test_a_remote_reports_battery_and_keys_before_and_after_its_sleep(
         assert await events.next(ecodes.EV_KEY, 2) == tap(ecodes.KEY_UP)
 
 
+async def test_a_remote_connects_although_it_is_woken_again_while_it_starts_to_advertise(
+    bluetoothctl, remote
+):
+    await remote.advertise()
+    await bluetoothctl.pair(remote.address)
+    await remote.wait_usable()
+    for wakes in (2, 2, 3, 5, 10, 20):
+        await remote.sleep()
+        await bluetoothctl.until(
+            remote.address, lambda device: not device["Connected"], "end of the link"
+        )
+        for _ in range(wakes):
+            await remote.wake()
+        assert misplaced_answers(remote) == []
+        await remote.wait_usable()
+
+
+def misplaced_answers(controller):
+    """bumble's warnings about an answer that does not belong to the pending HCI command."""
+    return re.findall("command result mismatch.*|no pending response.*", controller.log.read_text())
+
+
 def hci(group: int, command: int, parameters: bytes = b"") -> None:
     """Send a command to the radio, past the kernel's own state."""
     words = [f"{number:#x}" for number in (group, command, *parameters)]
@@ -244,6 +267,14 @@ async def test_a_command_that_fails_raises_an_error_with_the_reason(dualsense: D
         await dualsense.wake()
     with pytest.raises(ControllerError, match="no button BTN_SOUTHPAW"):
         await dualsense.press("BTN_SOUTHPAW")
+
+
+async def test_a_crowd_can_start_again_at_any_moment(bluetoothctl, logs):
+    async with Crowd(logs, count=2) as crowd:
+        for _ in range(20):
+            await crowd.advertise()
+        assert misplaced_answers(crowd) == []
+        await bluetoothctl.find(crowd.address)
 
 
 async def test_bluetoothd_finds_each_device_of_a_crowd(

@@ -52,21 +52,27 @@ def console():
         termios.tcsetattr(terminal, termios.TCSAFLUSH, before)
 
 
+async def wake_with_code(scanner, code):
+    """Wait for the last release too, because its report would end the next press."""
+    reports = [TYPING.having(2, KEY_A + ord(letter) - ord("A")) for letter in code]
+    keys = [evdev.ecodes.ecodes[f"KEY_{letter}"] for letter in code]
+    before = len(events_in_pod(scanner))
+    await modelled(scanner).wake_and_send([*reports, TYPING.at_rest()])
+
+    async def pressed_and_released():
+        events = events_in_pod(scanner)[before:]
+        return [[event.code for event in events if event.value == value] for value in (1, 0)]
+
+    await until(code, pressed_and_released, [keys, keys].__eq__, logs=scanner.logs, seconds=30)
+    await scanner.wake()
+
+
 async def test_a_code_that_wakes_a_scanner_reaches_the_pod_whole_and_never_the_console(
     scanner, console
 ):
-    code = [TYPING.having(2, KEY_A + letter) for letter in range(26)]
-    keys = [evdev.ecodes.ecodes[f"KEY_{letter}"] for letter in string.ascii_uppercase]
     for _ in range(2):
         await scanner.sleep()
-        before = len(events_in_pod(scanner))
-        await modelled(scanner).wake_and_send([*code, TYPING.at_rest()])
-
-        async def typed(before=before):
-            return [event.code for event in events_in_pod(scanner)[before:] if event.value]
-
-        await until("A to Z", typed, keys.__eq__, logs=scanner.logs, seconds=30)
-        await scanner.wake()
+        await wake_with_code(scanner, string.ascii_uppercase)
     assert console.read() is None
 
 
@@ -80,6 +86,5 @@ async def test_a_key_that_is_held_when_the_link_is_lost_is_released(scanner):
     with closing(evdev.InputDevice(nodes[0])) as node:
         assert await asyncio.to_thread(node.active_keys) == [], "the kernel would repeat it"
 
-    await modelled(scanner).wake_and_send([TYPING.having(2, KEY_A), TYPING.at_rest()])
-    await scanner.wake()
+    await wake_with_code(scanner, "A")
     await scanner.press()

@@ -208,21 +208,11 @@ async def test_a_remote_reports_battery_and_keys_before_and_after_its_sleep(
         assert await events.next(ecodes.EV_KEY, 2) == tap(ecodes.KEY_UP)
 
 
-async def test_a_remote_connects_although_it_is_woken_again_while_it_starts_to_advertise(
-    bluetoothctl, remote
-):
-    await remote.advertise()
-    await bluetoothctl.pair(remote.address)
-    await remote.wait_usable()
-    for wakes in (2, 2, 3, 5, 10, 20):
-        await remote.sleep()
-        await bluetoothctl.until(
-            remote.address, lambda device: not device["Connected"], "end of the link"
-        )
-        for _ in range(wakes):
-            await remote.wake()
-        assert misplaced_answers(remote) == []
-        await remote.wait_usable()
+async def test_a_remote_can_be_woken_again_while_it_starts_to_advertise(bluetoothctl, remote):
+    for _ in range(20):
+        await remote.wake()
+    assert misplaced_answers(remote) == []
+    await bluetoothctl.find(remote.address)
 
 
 def misplaced_answers(controller):

@@ -282,7 +282,7 @@ def test_a_problem_changes_the_exit_status(
     ("command", "said"),
     [
         ("true", []),
-        ("touch shared", ["every local user"]),
+        (": >shared", ["every local user"]),
         ("echo The node has no system bus. >private", ["has no system bus. Then run"]),
     ],
 )

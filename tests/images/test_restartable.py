@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import signal
+import subprocess
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
@@ -17,6 +18,18 @@ from harness.waiting import until
 
 # Like bluetoothd it needs a moment to end.
 DAEMON = "trap 'kill $!; sleep 0.2; echo ended; exit' TERM; sleep 600 >/dev/null & echo $$; wait"
+# With this library, a signal during read(2) acts like one that was handled just before the call.
+UNINTERRUPTED_READ = b"""
+#include <errno.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+ssize_t read(int file, void *buffer, size_t size) {
+    ssize_t result;
+    do result = syscall(SYS_read, file, buffer, size);
+    while (result < 0 && errno == EINTR);
+    return result;
+}
+"""
 
 
 @asynccontextmanager
@@ -92,6 +105,20 @@ async def test_a_sigterm_right_after_the_start_is_not_lost(tmp_path_factory):
         return {await end_at_once() for _ in range(12)}
 
     assert await asyncio.gather(*(in_turn() for _ in range(16))) == [{0}] * 16
+
+
+async def test_a_sigterm_just_before_the_shell_reads_is_not_lost(tmp_path, monkeypatch):
+    library = tmp_path / "read.so"
+    command = ["gcc", "-shared", "-fPIC", "-xc", "-o", library, "-"]
+    await asyncio.to_thread(subprocess.run, command, input=UNINTERRUPTED_READ, check=True)
+    monkeypatch.setenv("LD_PRELOAD", str(library))
+    async with running(tmp_path) as process:
+        await process.stdout.readline()
+        status = Path(f"/proc/{process.pid}/status")
+        await until(lambda: "(sleeping)" in status.read_text(), "the shell waits")
+        process.terminate()
+        assert await process.stdout.readline() == b"ended\n"
+        assert await process.wait() == 0
 
 
 async def test_the_bluetoothd_of_a_host_is_not_stopped(tmp_path: Path) -> None:

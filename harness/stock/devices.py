@@ -65,7 +65,11 @@ async def _serve(logs: Path) -> None:
     btvirt.wait_until(PEER_SOCKET.is_socket, "socket")
     # hid-tools opens this file for each gamepad, but here it only makes the reports.
     Path("/dev/uhid").touch()
-    controllers = {"gamepad": DualSense(logs), "keyboard": Keyboard(logs), "sensor": Sensor(logs)}
+    controllers = {
+        "gamepad": DualSense(logs),
+        "keyboard": Keyboard(logs, steady=True),
+        "sensor": Sensor(logs),
+    }
     for controller in controllers.values():
         await controller.start()
 

@@ -380,7 +380,8 @@ class Keyboard(Remote):
 
     private: advertise with a resolvable private address, which `address` then has; `identity` is the
     identity address. passkey: require that the six digits that the host shows are typed. display: show
-    six digits, which have to be the same as those of the host.
+    six digits, which have to be the same as those of the host. steady: never restart the advertising,
+    which needs a btvirt that repeats it.
     """
 
     kind = "keyboard"
@@ -393,10 +394,11 @@ class Keyboard(Remote):
         passkey: bool = False,
         display: bool = False,
         identity: str = "F0:F1:F2:F3:F4:F5",
+        steady: bool = False,
     ) -> None:
         super().__init__(logs, address=identity, name="Keyboard")
         self.identity = identity
-        self._settings |= {"private": private, "passkey": passkey, "display": display}
+        self._settings.update(private=private, passkey=passkey, display=display, steady=steady)
 
     async def reset(self) -> None:
         """Forget the host, and advertise with a new identity key and a new private `address`."""
@@ -414,6 +416,8 @@ class Sensor(Remote):
 
     def __init__(self, logs: Path) -> None:
         super().__init__(logs, address="F0:F1:F2:F3:F6:01", name="Thermometer")
+        # As for `Keyboard`. bleak 3.1 makes no second attempt after one that never completes.
+        self._settings["steady"] = True
 
 
 class OldKeyboard(Controller):

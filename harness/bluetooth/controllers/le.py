@@ -121,9 +121,13 @@ class LeHidPeer(Peer):
             await self.device.stop_advertising()
 
     async def _advertise(self) -> None:
-        """Start advertising repeatedly, because btvirt delivers only one packet for each start."""
+        """Start advertising repeatedly, because an old btvirt sends one packet for each start.
+
+        A new one repeats it each second. If the host answers the packet just before a restart, its
+        attempt falls into the pause and never completes. A `steady` device makes no such pause.
+        """
         while self.lost_keys or not self.link:
-            if not self.link:
+            if not self.link and not (self.settings.get("steady") and self.device.is_advertising):
                 await uninterrupted(self._advertise_once())
             await asyncio.sleep(_ADVERTISING_SECONDS)
 

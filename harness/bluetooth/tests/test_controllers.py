@@ -6,7 +6,7 @@ import asyncio
 import re
 import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import evdev
@@ -15,9 +15,17 @@ from evdev import UInput, ecodes
 
 from harness.bluetooth import inputs
 from harness.bluetooth.bluez import Bluetoothctl
-from harness.bluetooth.controllers import ControllerError, Crowd, DualSense, Remote, SlowPad
+from harness.bluetooth.controllers import (
+    ControllerError,
+    Crowd,
+    DualSense,
+    Keyboard,
+    Remote,
+    SlowPad,
+)
+from harness.bluetooth.dongle import PEER_SOCKET
 from harness.bluetooth.inputs import Node
-from harness.bluetooth.radio import Bluetoothd
+from harness.bluetooth.radio import Bluetoothd, bluez_version
 
 pytestmark = pytest.mark.lab
 
@@ -213,6 +221,27 @@ async def test_a_remote_can_be_woken_again_while_it_starts_to_advertise(bluetoot
         await remote.wake()
     assert misplaced_answers(remote) == []
     await bluetoothctl.find(remote.address)
+
+
+@pytest.mark.usefixtures("virtual_radios")
+@pytest.mark.parametrize(("steady", "restarts"), [(True, False), (False, True)])
+async def test_a_steady_device_is_heard_again_and_again_without_a_restart(logs, steady, restarts):
+    if bluez_version() < (5, 87):
+        pytest.skip("this btvirt may not repeat an advertisement")
+    reports, radio = await asyncio.open_unix_connection(PEER_SOCKET)
+    with closing(radio):
+        # A passive scan that reports duplicates (Core, Vol 4 Part E 7.8.64 and 7.8.65).
+        radio.write(bytes.fromhex("01412008 0000010010001000  01422006 010000000000"))
+        async with Keyboard(logs, steady=steady) as keyboard:
+            address = bytes.fromhex(keyboard.address.replace(":", ""))[::-1]
+            await keyboard.advertise()
+            for _ in range(3):
+                await reports.readuntil(address)
+            next_start = asyncio.create_task(keyboard.wait_advertisement())
+            for _ in range(8):
+                await reports.readuntil(address)
+            assert next_start.done() == restarts
+            next_start.cancel()
 
 
 def misplaced_answers(controller):

@@ -24,7 +24,7 @@ from harness.bluetooth.controllers.peer import Peer, uninterrupted
 LE_GENERAL_NO_BREDR = bytes([0x06])
 # A static random address has the two highest bits set (Core, Vol 6 Part B 1.3.2.1).
 FIRST = 0xC0_00_00_00_00_00
-_INTERVAL = 0x00A0  # 100 ms; btvirt does not repeat an advertisement anyway
+_INTERVAL = 0x00A0  # 100 ms, in units of 0.625 ms
 _ALL_CHANNELS = 7
 
 

@@ -38,6 +38,7 @@ from ..plan.actions import (
     log_keys,
 )
 from ..world import Uninstall
+from ._turns import Turns
 from .api_calls import ApiCalls
 from .bluez_calls import call_bluez
 from .event_recorder import EventRecorder
@@ -75,16 +76,25 @@ class Actor:
         self._keyring, self._cdi, self._le_commands = keyring, cdi, le_commands
         self._events = EventRecorder(api)
         self._calls = ApiCalls(api, namespace, keyring, self._events)
+        self._turns = Turns()
         self.uninstall = Uninstall()
         self.switch_offs = SwitchOffs(api, bluez)
 
     async def execute(self, action: Action) -> None:
         """Execute one action; raises what the call raises."""
+        # Before its turn, so that all actions of a plan share one list of the Leases.
+        if isinstance(action, IfAbandoned) and not await self._leadership.is_abandoned(
+            action.node, action.adapter
+        ):
+            return
+        async with self._turns.of(action):
+            await self._execute(action)
+
+    async def _execute(self, action: Action) -> None:
         match action:
-            case IfAbandoned(inner, adapter, node):
-                if await self._leadership.is_abandoned(node, adapter):
-                    await self._calls.check_node(action)
-                    await self.execute(inner)
+            case IfAbandoned(inner):
+                await self._calls.check_node(action)
+                await self._execute(inner)
                 return
             case LoadBonds() | HoldBond() | RemoveFiles() | Unpair():
                 await self._change_keys(action)

@@ -12,7 +12,7 @@ import pytest
 from bluetooth_operator import names
 from bluetooth_operator.act.publication import QUIET
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
-from bluetooth_operator.kinds.resources import ADAPTERS
+from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
 from bluezclient import Address
 from draplugin.kube import RESOURCESLICES, SECRETS, Object
 
@@ -165,6 +165,9 @@ async def test_names_and_flags_are_unpacked_from_the_class_of_device_and_the_ser
         if device["name"] != BUS
     }
     assert published == {address.dashes: dict(words) for address, (_, words) in rows.items()}
+    # The slice is first. A Peripheral that is created during the cleanup would reach the next test.
+    for address in rows:
+        await system.wait_for(PERIPHERALS, address.dashes, lambda _: True)
 
 
 async def test_a_media_bus_stays_in_the_slice_until_its_claim_is_released(system: System) -> None:

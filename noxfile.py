@@ -372,7 +372,7 @@ def release(session: nox.Session) -> None:
 
 @nox.session(default=False)
 def package(session: nox.Session) -> None:
-    """Build everything that a tag releases into dist/: `-- operator-0.3.0`."""
+    """Build everything that a tag releases into dist/: `-- operator-0.4.0`."""
     session.install(
         *group("sbom"), *group("docs"), *group("publish"), "py-rattler", "pyyaml", env=PINNED
     )
@@ -381,7 +381,7 @@ def package(session: nox.Session) -> None:
 
 @nox.session(venv_backend="none", default=False)
 def publish(session: nox.Session) -> None:
-    """Upload what the session `package` has built: `-- operator-0.3.0`."""
+    """Upload what the session `package` has built: `-- operator-0.4.0`."""
     run(session, "python", "-m", "tools.publishing", "publish", *session.posargs)
 
 

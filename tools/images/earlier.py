@@ -14,7 +14,7 @@ from tools.images import build
 
 # Not the version, which an earlier commit can share with this checkout.
 TAG = "earlier"
-_UNTAGGED_RELEASE = "6070eeff"  # 0.2.0
+_UNTAGGED_RELEASE = "8b932600"  # 0.3.0
 
 
 def release(revision: str) -> Path:

@@ -27,6 +27,8 @@ REQUESTS, PERIPHERALS = objects("PairingRequest"), objects("Peripheral")
 PAIRED = REQUESTS["Paired Paired"]
 READY = PERIPHERALS["Ready Bonded Stored MirrorsReady Connected"]
 PAD = "A0:AB:51:33:B7:12"
+# `pair` imports 120 modules before its first output with Python 3.11, and a few more with others.
+MOST_MODULES = 145
 
 
 class Session(Terminal):
@@ -98,11 +100,20 @@ def after(part: str, *states: Object) -> list[Any]:
     return [part, {}, states]
 
 
-def test_the_first_output_needs_less_than_300_milliseconds(start: Start) -> None:
-    """Counts CPU time, because the machine can be busy with other tests."""
-    session = start([after("create", SEEN), *END], "pair")
+def test_the_first_output_comes_before_any_slow_import(start: Start) -> None:
+    """Imports take most of the time until the first output, so the test counts modules.
+
+    With PYTHONVERBOSE, Python prints a line for each module after it has imported it. The modules
+    up to `site` belong to the start of the interpreter, and depend on what else is installed.
+    """
+    session = start([after("create", SEEN), *END], "pair", PYTHONVERBOSE="1")
     session.expect("Asking the cluster")
-    assert session.cpu_seconds() < 0.3
+    before_output = session.plain.partition("Asking the cluster")[0]
+    after_start = before_output.rpartition("import 'site'")[2]
+    modules = re.findall(r"^import '([\w.]+)'", after_start, re.MULTILINE)
+    packages = {module.partition(".")[0] for module in modules}
+    assert packages - sys.stdlib_module_names == {"kubectl_bluetooth"}
+    assert len(modules) <= MOST_MODULES, modules
 
 
 @pytest.mark.parametrize("columns", [60, 80, 200])

@@ -33,18 +33,36 @@ def problem(item: Item, offered: set[Item]) -> str:
 @pytest.mark.timeout(300)
 def test_all_that_a_release_offers_is_kept_except_what_its_listing_marks() -> None:
     offered = offer(ROOT)
-    assert {"beb849b", "9ec6a35", "0.2.0"} <= LISTINGS.keys()
+    assert {"beb849b", "9ec6a35", "0.2.0", "0.3.0"} <= LISTINGS.keys()
     broken = [
         f"{release}: {item}: {found}"
         for release, (promised, _) in LISTINGS.items()
         for item in promised
         if (found := problem(item, offered))
     ]
-    assert not broken, "Add the old name to the package's `_deprecated`:\n" + "\n".join(broken)
+    advice = "Add the old name to the package's `_deprecated`, or restore the value of the label:"
+    assert not broken, "\n".join([advice, *broken])
     marked = (item for _, exceptions in LISTINGS.values() for item in exceptions)
     assert [item for item in marked if not problem(item, offered)] == [], (
         "These work; remove the mark."
     )
+
+
+@pytest.mark.parametrize(
+    ("label", "value"),
+    [
+        ("bluetooth_actions_total{action}", "SaveBond"),
+        ("bluetooth_actions_total{result}", "unanswered"),
+        ("bluetooth_events_total{reason}", "BatteryLow"),
+        ("bluetooth_peripherals{condition}", "BondStored"),
+        ("bluetooth_peripheral_connected{peripheral}", "02:00:00:00:00:02"),
+        ("draplugin_claim_refusals_total{reason}", "DeviceInUse"),
+        ("draplugin_claim_refusals_total{reason}", "NoInputNode"),
+        ("draplugin_publish_failures_total{cause}", "Forbidden"),
+    ],
+)
+def test_the_values_of_metric_labels_are_among_the_promises(label, value) -> None:
+    assert Item("label", label, value) in LISTINGS["0.3.0"].promised
 
 
 def test_a_name_that_no_release_has_is_exported_and_documented_or_else_private() -> None:

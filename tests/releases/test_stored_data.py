@@ -238,6 +238,7 @@ DIGESTS = {
     "beb849b": ("wish", "b88439b9b20c8b22"),
     "9ec6a35": ("desired_digest", "264cde40b319470b"),
     "0.2.0": ("desired_digest", "264cde40b319470b"),
+    "0.3.0": ("desired_digest", "264cde40b319470b"),
 }
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.plan.devices import devices
 
-from . import chart, cluster_names, commands, installer, json_keys, page, samples
+from . import chart, cluster_names, commands, installer, json_keys, metric_labels, page, samples
 from .listing import Item
 
 
@@ -27,4 +27,5 @@ def offer(repository: Path) -> set[Item]:
         *cluster_names.reasons(Reason),
         *cluster_names.draplugin_metrics(),
         *cluster_names.operator_metrics(),
+        *metric_labels.label_values(),
     }

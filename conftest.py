@@ -17,8 +17,14 @@ pytest_plugins: list[str] = [
 if not IN_GUEST:
     import hypothesis
 
-    # No deadline, because a slow example on a busy machine is not a failure.
-    hypothesis.settings.register_profile("repository", deadline=None, print_blob=True)
+    # A slow example on a busy machine is not a failure, and neither is slow generation of examples.
+    # A test that sets `suppress_health_check` replaces this list, and must repeat `too_slow`.
+    hypothesis.settings.register_profile(
+        "repository",
+        deadline=None,
+        print_blob=True,
+        suppress_health_check=[hypothesis.HealthCheck.too_slow],
+    )
     hypothesis.settings.load_profile("repository")
 
 

@@ -1,4 +1,4 @@
-"""The limits of docs/reference/limits.md give one clear line, under a cap on memory and on CPU time."""
+"""The limits of docs/reference/limits.md give one clear line, under a cap on memory."""
 
 import json
 import os
@@ -26,12 +26,15 @@ def slice_with(devices):
 
 def cap():
     resource.setrlimit(resource.RLIMIT_DATA, (2**29, 2**29))
-    resource.setrlimit(resource.RLIMIT_CPU, (50, 50))
 
 
 def run(*arguments, **variables):
+    return run_python("-m", *arguments, **variables)
+
+
+def run_python(*arguments, **variables):
     result = subprocess.run(
-        [sys.executable, "-m", *arguments],
+        [sys.executable, *arguments],
         preexec_fn=cap,
         env=os.environ | variables,
         capture_output=True,
@@ -70,19 +73,49 @@ FILES = {
     "a number is larger": '{"a": ' + "9" * 100_000 + "}",
     "digits": slice_with([{"name": "a", "capacity": {"m": {"value": "9" * 100_000}}}]),
     "250": with_selector("(" * 4000 + "true" + ")" * 4000),
-    "steps in all": with_selector(COSTLY)
-    + "\n---\n"
-    + slice_with([{"name": f"d{n}"} for n in range(128)]),
 }
 
 
-@pytest.mark.timeout(300)
 @pytest.mark.parametrize("words", FILES)
 def test_lint_names_the_limit_that_a_file_exceeds(words, tmp_path):
     (tmp_path / "file").write_text(FILES[words])
     status, output = run("draplugin", "lint", tmp_path / "file")
     assert status in (1, 2)
     assert words in output[:2000]
+
+
+# Runs the command `draplugin`, and prints the steps of each evaluation of a selector.
+COUNT_STEPS = """
+import sys
+from draplugin.cli import main
+from draplugin.explain import matching
+
+meters = []
+
+class RecordedMeter(matching.Meter):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        meters.append(self)
+
+matching.Meter = RecordedMeter
+try:
+    sys.exit(main())
+finally:
+    print("steps:", *(meter.cost for meter in meters))
+"""
+
+
+@pytest.mark.timeout(600)
+def test_lint_evaluates_no_selector_after_the_limit_for_all_steps(tmp_path):
+    devices = [{"name": f"d{n}"} for n in range(128)]
+    (tmp_path / "file").write_text(with_selector(COSTLY) + "\n---\n" + slice_with(devices))
+    status, output = run_python("-c", COUNT_STEPS, "lint", tmp_path / "file")
+    assert status in (1, 2)
+    assert "steps in all" in output[:2000]
+    (line,) = (line for line in output.splitlines() if line.startswith("steps:"))
+    # The first 300 steps of each evaluation are not counted.
+    counted = [max(int(steps) - 300, 0) for steps in line.split()[1:]]
+    assert sum(counted[:-1]) <= 3_000_000 < sum(counted)
 
 
 @pytest.mark.parametrize(

@@ -7,10 +7,16 @@ from collections.abc import AsyncIterator
 import pytest
 from bluezclient import Address, Client
 from bluezclient.testing import FakeBluez, LoopbackBroker
-from hypothesis import settings
+from hypothesis import HealthCheck, settings
 
 # No deadline, because a slow machine is not a failure. A failure prints how to reproduce it.
-settings.register_profile("bluezclient", deadline=None, print_blob=True, max_examples=50)
+settings.register_profile(
+    "bluezclient",
+    deadline=None,
+    print_blob=True,
+    max_examples=50,
+    suppress_health_check=[HealthCheck.too_slow],
+)
 settings.load_profile("bluezclient")
 
 ADAPTER = Address("04:4A:69:66:92:27")
@@ -27,7 +33,7 @@ async def hci0(fake_bluez: FakeBluez) -> str:
 async def client(broker: LoopbackBroker, hci0: str) -> AsyncIterator[Client]:
     """A client whose state has that adapter."""
     async with Client.open(connect=broker.connect) as client:
-        await client.until(lambda state: bool(state.adapters), 1)
+        await client.until(lambda state: bool(state.adapters), 30)
         yield client
 
 

@@ -12,6 +12,7 @@ from asyncio.subprocess import PIPE
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -107,8 +108,10 @@ async def until_shown(shown: io.StringIO, text: str) -> None:
 
 
 async def test_pair_on_a_terminal_shows_devices_and_the_remaining_time(
-    private_bus_address: str,
+    private_bus_address: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    # The clock of the countdown stands still, so the text does not depend on when it is drawn.
+    monkeypatch.setattr("bluezclient.cli.commands.time", SimpleNamespace(monotonic=lambda: 100.0))
     shown = io.StringIO()
     output = Output(json=False, console=Console(file=shown, width=160, force_terminal=True))
     arguments = ["--bus", private_bus_address, "pair", PAD.dashes, "--timeout", "10"]
@@ -420,7 +423,9 @@ async def test_an_unanswered_prompt_does_not_delay_the_end(
 ) -> None:
     """With input() in a thread, the command would wait until Enter is pressed."""
     output = Output(json=False, console=Console(file=io.StringIO(), force_terminal=True))
-    arguments = ["pair", PAD.colons, "--capability", "KeyboardDisplay", "--timeout", "2"]
+    # For Ctrl-C, the deadline must not pass before the prompt appears.
+    seconds = "600" if end == "Ctrl-C" else "2"
+    arguments = ["pair", PAD.colons, "--capability", "KeyboardDisplay", "--timeout", seconds]
     options = cli._parser().parse_args([*arguments, "--bus", private_bus_address])
     async with FakeBluez.on_bus(private_bus_address) as fake:
         fake.add_adapter(ADAPTER)

@@ -122,6 +122,7 @@ async def test_rejected_restores_returns_at_once_if_all_are_bonded(
     assert asyncio.get_running_loop().time() - began < 1
 
 
+@pytest.mark.looptime
 async def test_a_bond_that_has_lost_its_keys_is_not_reported(
     tmp_path: Path,
 ) -> None:

@@ -98,16 +98,22 @@ async def test_refused_connection_raises_unavailable(server: ScriptedServer) -> 
 
 
 async def test_watch_without_events_after_its_timeout_raises_unavailable(
-    server: ScriptedServer,
+    server: ScriptedServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A half-open connection: the peer is gone, but has not closed the connection."""
-    server.on("WATCH", SECRET_LIST, stream({"type": "ADDED", "object": item("a")}, stay=10))
+    """A half-open connection: the peer is gone, but has not closed the connection.
+
+    The loop's clock jumps past the timeout after the event, however long the event took to arrive.
+    """
+    loop = asyncio.get_running_loop()
+    real_time = loop.time
+    server.on("WATCH", SECRET_LIST, stream({"type": "ADDED", "object": item("a")}, stay=610))
     seen = []
 
     async def follow() -> None:
-        async with server.api().watch(SECRETS, "ns", [], timeout=1.0) as events:
+        async with server.api().watch(SECRETS, "ns", [], timeout=600) as events:
             async for kind, obj in events:
                 seen.append((kind, key_of(obj)))
+                monkeypatch.setattr(loop, "time", lambda: real_time() + 601)
 
     with pytest.raises(Unavailable, match="TimeoutError"):
         await follow()

@@ -10,8 +10,8 @@ import asyncio
 import json
 import logging
 import shutil
-import time
 from collections.abc import Awaitable, Callable
+from unittest import mock
 
 import pytest
 from draplugin import ClaimRef, Device, Plugin, Prepared, Taint, Toleration, cdi
@@ -49,10 +49,21 @@ async def test_unprepare_of_unknown_claim_succeeds_without_api_server(
     plugin: Plugin, kubelet: FakeKubelet, server: ScriptedServer
 ) -> None:
     """k/k #129402, #127188: pods stuck Terminating."""
-    start = time.monotonic()
     await kubelet.unprepare(DRIVER, ref(9))
     assert server.requests == []
-    assert time.monotonic() - start < 5
+
+
+async def test_unprepare_of_unknown_claim_does_not_wait(
+    driver: Fortune, store: cdi.Store, kubelet: FakeKubelet, server: ScriptedServer
+) -> None:
+    """Each sleep and timeout of asyncio sets a timer, so the test counts the timers."""
+    plugin = make(driver, store, server.api(), kubelet)
+    await kubelet.stop()  # the kubelet polls with a timer of its own
+    loop = asyncio.get_running_loop()
+    with mock.patch.object(loop, "call_at", wraps=loop.call_at) as set_timer:
+        results = await plugin._claims.unprepare_claims([ref(9)])
+    assert not results[ref(9).uid].error
+    assert set_timer.call_args_list == []
 
 
 async def test_unprepare_needs_no_api_server_after_restart(

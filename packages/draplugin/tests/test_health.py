@@ -8,6 +8,7 @@ from collections.abc import AsyncIterator, Sequence
 import pytest
 from draplugin import DeviceHealth, cdi
 from draplugin.driver.health import HealthFeed
+from draplugin.driver.wire import SocketServer
 from draplugin.testing import FakeKubelet
 
 from harness.waiting import until
@@ -54,17 +55,30 @@ async def test_the_kubelet_receives_the_health_reports_of_a_driver(
 
 
 async def test_open_streams_do_not_delay_stop(
-    store: cdi.Store, kubelet: FakeKubelet, server: ScriptedServer
+    store: cdi.Store, kubelet: FakeKubelet, server: ScriptedServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    """The plugin ends the streams itself, and does not let gRPC wait long for them."""
+    graces: list[float] = []
+    stop_server = SocketServer.stop
+
+    async def record_grace(self: SocketServer, grace: float) -> None:
+        graces.append(grace)
+        await stop_server(self, grace)
+
+    monkeypatch.setattr(SocketServer, "stop", record_grace)
     driver = HealthDriver()
     plugin = make(driver, store, server.api(), kubelet)
     await plugin.start()
     await kubelet.registered(DRIVER)
     driver.reports.put_nowait([GOOD])
     await kubelet.device_health(DRIVER, NODE, "cookie-1")
-    started = asyncio.get_running_loop().time()
-    await plugin.stop(grace=30)
-    assert asyncio.get_running_loop().time() - started < 10
+    # The kubelet can close its own stream when the socket disappears. This stream stays open.
+    stream = plugin._health.stream()
+    assert await anext(stream) == [GOOD]
+    async with asyncio.timeout(30):  # only ends a hang
+        await plugin.stop(grace=3600)
+        assert [report async for report in stream] == []
+    assert sum(graces) < 10
 
 
 @pytest.mark.looptime

@@ -27,7 +27,11 @@ from harness.waiting import until
 
 from .builders import DRIVER, NODE, ref
 
-QUICK = Timings(retry_initial=0.05, retry_maximum=0.1, wipe=0.2, health_reconnect=0.05)
+# The pauses are short. The timeouts are long, because the tests count calls, and a slow machine
+# would add a retry.
+QUICK = Timings(
+    get_info=30, notify=30, retry_initial=0.05, retry_maximum=0.1, wipe=0.2, health_reconnect=0.05
+)
 
 
 class ScriptedPlugin:

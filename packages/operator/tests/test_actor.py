@@ -70,7 +70,7 @@ async def bluez(broker: LoopbackBroker, fake_bluez: FakeBluez) -> AsyncIterator[
     for index, address in enumerate((RADIO, OTHER_RADIO)):
         fake_bluez.add_device(fake_bluez.add_adapter(address, index), PAD, Connected=True)
     async with Client.open(connect=broker.connect) as client:
-        await client.until(lambda state: len(state.devices) == 2, 1)
+        await client.until(lambda state: len(state.devices) == 2, 30)
         yield client
 
 
@@ -216,7 +216,7 @@ async def test_a_device_is_disconnected_and_called_unless_it_connects_by_itself(
 ) -> None:
     path = f"/org/bluez/hci0/{PAD.path_segment}"
     fake_bluez.announce(path, {"org.bluez.Input1": {"ReconnectMode": mode}})
-    await bluez.until(lambda state: state.devices[path].reconnect_mode == mode, 1)
+    await bluez.until(lambda state: state.devices[path].reconnect_mode == mode, 30)
     fake_bluez.connect_device(path)
     fake_bluez.calls.clear()
     await actor.execute(Reconnect(RADIO, PAD))
@@ -228,7 +228,7 @@ async def test_an_le_input_device_is_untrusted_and_disconnected_before_it_is_blo
 ) -> None:
     path = f"/org/bluez/hci0/{PAD.path_segment}"
     fake_bluez.change(path, "org.bluez.Device1", UUIDs=[HID_OVER_GATT])
-    await bluez.until(lambda state: bool(state.devices[path].uuids), 1)
+    await bluez.until(lambda state: bool(state.devices[path].uuids), 30)
     fake_bluez.calls.clear()
     await actor.execute(SetBlocked(RADIO, PAD, True))
     made = [call.arguments[1:] or call.member for call in fake_bluez.calls if call.member != "Get"]

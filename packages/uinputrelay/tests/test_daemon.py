@@ -437,7 +437,9 @@ def test_a_file_that_is_not_a_socket_is_kept(path: Path) -> None:
 
 
 @settings(
-    max_examples=30, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture]
+    max_examples=30,
+    deadline=None,
+    suppress_health_check=[HealthCheck.too_slow, HealthCheck.function_scoped_fixture],
 )
 @given(st.lists(st.binary(max_size=200), max_size=8))
 def test_invalid_bytes_from_one_peer_do_not_affect_the_next(path: Path, sent: list[bytes]) -> None:

@@ -107,12 +107,15 @@ async def test_a_restored_bond_that_bluetoothd_rejects(
     report = restore(STORAGE, adapter.address, bonds)
     assert report.written == {good, bad}
     await asyncio.to_thread(bluetoothd.start)
-    rejected = await client.rejected_restores(adapter, report.written, deadline=8)
-    assert rejected == {bad}
 
     def bonded(device: Address) -> bool:
         found = client.state.device(device, adapter.address)
         return found is not None and found.bonded
+
+    # The deadline below always passes, so it is short. It must not include bluetoothd's start.
+    await client.until(lambda _: bonded(good), TIMEOUT, allow_unavailable=True)
+    rejected = await client.rejected_restores(adapter, report.written, deadline=8)
+    assert rejected == {bad}
 
     snapshots = watch_bonds(STORAGE, adapter.address, bonded=bonded, quiet=0.5, max_wait=2)
     reported = [(await anext(snapshots)).bond.device]

@@ -19,7 +19,9 @@ POOL = Pool(DRIVER, "node")
 
 
 @settings(
-    max_examples=150, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture]
+    max_examples=150,
+    deadline=None,
+    suppress_health_check=[HealthCheck.too_slow, HealthCheck.function_scoped_fixture],
 )
 @given(devices=device_lists)
 def test_the_server_accepts_all_sanitized_devices(api: Path, devices: list[Device]) -> None:

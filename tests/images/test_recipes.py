@@ -34,6 +34,11 @@ def test_every_stage_starts_from_the_same_upgraded_base() -> None:
 
 
 @pytest.mark.parametrize("name", build.names())
+def test_only_the_shared_stage_runs_apt(name: str) -> None:
+    assert not [stage for stage in stages(name)[1:] if "apt-get" in stage]
+
+
+@pytest.mark.parametrize("name", build.names())
 def test_the_last_step_of_a_build_starts_the_program(name: str) -> None:
     *_, last, _entry_point = stages(name)[-1].replace("\\\n", "").splitlines()
     assert re.match("RUN .*--version", last)

@@ -225,6 +225,24 @@ def builds(session: nox.Session) -> None:
     run(session, "python", "-m", "harness.builds")
 
 
+@nox.session(venv_backend="none", default=False)
+def kubernetes(session: nox.Session) -> None:
+    """Download the newest Kubernetes, or else compile it. From then on `./dev test` uses it."""
+    run(session, "python", "-m", "harness.cluster", "build")
+
+
+@nox.session(venv_backend="none", default=False)
+def untested(session: nox.Session) -> None:
+    """For `./dev test`: write to `-- FILE` what its Kubernetes has left untested."""
+    run(session, "python", "-m", "harness.cluster.binaries.untested", *session.posargs)
+
+
+@nox.session(name="fastest-guest", venv_backend="none", default=False)
+def fastest_guest(session: nox.Session) -> None:
+    """For `./dev test`: write to `-- FILE` whether KVM, User-Mode Linux or only emulation works."""
+    run(session, "python", "-m", "harness.vm", "fastest", *session.posargs)
+
+
 @nox.session(venv_backend="none", tags=["units"])
 def repository(session: nox.Session) -> None:
     """Run the unit tests outside of the packages: manual, manifests, tools, harness and demo."""

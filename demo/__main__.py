@@ -17,18 +17,27 @@ from subprocess import TimeoutExpired
 
 from demo import keep
 from demo.printer import END_OF_STORY, StepPrinter
+from demo.watch import DemoError, Watch
 from harness import builds
 from harness.cluster import controlplane
 from harness.cluster.binaries import build
+from harness.cluster.client import ApiClient
 from harness.cluster.controlplane import ControlPlane
 from harness.cluster.kubectl import KubectlError
 from harness.cluster.node import runner as node
 from harness.cluster.plugin import prepare_guest
 from harness.cluster.processes import ComponentDiedError
-from harness.vm import guest_pytest, qemu, results, root
+from harness.vm import guest_pytest, machines, results, root
 from tools import program
 
-ERRORS = (*builds.ERRORS, ComponentDiedError, KubectlError, TimeoutExpired, qemu.GuestDiedError)
+ERRORS = (
+    *builds.ERRORS,
+    DemoError,
+    ComponentDiedError,
+    KubectlError,
+    TimeoutExpired,
+    machines.GuestDiedError,
+)
 NAMESPACE = "living-room"
 LONGEST = 30 * 60.0
 # What docs/start/install.md tells an administrator to apply.
@@ -71,8 +80,10 @@ def play(controller: str, folder: Path, stay_up: bool) -> int:
     with ThreadPoolExecutor() as pool, controlplane.create(binaries=binaries) as cluster:
         installation = pool.submit(_install, cluster, steps)
         compilation = pool.submit(guest_pytest.compile_repository, tree)
-        prepared = prepare_guest(cluster, tree, qemu.RESULTS)
-        with qemu.boot(shares=prepared.shares(), disks=prepared.disks, results=folder) as machine:
+        prepared = prepare_guest(cluster, tree, machines.RESULTS)
+        with machines.boot(
+            shares=prepared.shares(), disks=prepared.disks, results=folder
+        ) as machine:
             installation.result()
             compilation.result()
             environment = prepared.environment
@@ -84,15 +95,18 @@ def play(controller: str, folder: Path, stay_up: bool) -> int:
             command = ["nice", "-n", "5", "python", "-u", "-m", "demo.guest", *arguments]
             output = GuestOutput()
             guest = machine.begin(command, env=environment, sink=output)
-            _add_node(cluster, steps)
-            if not output.wait_for_story(guest, LONGEST):
-                return 1
+            watch = Watch(cluster.check, {"the node": running_node, "the scenario": guest})
+            _add_node(cluster, steps, watch)
+            watch.wait_until(output.story_told.is_set, "the end of the scenario", LONGEST)
             _finish(cluster, steps)
             if stay_up:
-                keep.stay_up(keep.Demo(cluster, machine, tree, environment, running_node, guest))
+                demo = keep.Demo(cluster, machine, tree, environment, running_node, guest, watch)
+                keep.stay_up(demo)
             else:
                 guest.write(b"")
-                guest.wait(LONGEST)  # it saves the logs of the product
+                # Before it ends, the program saves the logs of the product.
+                if status := guest.wait(LONGEST).status:
+                    raise DemoError(f"the scenario ended with status {status}; its error is above")
     return 0
 
 
@@ -100,20 +114,12 @@ class GuestOutput:
     """Prints the output of `demo.guest`, and notices the end of its story."""
 
     def __init__(self) -> None:
-        self._told = threading.Event()
+        self.story_told = threading.Event()
 
     def __call__(self, stream: str, data: bytes) -> None:
-        qemu.print_now(stream, data.replace(END_OF_STORY, b""))
+        machines.print_now(stream, data.replace(END_OF_STORY, b""))
         if END_OF_STORY in data:
-            self._told.set()
-
-    def wait_for_story(self, guest: qemu.Program, seconds: float) -> bool:
-        """Return whether the story has succeeded. The program ends if it has not."""
-        deadline = time.monotonic() + seconds
-        while not guest.ended(0.2) and time.monotonic() < deadline:
-            if self._told.is_set():
-                return True
-        return False
+            self.story_told.set()
 
 
 def _install(cluster: ControlPlane, steps: StepPrinter) -> None:
@@ -126,9 +132,10 @@ def _install(cluster: ControlPlane, steps: StepPrinter) -> None:
     cluster.kubectl("create", "namespace", NAMESPACE)
 
 
-def _add_node(cluster: ControlPlane, steps: StepPrinter) -> None:
+def _add_node(cluster: ControlPlane, steps: StepPrinter, watch: Watch) -> None:
     # An emulated node needs half a minute until it has registered.
-    cluster.kubectl("wait", "--for=create", f"node/{node.NAME}", "--timeout=5m", timeout=310)
+    server = ApiClient(cluster.kubeconfig)
+    watch.wait_until(lambda: server.get(f"/api/v1/nodes/{node.NAME}"), "the node to register", 300)
     steps.step("A node with a Bluetooth radio joins the cluster, and the administrator labels it")
     label = ("label", "node", node.NAME, "bluetooth.liken.sh/radio=true")
     steps.note(f"kubectl {' '.join(label)}")

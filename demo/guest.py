@@ -6,7 +6,8 @@ import asyncio
 import json
 import os
 import sys
-from collections.abc import AsyncIterator, Mapping
+import traceback
+from collections.abc import AsyncIterator, Awaitable, Mapping
 from contextlib import AsyncExitStack
 from functools import partial
 from pathlib import Path
@@ -161,5 +162,15 @@ async def run(controller: str, namespace: str, begin: str, logs_on_host: str) ->
     return 0
 
 
+async def _exit_at_an_error(work: Awaitable[int]) -> int:
+    """Return the result of `work`. If it raises, print the traceback and exit at once."""
+    try:
+        return await work
+    except Exception:
+        traceback.print_exc()
+        # asyncio.run and the interpreter would wait for all threads, even for one that reads a key.
+        os._exit(1)
+
+
 if __name__ == "__main__":
-    sys.exit(asyncio.run(run(*sys.argv[1:])))
+    sys.exit(asyncio.run(_exit_at_an_error(run(*sys.argv[1:]))))

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import math
 import os
+import select
 import shlex
 import signal
 import sys
@@ -14,9 +16,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from demo import keys
+from demo.watch import Watch
 from harness.cluster.controlplane import ControlPlane
 from harness.scenario.web import plugin, web_page
-from harness.vm import guest_pytest, qemu
+from harness.vm import guest_pytest, machines
 
 _END_SECONDS = 120.0
 _CTRL_D = "\x04"
@@ -27,11 +30,12 @@ class Demo:
     """The running demo. `node` and `controllers` are the two programs in its machine."""
 
     cluster: ControlPlane
-    machine: qemu.Machine
+    machine: machines.Machine
     tree: Path
     environment: Mapping[str, str]
-    node: qemu.Program
-    controllers: qemu.Program
+    node: machines.Program
+    controllers: machines.Program
+    watch: Watch
 
 
 def stay_up(demo: Demo) -> None:
@@ -53,17 +57,17 @@ def _pass_keys(demo: Demo) -> str:
     """Return the key that ends it."""
     print(f"\nKeys:\n{keys.HELP}\n", flush=True)
     with _single_keys():
-        while (key := _read_key()) not in (keys.TESTS, keys.QUIT, _CTRL_D):
-            demo.cluster.check()
+        while (key := _read_key(demo.watch)) not in (keys.TESTS, keys.QUIT, _CTRL_D):
             demo.controllers.write(key.encode())
     return key
 
 
-def _read_key() -> str:
+def _read_key(watch: Watch) -> str:
+    watch.wait_until(lambda: select.select([sys.stdin], [], [], 0.5)[0], "a key", math.inf, pause=0)
     key = os.read(sys.stdin.fileno(), 1)
     if not key:
         print("The standard input has ended. The cluster stays up until Ctrl-C.", flush=True)
-        signal.pause()
+        watch.wait_until(lambda: False, "Ctrl-C", math.inf)
     return key.decode(errors="replace")
 
 

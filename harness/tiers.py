@@ -5,28 +5,55 @@ The tier follows from the markers of a test. docs/contributing/testing.md says w
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Literal
 
 import pytest
 
+from tools.dev.shards import QEMU, Shard
 from tools.dev.shards import shards as read_shards
 
 QUICK, FULL = "quick", "full"
 # A test without these markers is a unit test.
 NEEDS = frozenset({"api", "cluster", "images", "lab", "oracles", "vm"})
+# Its argument says what the test needs that User-Mode Linux lacks.
+QEMU_MARKER = "qemu"
 
 
-def tier(markers: Mapping[str, Sequence[object]], shards: Collection[str]) -> str:
+def tier(markers: Mapping[str, Sequence[object]], shards: Mapping[str, Shard]) -> str:
     """Return `QUICK`, `FULL` or the name of a shard, for the arguments of each marker of a test.
 
     Raises ValueError if no command would run the test.
     """
+    if QEMU_MARKER in markers and len(markers[QEMU_MARKER]) != 1:
+        raise ValueError("the marker qemu needs one argument: what User-Mode Linux lacks")
     if "long" not in markers:
         return QUICK if QUICK in markers or NEEDS.isdisjoint(markers) else FULL
     match markers["long"]:
         case [str(shard)] if shard in shards:
+            # Other shards run two at a time, which is too slow for a guest in QEMU.
+            if QEMU_MARKER in markers and shards[shard].uses != QEMU:
+                raise ValueError(f'the marker qemu needs a shard with uses = "{QEMU}"')
             return shard
     raise ValueError(f"the marker long needs one of these shards: {', '.join(shards)}")
+
+
+def require_release(
+    config: pytest.Config, part: Literal["kernel", "kubernetes"], running: str
+) -> None:
+    """End the run as failed if a selected shard is about another release than the one that runs.
+
+    `running` is a full version, such as 5.10.0-32-amd64 or 1.34.1.
+    """
+    shards = read_shards()
+    for name in shards.keys() & config.getoption("tier", ()):
+        wanted = getattr(shards[name], part)
+        if wanted and not running.startswith(f"{wanted}."):
+            pytest.exit(
+                f"The shard {name} tests {part} {wanted}, but {running} is running."
+                f' Start it with "./dev test long {name}".',
+                pytest.ExitCode.TESTS_FAILED,
+            )
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -52,7 +79,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         items[:] = [item for item in items if tiers[item] in selected]
 
 
-def _tier_of(item: pytest.Item, shards: Collection[str]) -> str:
+def _tier_of(item: pytest.Item, shards: Mapping[str, Shard]) -> str:
     # The marker of a function comes first, and wins over that of its module.
     markers = {marker.name: marker.args for marker in reversed([*item.iter_markers()])}
     try:

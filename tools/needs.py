@@ -43,6 +43,14 @@ PYTHON = (
 MMDEBSTRAP = Need("mmdebstrap")
 QEMU = Need("qemu-system-x86_64", ("qemu-system-x86",))
 MACHINE = (QEMU, MMDEBSTRAP, Need("mke2fs", ("e2fsprogs",)))
+# To build the User-Mode Linux kernel, and to run it in a sandbox with a network.
+UML = (
+    *(Need(name) for name in ("make", "bc", "bison", "flex", "slirp4netns")),
+    Need("xz", ("xz-utils",)),
+    Need("depmod", ("kmod",)),
+    Need("bwrap", ("bubblewrap",)),
+    MMDEBSTRAP,
+)
 # The buildah of Debian 13 makes no container without netavark, which its package only recommends.
 IMAGES = (Need("buildah"), Need("/usr/lib*/podman/netavark", ("netavark",)), MMDEBSTRAP)
 _BUS = Need("dbus-daemon", ("dbus-daemon", "dbus"))

@@ -15,7 +15,7 @@ from harness.bluetooth.controllers import DualSense, Remote, forkserver
 from harness.bluetooth.radio import Bluetoothd, Bus, VirtualRadios
 from harness.bluetooth.virtualnode import VirtualNode
 from harness.containers.sandbox import IMAGE
-from harness.vm.qemu import RESULTS
+from harness.vm.machines import RESULTS
 
 
 @pytest.fixture

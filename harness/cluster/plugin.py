@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from harness import tiers
 from harness.cluster.binaries import build, older
 from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
@@ -117,6 +118,8 @@ def shared_control_plane(config: pytest.Config) -> ControlPlane:
         gates = _WITHOUT_TAINTS if config.getoption("without_device_taints") else {}
         config.stash[_RUNNING] = controlplane.start(binaries=binaries(config), feature_gates=gates)
         config.add_cleanup(config.stash[_RUNNING].stop)
+        release = ".".join(map(str, controlplane.version(binaries(config))))
+        tiers.require_release(config, "kubernetes", release)
     return config.stash[_RUNNING]
 
 

@@ -17,7 +17,7 @@ from harness.bluetooth.virtualnode import BONDS
 from harness.cluster.node.runner import Folders
 from harness.scenario.scenario import DUALSENSE, Scenario
 from harness.scenario.system import SystemUnderTest
-from harness.vm.qemu import RESULTS
+from harness.vm.machines import RESULTS
 
 NAMESPACE = "living-room"
 

@@ -19,7 +19,7 @@ from harness.bluetooth.dongle import PEER_SOCKET
 from harness.stock import native, radio
 from harness.vm import preload
 from harness.vm.daemon import Daemon
-from harness.vm.qemu import REPOSITORY, RESULTS
+from harness.vm.machines import REPOSITORY, RESULTS
 
 _SOCKET, _RADIO = "devices", "radio"
 _LIBRARIES = (preload.WITHOUT_FREE, preload.WITHOUT_CIPHERS)

@@ -15,7 +15,7 @@ from harness.cluster.binaries import build
 from harness.cluster.components import LOOPBACK
 from harness.stock import devices, files, hub, system, warm
 from harness.stock.node import StockNode
-from harness.vm import accelerator, kernel, qemu, root
+from harness.vm import fastest, kernel, qemu, root
 from harness.vm.daemon import Daemon
 from harness.vm.disk import Disk
 from harness.vm.setpriv import END_WITH_PARENT
@@ -61,7 +61,7 @@ def boot(logs: Path) -> Iterator[StockNode]:
         for name, target in links.items():
             (folder / name).symlink_to(target)
         radio = stack.enter_context(devices.running(lab, folder, logs))
-        machine = Daemon("qemu", _qemu(debian.result(), folder, radio, _accelerator(logs)), logs)
+        machine = Daemon("qemu", _qemu(debian.result(), folder, radio, fastest.for_qemu()), logs)
         print_progress(f"booting the stock node {folder} (logs: {logs})")
         machine.launch()
         stack.callback(machine.kill)
@@ -96,13 +96,6 @@ def _ssh_port(folder: Path) -> int:
     }
     (folder / "ssh").write_text("".join(f"{name} {value}\n" for name, value in settings.items()))
     return port
-
-
-def _accelerator(logs: Path) -> str:
-    if accelerator.best() == "kvm":
-        # A boot of the lab finds out whether KVM works, and records a failure.
-        qemu.start(qemu.Options(results=logs)).stop()
-    return accelerator.best()
 
 
 def _qemu(debian: Path, folder: Path, radio: Path, accel: str) -> list[str]:

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from harness.vm.qemu import REPOSITORY
+from harness.vm.machines import REPOSITORY
 
 # A new module in the images of both the relay and the operator.
 NEW_MODULE = "uinputrelay.updated"

@@ -1,4 +1,7 @@
-"""Choose QEMU's accelerator: KVM if it can run the guest's kernel, otherwise TCG (emulation).
+"""Choose how a guest runs: in QEMU with KVM, in QEMU with TCG (emulation), or under User-Mode Linux.
+
+The environment variable LAB_ACCEL makes the choice. Without it, or with the value "qemu", the guest
+runs in QEMU, with KVM if that works. `./dev test full` and `long` set it to what `fastest.py` finds.
 
 The existence of /dev/kvm is not enough: in a nested virtual machine KVM may fail to open, hang, or
 stop at an instruction that it does not support. So KVM counts as working only after the guest's
@@ -11,6 +14,14 @@ import os
 from pathlib import Path
 
 from harness.vm import root
+from harness.vm.recipe import RECIPES
+
+VARIABLE = "LAB_ACCEL"
+KVM = "kvm"
+TCG = "tcg"
+UML = "uml"
+QEMU = "qemu"
+_VALUES = (QEMU, KVM, TCG, "icount", UML)
 
 # Under TCG the whole boot takes 9 s on a fast machine, so a slower KVM is of no use.
 FIRST_OUTPUT_SECONDS = 20
@@ -37,10 +48,24 @@ def kvm_failed() -> bool:
     return _failure().exists() and _failure().read_text() == BOOT_ID.read_text()
 
 
-def best() -> str:
-    """Return "kvm" if KVM may work, otherwise "tcg", which is several times slower.
+def requested() -> str:
+    """Return the value of LAB_ACCEL, by default "qemu". Raises root.BuildError if it is unknown."""
+    value = os.environ.get(VARIABLE) or QEMU
+    if value not in _VALUES:
+        raise root.BuildError(f'{VARIABLE} is "{value}". Use one of: {", ".join(_VALUES)}.')
+    return value
 
-    The environment variable LAB_ACCEL overrides the choice.
-    """
+
+def for_qemu() -> str:
+    """Return the accelerator for a guest that needs QEMU: by default KVM if it may work, or TCG."""
+    if requested() not in (QEMU, UML):
+        return requested()
     usable = os.access("/dev/kvm", os.R_OK | os.W_OK) and not kvm_failed()
-    return os.environ.get("LAB_ACCEL") or ("kvm" if usable else "tcg")
+    return KVM if usable else TCG
+
+
+def best(root_name: str) -> str:
+    """Return "uml" or an accelerator of QEMU, for a guest with this root file system."""
+    # A root that names an older kernel exists to test that kernel.
+    has_newest_kernel = (RECIPES[root_name].kernel_of or root_name) == "forky"
+    return UML if requested() == UML and has_newest_kernel else for_qemu()

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from harness.vm import qemu, root
+from harness.vm import accelerator, fastest, machines, root
 from harness.vm.recipe import RECIPES
 from tools.progress import print_progress
 
@@ -24,7 +24,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     arguments = _parser().parse_args(argv)
     try:
         status: int = arguments.command(arguments)
-    except (root.BuildError, qemu.GuestDiedError) as error:
+    except (root.BuildError, machines.GuestDiedError) as error:
         print(f"lab: {error}", file=sys.stderr)
         return 3
     return status
@@ -46,6 +46,13 @@ def _parser() -> argparse.ArgumentParser:
         "root", help="build the root file system if it is not cached, and print its path"
     )
     build.set_defaults(command=_root)
+    choose = commands.add_parser(
+        "fastest", help="find the fastest way to run a guest here, as a value for LAB_ACCEL"
+    )
+    choose.add_argument(
+        "answer", type=Path, metavar="FILE", help="gets the value, and then lines with remarks"
+    )
+    choose.set_defaults(command=_fastest)
     run = commands.add_parser("run", help="boot the guest, run one program, and power off")
     run.add_argument(
         "--results",
@@ -78,6 +85,20 @@ def _root(arguments: argparse.Namespace) -> int:
     return 0
 
 
+def _fastest(arguments: argparse.Namespace) -> int:
+    choice = fastest.choose()
+    lines = [choice.accel]
+    if choice.accel == accelerator.TCG:
+        reason = choice.problem.partition("\n")[0]
+        lines.append(
+            "User-Mode Linux does not work on this machine, so the guests run in QEMU, which is"
+            f" slower. The reason: {reason}"
+        )
+        print_progress(f"{choice.problem}\n{lines[-1]}")
+    arguments.answer.write_text("\n".join(lines))
+    return 0
+
+
 def _run(arguments: argparse.Namespace) -> int:
     program = arguments.program[1:] if arguments.program[:1] == ["--"] else arguments.program
     if not program:
@@ -85,7 +106,7 @@ def _run(arguments: argparse.Namespace) -> int:
             "lab: a program is required: python -m harness.vm run -- PROGRAM ...", file=sys.stderr
         )
         return 2
-    with qemu.boot(root=arguments.root, results=arguments.results) as machine:
+    with machines.boot(root=arguments.root, results=arguments.results) as machine:
         done = machine.run(program, timeout=arguments.timeout)
         if done.timed_out:
             print_progress(f"{program[0]} was ended after {arguments.timeout:.0f} s")
@@ -94,7 +115,7 @@ def _run(arguments: argparse.Namespace) -> int:
 
 
 def _shell(arguments: argparse.Namespace) -> int:
-    with qemu.boot(root=arguments.root, results=arguments.results) as machine:
+    with machines.boot(root=arguments.root, results=arguments.results) as machine:
         print_progress("this is a shell in the guest; exit it to power the guest off")
         terminal = os.environ.get("TERM", "dumb")
         shell = machine.begin(["bash", "-i"], pty=True, env={"TERM": terminal})
@@ -108,7 +129,7 @@ def _shell(arguments: argparse.Namespace) -> int:
         return done.status
 
 
-def _feed(shell: qemu.Program, ended: threading.Event) -> None:
+def _feed(shell: machines.Program, ended: threading.Event) -> None:
     while not ended.is_set():
         ready, _, _ = select.select([sys.stdin], [], [], 0.2)
         if ready:

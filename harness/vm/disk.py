@@ -36,17 +36,13 @@ class Disk:
             environment = {**os.environ, "PATH": path}
             subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, check=True)
 
-    def qemu_arguments(self) -> list[str]:
-        """Return QEMU's arguments for the disk."""
-        volatile = ",snapshot=on" if self.volatile else ""
-        return ["-drive", f"file={self.image},format=raw,if=virtio{volatile}"]
-
-    def mount_lines(self, number: int) -> list[str]:
+    def mount_lines(self, prefix: str, number: int) -> list[str]:
         """Return the shell commands that mount the folders in the guest.
 
-        `number` is the position among the guest's disks. The first disk, 0, is the root file system.
+        `prefix` is the start of each disk's path, such as /dev/vd. `number` is the position among
+        the guest's disks. The first disk, 0, is the root file system.
         """
-        device, mount = f"/dev/vd{ascii_lowercase[number]}", f"/run/lab/disk{number}"
+        device, mount = f"{prefix}{ascii_lowercase[number]}", f"/run/lab/disk{number}"
         lines = [f"mkdir -p {mount}", f"mount -t ext4 {device} {mount}"]
         for folder in self.folders:
             lines += [

@@ -10,7 +10,7 @@ import subprocess
 from collections.abc import Iterable
 from pathlib import Path
 
-from harness.vm import qemu, root
+from harness.vm import machines, root
 
 # pytest would rewrite the assertions in all modules of a plugin that it finds itself: all of hypothesis.
 _PLUGINS = ("pytest_asyncio.plugin", "pytest_timeout", "_hypothesis_pytestplugin")
@@ -22,7 +22,7 @@ _OPTIONS = (
 
 def command(*arguments: str) -> list[str]:
     """Return the command that runs pytest in the guest."""
-    return ["python", "-m", "pytest", *_OPTIONS, f"--rootdir={qemu.REPOSITORY}", *arguments]
+    return ["python", "-m", "pytest", *_OPTIONS, f"--rootdir={machines.REPOSITORY}", *arguments]
 
 
 def compile_repository(tree: Path, tests: Iterable[str] = ()) -> None:
@@ -30,7 +30,7 @@ def compile_repository(tree: Path, tests: Iterable[str] = ()) -> None:
 
     `tree` is the root file system of the guest. Errors are left to the guest, which reports them.
     """
-    sources = [f"packages/{name}/src" for name in qemu.PACKAGES]
+    sources = [f"packages/{name}/src" for name in machines.PACKAGES]
     _run_python(tree, "-m", "compileall", "-q", *sources, "harness", "tools", "demo")
     if files := sorted(set(tests)):
         # pytest has a bytecode of its own for tests, which it writes when it collects them.
@@ -42,7 +42,9 @@ def _run_python(tree: Path, *arguments: str) -> None:
     environment = {
         "LAB_GUEST": "1",
         "PYTHONHOME": f"{tree}/usr",
-        "PYTHONPATH": ":".join([qemu.ENVIRONMENT["PYTHONPATH"], *installed]),
+        "PYTHONPATH": ":".join([machines.ENVIRONMENT["PYTHONPATH"], *installed]),
     }
     program = [*root.on_host(tree, "python3"), *arguments]
-    subprocess.run(program, cwd=qemu.REPOSITORY, env=environment, capture_output=True, check=False)
+    subprocess.run(
+        program, cwd=machines.REPOSITORY, env=environment, capture_output=True, check=False
+    )

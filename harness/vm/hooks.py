@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from harness.vm.disk import Disk
-from harness.vm.qemu import Share
+from harness.vm.options import Share
 
 
 @dataclass(frozen=True)

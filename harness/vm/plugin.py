@@ -16,10 +16,13 @@ from typing import Any
 
 import pytest
 
-from harness.vm import IN_GUEST, guest_pytest, hooks, qemu, reports, results, root
+from harness import tiers
+from harness.vm import IN_GUEST, accelerator, guest_pytest, hooks, machines, reports, results, root
 from harness.vm.hooks import GuestPreparation
+from harness.vm.options import Options
 from harness.vm.recipe import RECIPES
 from tools.images import buildah
+from tools.progress import print_progress
 
 MARKS = ("lab", "cluster")
 # A guest under TCG is about ten times slower than the host.
@@ -51,6 +54,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption(
         "--lab-root", choices=sorted(RECIPES), default="forky", help="root file system of the guest"
     )
+    group.addoption(
+        "--qemu-tests",
+        choices=["with", "without", "only"],
+        default="with",
+        help="whether to run the tests with the marker qemu, which User-Mode Linux cannot run",
+    )
     group.addoption("--lab-results", type=Path, help="folder for the guest's logs and results")
 
 
@@ -65,6 +74,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
     The timeout applies in the guest, so the host has none.
     """
+    _select_by_qemu_marker(config, items)
     guests = [item for item in items if _is_for_guest(item)]
     if IN_GUEST:
         for item in guests:
@@ -75,6 +85,28 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         item.add_marker(pytest.mark.timeout(0), append=False)
     items[:] = [item for item in items if not _is_for_guest(item)] + guests
     config.stash[_SESSION] = HostSession(config, guests)
+
+
+def _select_by_qemu_marker(config: pytest.Config, items: list[pytest.Item]) -> None:
+    selection = config.getoption("qemu_tests")
+    if selection == "with":
+        return
+    marked = [item for item in items if item.get_closest_marker(tiers.QEMU_MARKER)]
+    others = [item for item in items if not item.get_closest_marker(tiers.QEMU_MARKER)]
+    config.hook.pytest_deselected(items=others if selection == "only" else marked)
+    items[:] = marked if selection == "only" else others
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_finish(session: pytest.Session) -> None:
+    """Host: use QEMU for the whole run if one of its tests cannot run under User-Mode Linux."""
+    if IN_GUEST or os.environ.get(accelerator.VARIABLE) != accelerator.UML:
+        return
+    for item in session.items:
+        if marker := item.get_closest_marker(tiers.QEMU_MARKER):
+            os.environ[accelerator.VARIABLE] = accelerator.QEMU
+            print_progress(f"this run uses QEMU, because {item.name} needs {marker.args[0]}")
+            return
 
 
 def _is_for_guest(item: pytest.Item) -> bool:
@@ -159,11 +191,11 @@ class HostSession:
     """The guest of a test run, and the pytest that runs in it."""
 
     def __init__(self, config: pytest.Config, items: Sequence[pytest.Item]) -> None:
-        self.machine: qemu.Machine | None = None
+        self.machine: machines.Machine | None = None
         self._config = config
         self._items = items
         self._receiver = reports.Receiver()
-        self._pytest_result: qemu.CompletedProgram | None = None
+        self._pytest_result: machines.CompletedProgram | None = None
         self._error: Exception | None = None
         self._failed_test = ""
         self._started = False
@@ -192,7 +224,7 @@ class HostSession:
             print(flush=True)
             try:
                 self._boot()
-            except (root.BuildError, buildah.BuildError, qemu.GuestDiedError) as error:
+            except (root.BuildError, buildah.BuildError, machines.GuestDiedError) as error:
                 self._error = error
                 self._receiver.close()
 
@@ -203,17 +235,18 @@ class HostSession:
             files = [str(item.path) for item in self._items]
             compiled = pool.submit(guest_pytest.compile_repository, tree, files)
             prepared = self._config.hook.pytest_lab_prepare(
-                config=self._config, items=self._items, tree=tree, results=qemu.RESULTS
+                config=self._config, items=self._items, tree=tree, results=machines.RESULTS
             )
             compiled.result()
         folder = results.folder(self._config.getoption("lab_results"))
         shares = tuple(share for preparation in prepared for share in preparation.shares())
         disks = tuple(disk for preparation in prepared for disk in preparation.disks)
-        options = qemu.Options(root=name, shares=shares, disks=disks, results=folder)
-        self.machine = qemu.start(options)
+        options = Options(root=name, shares=shares, disks=disks, results=folder)
+        self.machine = machines.start(options)
+        tiers.require_release(self._config, "kernel", self.machine.kernel)
         self._begin(self.machine, prepared)
 
-    def _begin(self, machine: qemu.Machine, prepared: Sequence[GuestPreparation]) -> None:
+    def _begin(self, machine: machines.Machine, prepared: Sequence[GuestPreparation]) -> None:
         environment = {reports.VARIABLE: reports.PIPE}
         environment |= {name: os.environ[name] for name in PASSED_ON if name in os.environ}
         if any(
@@ -222,7 +255,7 @@ class HostSession:
             environment[CONTROLLERS] = "1"
         for preparation in prepared:
             environment |= preparation.environment
-        machine.run(["mkfifo", reports.PIPE], sink=qemu.discard).check()
+        machine.run(["mkfifo", reports.PIPE], sink=machines.discard).check()
         pipe = machine.begin(["cat", reports.PIPE], sink=self._feed)
         log = (machine.results / "pytest.log").open("wb")
 
@@ -230,7 +263,7 @@ class HostSession:
             log.write(data)
             log.flush()
             if self._config.getoption("capture") == "no":
-                qemu.print_now(stream, data)
+                machines.print_now(stream, data)
 
         running = machine.begin(self._command(), env=environment, sink=save_output)
         threading.Thread(target=self._watch, args=(running, pipe), daemon=True).start()
@@ -246,12 +279,12 @@ class HostSession:
         if stream == "stdout":
             self._receiver.feed(data)
 
-    def _watch(self, running: qemu.Program, pipe: qemu.Program) -> None:
+    def _watch(self, running: machines.Program, pipe: machines.Program) -> None:
         """Thread: wait for the end of pytest in the guest, then end the waiting for reports."""
         try:
             self._pytest_result = running.wait()
             pipe.wait(30)  # the last reports may still be in the pipe
-        except qemu.GuestDiedError as error:
+        except machines.GuestDiedError as error:
             self._error = error
         self._receiver.close()
 

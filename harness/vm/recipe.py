@@ -77,7 +77,6 @@ _PYTHON = ("python3-venv", "python3-dev", "gcc", "libc6-dev", "linux-libc-dev", 
 
 # A node has rfcomm if its own bluetoothd or a sound server has run there.
 _DEVICES = ("uinput", "uhid", "evdev", "hci_vhci", "hidp", "hid_playstation", "rfcomm")
-_SHARES = ("virtio_console", "virtio_net", "virtio_rng", "9pnet_virtio", "9p")
 _PODS = ("overlay", "bridge", "veth")
 
 # btvirt numbers the links of each radio from 1, and passes packets on with the sender's number, so a
@@ -111,7 +110,7 @@ _FORKY = Recipe(
     ),
     requirements="guest-requirements.txt",
     steps=(_BTVIRT,),
-    modules=(*_SHARES, *_DEVICES, *_PODS),
+    modules=(*_DEVICES, *_PODS),
 )
 
 RECIPES = {
@@ -134,7 +133,7 @@ RECIPES = {
         suite="bookworm",
         packages=(*_BASE, *_HOST, *_PYTHON, "bluez-test-tools", "libudev1"),
         requirements="guest-requirements-bookworm.txt",
-        modules=(*_SHARES, *_DEVICES),
+        modules=_DEVICES,
         kernel_of="forky",
     ),
 }

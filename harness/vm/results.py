@@ -8,8 +8,8 @@ from pathlib import Path
 
 from harness.vm import root
 
-# Number of folders to keep, apart from those that a user named.
-_KEPT = 8
+# Number of folders to keep, apart from those that a user named. A run of all shards creates fewer.
+_KEPT = 64
 
 
 def folder(named: Path | None = None) -> Path:

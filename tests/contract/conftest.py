@@ -26,7 +26,7 @@ from harness.scenario.scenario import DUALSENSE, REMOTE, Scenario
 from harness.scenario.stage import Stage
 from harness.scenario.steps import wait_for_devices
 from harness.scenario.waiting import until
-from harness.vm.qemu import RESULTS
+from harness.vm.machines import RESULTS
 
 
 @pytest.fixture(scope="module")

@@ -19,6 +19,7 @@ from harness.scenario.waiting import until
 
 pytestmark = [
     pytest.mark.cluster,
+    pytest.mark.qemu("the virtual console"),
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(600),
 ]

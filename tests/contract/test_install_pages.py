@@ -33,7 +33,7 @@ from harness.scenario.scenario import DUALSENSE, Scenario
 from harness.scenario.steps import same_descriptors, turn_on
 from harness.scenario.system import NAMESPACE
 from harness.scenario.waiting import until_objects
-from harness.vm.qemu import RESULTS
+from harness.vm.machines import RESULTS
 from tools.images import build
 
 pytestmark = [

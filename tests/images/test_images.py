@@ -44,23 +44,16 @@ COMMANDS = {
         "mount --version": "util-linux",
     },
 }
-# Words in the names of the files that run whole operators, which takes most of the time.
-FLEET, KILLS, OTHER_SIMULATIONS = "test_fleet", "test_kills", "test_load or test_walks"
-RESTORES = "test_restores.py or test_players.py"
-NOT_SIMULATED = f"not ({FLEET} or {KILLS} or {RESTORES} or {OTHER_SIMULATIONS})"
-OPERATOR = ("bluetooth-operator", "operator")
-# An image, the package whose unit tests run in it, and which of them.
+# An image, its architecture, and the package whose unit tests run in it. The relay's ioctls and its
+# C code differ on arm64. Of the operator only the wheels do, which test_compiled_wheels.py covers.
 UNIT_TESTS = [
-    pytest.param("uinputrelay", "uinputrelay", "", marks=pytest.mark.long("relay-arm64")),
-    pytest.param(*OPERATOR, NOT_SIMULATED, marks=pytest.mark.long("units-arm64")),
-    pytest.param(*OPERATOR, FLEET, marks=pytest.mark.long("fleet-arm64")),
-    pytest.param(*OPERATOR, KILLS, marks=pytest.mark.long("kills-arm64")),
-    pytest.param(*OPERATOR, RESTORES, marks=pytest.mark.long("restores-arm64")),
-    pytest.param(*OPERATOR, OTHER_SIMULATIONS, marks=pytest.mark.long("simulation-arm64")),
+    pytest.param("uinputrelay", "arm64", "uinputrelay", marks=pytest.mark.long("relay-arm64")),
+    pytest.param("bluetooth-operator", "amd64", "operator", marks=pytest.mark.long("image-units")),
 ]
 # Empty since glibc 2.34, but wheels for older systems still name them, such as that of hypothesis.
-# An image has them only if its own files do. These are from Debian's libc6-arm64-cross.
-STUBS = [Path("/usr/aarch64-linux-gnu/lib", name) for name in ("libdl.so.2", "libpthread.so.0")]
+# An image has them only if its own files do. The folders belong to Debian's libc6 and libc6-arm64-cross.
+STUBS = ("libdl.so.2", "libpthread.so.0")
+STUB_FOLDERS = {"amd64": "/usr/lib/x86_64-linux-gnu", "arm64": "/usr/aarch64-linux-gnu/lib"}
 REBUILT = f"--build-arg=REBUILT={uuid.uuid4()}"
 BUILD_TOOLS = ("apt-key", "cc", "gcc", "pip", "pip3", "uv")
 
@@ -98,18 +91,22 @@ def test_every_program_starts_on_arm64(arm64_image: Container) -> None:
     start_programs(arm64_image)
 
 
-@pytest.mark.parametrize(("arm64_image", "package", "words"), UNIT_TESTS, indirect=["arm64_image"])
-def test_the_unit_tests_pass_on_arm64(
-    arm64_image: Container, package: str, words: str, tmp_path: Path
-) -> None:
-    """They use the Python packages of the image, and `kubernetes` for a kubeconfig."""
-    target = ("--python-version=3.14", "--python-platform=aarch64-manylinux_2_28")
+@pytest.mark.parametrize(("name", "architecture", "package"), UNIT_TESTS)
+def test_the_unit_tests_pass_in_the_image(name, architecture, package, tmp_path) -> None:
+    with container.create(name, architecture) as created:
+        run_unit_tests(created, package, tmp_path)
+
+
+def run_unit_tests(image: Container, package: str, tmp_path: Path) -> None:
+    """Run the tests with the Python packages of the image, and `kubernetes` for a kubeconfig."""
+    platform = f"{buildah.MACHINES[image.architecture]}-manylinux_2_28"
+    target = ("--python-version=3.14", f"--python-platform={platform}")
     install = ("uv", "pip", "install", "--quiet", f"--target={tmp_path}", "--only-binary=:all:")
     command = [*install, *target, "--group=test", "kubernetes"]
     subprocess.run(command, cwd=build.ROOT, env=os.environ | lock.for_uv(), check=True)
     for stub in STUBS:
-        shutil.copy(stub, tmp_path)
-    of_image = arm64_image.site_packages.relative_to(arm64_image.root)
+        shutil.copy(Path(STUB_FOLDERS[image.architecture], stub), tmp_path)
+    of_image = image.site_packages.relative_to(image.root)
     options = [
         "--user=0",
         "--workingdir=/repository",
@@ -124,14 +121,21 @@ def test_the_unit_tests_pass_on_arm64(
     ignored = [f"--ignore={tests}/{name}" for name in ("api", "lab")]
     # An emulated processor is ten times slower.
     pytest_command = ("pytest", "-q", "-p", "no:cacheprovider", "--timeout=600", tests, *ignored)
-    arm64_image.run(
-        "python3", "-m", *pytest_command, "-m", "not long", "-k", words, options=options
-    )
+    image.run("python3", "-m", *pytest_command, "-m", "not long", options=options)
 
 
 def test_no_build_tool_is_left(image: Container) -> None:
     folders = [image.root / "usr/bin", image.root / "usr/local/bin", image.root / "opt/venv/bin"]
     assert not [name for name in BUILD_TOOLS for folder in folders if (folder / name).exists()]
+
+
+def test_the_packages_of_the_build_leave_nothing_in_an_image(image: Container) -> None:
+    """All images are built from one stage that has the compiler and Python's headers."""
+    packages = [path.name for path in image.root.glob("var/lib/dpkg/status.d/*")]
+    assert not [name for name in packages if name.endswith("-dev")]
+    assert not [*image.root.glob("usr/lib/python3*/config-*")]
+    has_forward_library = any(image.site_packages.rglob("forward.so"))
+    assert has_forward_library == (image.image == "uinputrelay")
 
 
 def test_the_user_is_a_number(image: Container) -> None:

@@ -160,9 +160,8 @@ def test_a_cache_that_cannot_be_made_gets_a_sentence(tmp_path, monkeypatch):
 
 
 def test_the_end_of_a_job_that_failed_beside_others_is_printed_last(capsys):
-    stages = [{"bad": ["-c", "echo why; exit 1"], "good": ["-c", "echo fine"]}]
-    with pytest.raises(SystemExit, match="failed: bad"):
-        jobs.run_stages(Path("/bin/sh"), stages)
+    stage = plan.Stage({"bad": ["-c", "echo why; exit 1"], "good": ["-c", "echo fine"]})
+    assert jobs.run_stages(Path("/bin/sh"), [stage]) == ["bad"]
     assert capsys.readouterr().out.splitlines()[2:] == ["bad    | why"]
 
 

@@ -7,12 +7,13 @@ import subprocess
 import sys
 import tomllib
 from pathlib import Path
+from types import SimpleNamespace
 
 import nox.registry
 import pytest
 
 import noxfile
-from harness.tiers import NEEDS, tier
+from harness.tiers import NEEDS, require_release, tier
 from tools.dev import plan
 from tools.dev.shards import shards
 from tools.needs import EXTRAS
@@ -52,10 +53,40 @@ def test_the_folder_tests_has_only_tests() -> None:
         *(({need: ()}, "full") for need in sorted(NEEDS)),
         ({"cluster": (), "quick": ()}, "quick"),
         ({"cluster": (), "quick": (), "long": ("restarts",)}, "restarts"),
+        ({"lab": (), "qemu": ("a console",)}, "full"),
+        ({"lab": (), "qemu": ("a console",), "long": ("old-kernel",)}, "old-kernel"),
     ],
 )
 def test_the_markers_of_a_test_decide_its_tier(markers, expected) -> None:
-    assert tier(markers, ["restarts"]) == expected
+    assert tier(markers, shards()) == expected
+
+
+@pytest.mark.parametrize(
+    ("markers", "message"),
+    [
+        ({"qemu": ()}, "needs one argument"),
+        ({"qemu": ("a console",), "long": ("restarts",)}, 'needs a shard with uses = "qemu"'),
+    ],
+)
+def test_a_test_that_needs_qemu_says_why_and_never_runs_beside_another_shard(markers, message):
+    with pytest.raises(ValueError, match=message):
+        tier(markers, shards())
+
+
+@pytest.mark.parametrize(
+    ("shard", "part", "right", "wrong"),
+    [
+        ("old-kernel", "kernel", "5.10.0-32-amd64", "5.100.1"),
+        ("kubernetes-1.34", "kubernetes", "1.34.1", "1.37.2"),
+        ("kubernetes-1.36", "kubernetes", "1.36.8", "1.34.1"),
+    ],
+)
+def test_a_shard_fails_on_another_release_than_its_name_says(shard, part, right, wrong):
+    config = SimpleNamespace(getoption=lambda *_: [shard, "quick"])
+    require_release(config, part, right)
+    with pytest.raises(pytest.exit.Exception, match=f"but {wrong} is running") as caught:
+        require_release(config, part, wrong)
+    assert caught.value.returncode == pytest.ExitCode.TESTS_FAILED
 
 
 @pytest.mark.parametrize("marker", ["long", "long('misspelt')"])
@@ -71,8 +102,12 @@ def test_a_test_without_a_tier_fails_even_a_run_that_does_not_select_it(
     assert "test_x.py::test_x belongs to no tier" in done.stderr
 
 
+def stages(arguments: str, **machine) -> list[plan.Stage]:
+    return plan.stages(plan.parse(arguments.split()), **machine)
+
+
 def sessions(arguments: str) -> set[str]:
-    jobs = [job for stage in plan.stages(arguments.split()) for job in stage.values()]
+    jobs = [job for stage in stages(arguments) for job in stage.jobs.values()]
     return {word for job in jobs for word in job if not word.startswith("-")}
 
 
@@ -110,6 +145,7 @@ def test_each_shard_has_a_test_and_needs_what_dev_can_install(name, sources) -> 
     shard = shards()[name]
     assert f'mark.long("{name}")' in sources or "--tier=quick" in shard.options
     assert set(shard.needs) <= EXTRAS.keys()
+    assert shard.uses in ("lab", "qemu", "one core", "all cores")
 
 
 @pytest.fixture(scope="module")
@@ -117,12 +153,35 @@ def sources() -> str:
     return "".join((ROOT / path).read_text() for path in python_files())
 
 
-def test_the_tier_long_runs_one_shard_after_the_other() -> None:
-    stages = plan.stages(["long"])
-    assert [name for (name,) in stages] == list(shards())
-    assert {
-        "old-kernel": ["-s", "long", "--", "--tier=old-kernel", "--lab-root=linux-5.10"]
-    } in stages
+@pytest.mark.parametrize("uml", [False, True])
+@pytest.mark.parametrize("arguments", ["long", "long -- -x"])
+def test_the_tier_long_runs_each_shard_once_with_its_own_options(arguments, uml) -> None:
+    jobs = [job for stage in stages(arguments, uml=uml) for job in stage.jobs.items()]
+    assert sorted(name for name, _ in jobs if name != "builds") == sorted(shards())
+    for name, shard in shards().items():
+        assert " ".join([f"--tier={name}", *shard.options]) in " ".join(dict(jobs)[name])
+
+
+@pytest.mark.parametrize(
+    ("uml", "cores", "expected"),
+    [
+        (True, 8, ["builds", "2 of: move rebuild restarts walks", "old-kernel", "debian"]),
+        (True, 1, ["builds", "1 of: move rebuild restarts walks", "old-kernel", "debian"]),
+        (False, 8, ["2 of: rebuild walks", "restarts", "old-kernel", "move", "debian"]),
+    ],
+)
+def test_two_shards_run_at_once_but_nothing_runs_beside_qemu(uml, cores, expected) -> None:
+    planned = stages("long restarts old-kernel walks move debian rebuild", uml=uml, cores=cores)
+    assert expected == [
+        (f"{stage.at_once} of: " if stage.at_once else "") + " ".join(sorted(stage.jobs))
+        for stage in planned
+    ]
+
+
+def test_the_tier_full_runs_the_tests_that_need_qemu_after_the_others_and_alone() -> None:
+    *_, others, marked = stages("full", uml=True)
+    assert list(others.jobs.values()) == [["-s", "e2e", "--", "--qemu-tests=without"]]
+    assert list(marked.jobs.values()) == [["-s", "e2e", "--", "--qemu-tests=only"]]
 
 
 @pytest.mark.parametrize(
@@ -137,18 +196,24 @@ def test_the_tier_long_runs_one_shard_after_the_other() -> None:
         ("units -- -k window", "-s units -- -k window"),
         ("quick -- -k window", "-s pytest -- --tier=quick -k window"),
         ("full -- -k window", "-s pytest -- --tier=quick --tier=full -k window"),
-        ("long nodes -- -k radio", "-s pytest -- --tier=nodes -k radio"),
+        ("long nodes -- -k radio", "-s long -- --tier=nodes -k radio"),
+        ("long old-kernel -- -x", "-s long -- --tier=old-kernel --lab-root=linux-5.10 -x"),
         ("long nodes --verbose", "--verbose -s long -- --tier=nodes"),
     ],
 )
 def test_a_test_that_is_named_is_found_in_any_tier_unless_a_tier_is_named_too(
     arguments, job
 ) -> None:
-    ((planned,),) = (stage.values() for stage in plan.stages(arguments.split()))
+    ((planned,),) = (stage.jobs.values() for stage in stages(arguments))
     assert planned == job.split()
 
 
 @pytest.mark.parametrize("arguments", ["fast", "long nothing", "quick full"])
 def test_an_unknown_tier_is_refused_with_the_known_ones(arguments: str) -> None:
     with pytest.raises(SystemExit, match=r"unknown tier.*units, quick, full, long.*restarts"):
-        plan.stages(arguments.split())
+        stages(arguments)
+
+
+def test_a_search_by_name_in_all_shards_is_refused_with_the_commands_that_work() -> None:
+    with pytest.raises(SystemExit, match="Name the shard"):
+        stages("long -- -k radio")

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from tools import cache, lock, needs
 
-from . import apt, jobs, plan
+from . import apt, jobs, lab, passes, plan
 from .shards import shards
 from .steps import fail, log, run
 
@@ -20,6 +20,7 @@ _EXAMPLES = """examples:
   ./dev test                    also the main path on real components
   ./dev test full               also all other tests that take less than a minute each
   ./dev test long [SHARD ...]   the remaining tests: restarts, updates, several nodes, arm64
+  LAB_ACCEL=qemu ./dev test long SHARD   a shard on Debian's kernel, not under User-Mode Linux
   ./dev test -- -k window       only the tests with this word in their name, from any tier
   ./dev demo -- --keep          stay up after the demo, for kubectl and your own pods
 
@@ -29,7 +30,7 @@ _COMMANDS = {
     "demo": "pair an emulated gamepad and read it in a pod; print each step",
     "control-plane": "run a Kubernetes control plane until Ctrl-C",
     "nox": "run nox, which has a session for each check; ./dev nox -l lists them",
-    "shards": "list the shards of the tier long; with --json only their names",
+    "shards": "list the shards of the tier long and when each last passed; with --json only their names",
     "setup": "only install the tools",
 }
 
@@ -40,19 +41,33 @@ def main() -> int:
     if command == "shards":
         _list_shards(as_json="--json" in options)
         return 0
-    stages = plan.stages(options) if command == "test" else []
+    request = plan.parse(options) if command == "test" else None
     try:
-        nox = _set_up(command, options, stages)
+        nox = _set_up(command, options, request)
     except OSError as error:
         fail(f"cannot set up: {error}. The cache is in $XDG_CACHE_HOME, or else in ~/.cache.")
     os.chdir(plan.ROOT)
     if command == "setup":
         log("all tools are installed")
-    elif command == "test":
-        jobs.run_stages(nox, stages)
+    elif request:
+        _test(nox, request)
     else:
         os.execv(nox, ["nox", *([] if command == "nox" else ["-s", command]), *options])
     return 0
+
+
+def _test(nox: Path, request: plan.Request) -> None:
+    """Run the tests, and print their results and what was left out; exit if a job has failed."""
+    remarks = lab.prepare(nox, request)
+    uml = os.environ.get(lab.ACCEL) == lab.UML
+    stages = plan.stages(request, uml=uml, cores=len(os.sched_getaffinity(0)))
+    failed = jobs.run_stages(nox, stages, request.whole_shards)
+    if not failed:
+        remarks += lab.untested(nox, request)
+    for line in remarks:
+        log(line)
+    if failed:
+        fail(f"failed: {', '.join(failed)}")
 
 
 def _command() -> str:
@@ -75,11 +90,12 @@ def _list_shards(*, as_json: bool) -> None:
         return
     for name, shard in shards().items():
         print(f"{name:17} {shard.minutes:3} min  {shard.runs}")
+        print(f"{'':27}{passes.describe(name)}")
 
 
-def _set_up(command: str, options: list[str], stages: list[plan.Stage]) -> Path:
+def _set_up(command: str, options: list[str], request: plan.Request | None) -> Path:
     """Install what the command needs, put it into the PATH, and return the path of nox."""
-    boots = command == "demo" or any("vm" in stage for stage in stages)
+    boots = command == "demo" or (request is not None and plan.boots_a_guest(request))
     if boots and (obstacle := needs.why_no_mounts()):
         fail(
             f"the virtual machine and the images need mounts, and {obstacle}. Use sudo on a machine"
@@ -89,7 +105,7 @@ def _set_up(command: str, options: list[str], stages: list[plan.Stage]) -> Path:
         fail(
             f"the environments are made in {plan.ROOT}, where you cannot write; use your own clone"
         )
-    apt.install([*needs.PYTHON, *_for_the_lab(command, options, stages)])
+    apt.install([*needs.PYTHON, *_for_the_lab(command, options, request)])
     if command != "demo":  # its first run starts sooner without them
         apt.unpack(needs.UNPACKED)
     tools = _install_nox()
@@ -99,13 +115,17 @@ def _set_up(command: str, options: list[str], stages: list[plan.Stage]) -> Path:
     return tools / "nox"
 
 
-def _for_the_lab(command: str, options: list[str], stages: list[plan.Stage]) -> list[needs.Need]:
+def _for_the_lab(
+    command: str, options: list[str], request: plan.Request | None
+) -> list[needs.Need]:
     if command == "test" and options[:1] == ["units"]:
         return []
-    words = [*options, *(word for stage in stages for job in stage.values() for word in job)]
+    stages = plan.stages(request) if request else []
+    words = [*options, *(word for stage in stages for job in stage.jobs.values() for word in job)]
+    for_uml = needs.UML if request and lab.may_use_uml(request) else ()
     # Without root many sessions still work, and the others say what they lack.
     is_wanted = command == "setup" or apt.root_prefix() is not None
-    return [*(needs.LAB if is_wanted else ()), *plan.extras(words)]
+    return [*((*needs.LAB, *for_uml) if is_wanted else ()), *plan.extras(words)]
 
 
 def _install_nox() -> Path:

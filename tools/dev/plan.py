@@ -5,73 +5,144 @@ from __future__ import annotations
 import itertools
 from collections.abc import Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 from tools import needs
 
-from .shards import shards
+from .shards import LAB, ONE_CORE, QEMU, shards
 
 ROOT = Path(__file__).parents[2]
-# Label in the output -> arguments of nox. The jobs of a stage run at the same time.
-Stage = dict[str, list[str]]
+
+
+class Stage(NamedTuple):
+    """Jobs that may run at the same time.
+
+    jobs: label in the output -> arguments of nox.
+    at_once: the largest number of jobs that run at the same time, or None for all.
+    """
+
+    jobs: dict[str, list[str]]
+    at_once: int | None = None
+
+
+class Request(NamedTuple):
+    """The arguments of `./dev test`: [TIER] [FOR NOX] [-- FOR PYTEST].
+
+    tier: units, quick, full or long; or ANY_TIER if tests are selected only by name or path.
+    shards: the shards to run, if the tier is long.
+    """
+
+    tier: str
+    shards: list[str]
+    for_nox: list[str]
+    for_pytest: list[str]
+
+    @property
+    def prefers_uml(self) -> bool:
+        """Whether this request boots guests that may run under User-Mode Linux."""
+        return self.tier == "full" or any(shards()[name].uses == LAB for name in self.shards)
+
+    @property
+    def whole_shards(self) -> list[str]:
+        """The shards of which all tests will run. Any further argument might leave tests out."""
+        return [] if self.for_nox or self.for_pytest else self.shards
+
+
+ANY_TIER = "any"
 _UNITS = {"checks": ["-s", "lint", "types"], "units": ["-s", "units"]}
 # The virtual machine has a stage of its own, because on a busy host the guest is too slow: its
 # kernel gives up a Bluetooth radio that does not answer within 2 s.
-STAGES: dict[str, list[Stage]] = {
-    "units": [_UNITS],
+_STAGES = {
+    "units": [Stage(_UNITS)],
     "quick": [
-        {"builds": ["-s", "builds"], **_UNITS, "api": ["-s", "api", "--", "--tier=quick"]},
-        {"vm": ["-s", "e2e", "--", "--tier=quick"]},
+        Stage({"builds": ["-s", "builds"], **_UNITS, "api": ["-s", "api", "--", "--tier=quick"]}),
+        Stage({"vm": ["-s", "e2e", "--", "--tier=quick"]}),
     ],
     "full": [
-        {
-            "builds": ["-s", "builds", "image-tests", "--", "--tier=full"],
-            "checks": ["-s", "lint", "types", "docs", "repository"],
-            "wheels": ["-s", "tests", "tests-oldest"],
-            "api": ["-s", "api"],
-        },
-        {"vm": ["-s", "e2e"]},
+        Stage(
+            {
+                "builds": ["-s", "builds", "image-tests", "--", "--tier=full"],
+                "checks": ["-s", "lint", "types", "docs", "repository"],
+                "wheels": ["-s", "tests", "tests-oldest"],
+                "api": ["-s", "api"],
+            }
+        ),
+        Stage({"vm": ["-s", "e2e", "--", "--qemu-tests=without"]}),
+        Stage({"qemu": ["-s", "e2e", "--", "--qemu-tests=only"]}),
     ],
 }
 # The end of an argument for nox or pytest -> the key of `needs.EXTRAS` for it.
 _EXTRAS = {"arm64": "arm64", "image-tests": "arm64", "package": "arm64", "web": "browser"}
 
 
-def stages(arguments: list[str]) -> list[Stage]:
-    """Return the stages for the arguments of `./dev test`: [TIER] [FOR NOX] [-- FOR PYTEST]."""
+def parse(arguments: list[str]) -> Request:
+    """Return the request for the arguments of `./dev test`; exit if they name an unknown tier."""
     end = arguments.index("--") if "--" in arguments else len(arguments)
     words = list(itertools.takewhile(lambda word: not word.startswith("-"), arguments[:end]))
-    for_nox, for_pytest = arguments[len(words) : end], arguments[end + 1 :]
-    tiers = _tiers(words)
-    planned: list[Stage]
-    if for_pytest and tiers == ["units"]:
-        planned = [{"units": ["-s", "units", "--", *for_pytest]}]
-    elif for_pytest:
-        anywhere = not words and any(map(_names_tests, for_pytest))
-        selection = [] if anywhere else [f"--tier={tier}" for tier in tiers]
-        planned = [{"pytest": ["-s", "pytest", "--", *selection, *for_pytest]}]
-    elif tiers[-1] in STAGES:
-        planned = STAGES[tiers[-1]]
-    else:
-        options = {name: [f"--tier={name}", *shards()[name].options] for name in tiers}
-        planned = [{name: ["-s", "long", "--", *options[name]]} for name in tiers]
-    return [{label: [*for_nox, *job] for label, job in stage.items()} for stage in planned]
-
-
-def _tiers(words: list[str]) -> list[str]:
-    """Return the tiers for the words after `./dev test`; exit if one is unknown."""
+    for_nox = arguments[len(words) : end]
+    for_pytest = arguments[end + 1 :]
+    names_tests = any(map(_names_tests, for_pytest))
     match words:
         case []:
-            return ["quick"]
-        case ["units"] | ["quick"]:
-            return words
-        case ["full"]:
-            return ["quick", "full"]
+            return Request(ANY_TIER if names_tests else "quick", [], for_nox, for_pytest)
+        case [tier] if tier in _STAGES:
+            return Request(tier, [], for_nox, for_pytest)
+        case ["long"] if names_tests:
+            raise SystemExit(
+                "dev: each shard runs alone, and fails if none of its tests is selected. Name the"
+                ' shard, as in "./dev test long nodes -- -k radio", or leave out "long".'
+            )
         case ["long", *names] if set(names) <= shards().keys():
-            return names or list(shards())
-    accepted = f"{', '.join(STAGES)}, long, or long with any of: {', '.join(shards())}"
+            return Request("long", list(dict.fromkeys(names or shards())), for_nox, for_pytest)
+    accepted = f"{', '.join(_STAGES)}, long, or long with any of: {', '.join(shards())}"
     raise SystemExit(
         f"dev: unknown tier: {' '.join(words)}. Accepted: {accepted}. Options of pytest follow --."
     )
+
+
+def stages(request: Request, *, uml: bool = False, cores: int = 2) -> list[Stage]:
+    """Return the stages for a request. `uml` says whether its guests run under User-Mode Linux."""
+    if request.tier == "long":
+        planned = _shard_stages(request, uml=uml, cores=cores)
+    elif not request.for_pytest:
+        planned = _STAGES[request.tier]
+    elif request.tier == "units":
+        planned = [Stage({"units": ["-s", "units", "--", *request.for_pytest]})]
+    else:
+        tiers = {ANY_TIER: [], "quick": ["quick"], "full": ["quick", "full"]}[request.tier]
+        selection = [f"--tier={tier}" for tier in tiers]
+        planned = [Stage({"pytest": ["-s", "pytest", "--", *selection, *request.for_pytest]})]
+    return [
+        Stage({label: [*request.for_nox, *job] for label, job in stage.jobs.items()}, stage.at_once)
+        for stage in planned
+    ]
+
+
+def _shard_stages(request: Request, *, uml: bool, cores: int) -> list[Stage]:
+    """Return one stage with the shards that need one core, and a stage for each other shard."""
+    known = shards()
+
+    def job(name: str) -> list[str]:
+        return ["-s", "long", "--", f"--tier={name}", *known[name].options, *request.for_pytest]
+
+    single_core = {ONE_CORE, LAB} if uml else {ONE_CORE}
+    paired = [name for name in request.shards if known[name].uses in single_core]
+    # With the longest first, the two cores finish at about the same time.
+    paired.sort(key=lambda name: known[name].minutes, reverse=True)
+    planned = [Stage({name: job(name)}) for name in request.shards if name not in paired]
+    if paired:
+        planned.insert(0, Stage({name: job(name) for name in paired}, at_once=min(cores, 2)))
+    if len(paired) > 1 and any(known[name].uses == LAB for name in paired):
+        # Otherwise one shard would compile Kubernetes on all cores beside the guest of another.
+        planned.insert(0, Stage({"builds": ["-s", "builds"]}))
+    return planned
+
+
+def boots_a_guest(request: Request) -> bool:
+    """Return whether the request is certain to need the virtual machine."""
+    if request.tier == "long":
+        return any(shards()[name].uses in (LAB, QEMU) for name in request.shards)
+    return request.tier in ("quick", "full") and not request.for_pytest
 
 
 def _names_tests(argument: str) -> bool:

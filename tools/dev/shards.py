@@ -8,15 +8,20 @@ from pathlib import Path
 from typing import NamedTuple
 
 FILE = Path(__file__).parents[2] / "tests/shards.toml"
+# The values of the field `uses`.
+LAB, QEMU, ONE_CORE, ALL_CORES = "lab", "qemu", "one core", "all cores"
 
 
 class Shard(NamedTuple):
-    """The head of the file explains the fields."""
+    """One table of tests/shards.toml, whose first lines explain the fields."""
 
     runs: str
     minutes: int
+    uses: str = LAB
     options: Sequence[str] = ()
     needs: Sequence[str] = ()
+    kernel: str = ""
+    kubernetes: str = ""
 
 
 def shards() -> dict[str, Shard]:

@@ -20,6 +20,7 @@ from pathlib import Path
 
 from harness.cluster.binaries import packaged, release
 from tools import cache
+from tools.dev.lab import NO_COMPILE
 from tools.progress import Log, Progress, time_left, to_stderr
 
 SOURCE = Path(__file__).parents[1] / "controlplane"
@@ -98,8 +99,12 @@ def binaries(log: Log = to_stderr) -> Path:
     """Return the folder that has an executable for each of `COMPONENTS`.
 
     Raises `BuildError` if the folder of KUBERNETES_BINARIES is incomplete, if there is no Go, or if
-    the build fails.
+    the build fails. With the variable that the quick tier sets, this is `soonest_binaries`.
     """
+    return soonest_binaries(log) if os.environ.get(NO_COMPILE) else _newest_binaries(log)
+
+
+def _newest_binaries(log: Log) -> Path:
     if given := os.environ.get(FOLDER_VARIABLE):
         return _complete(Path(given).absolute())
 
@@ -110,6 +115,11 @@ def binaries(log: Log = to_stderr) -> Path:
     return cache.entry(_entry(), make)
 
 
+def has_newest() -> bool:
+    """Return whether the newest release, or the user's own choice, is available without any work."""
+    return bool(os.environ.get(FOLDER_VARIABLE)) or (cache.home() / _entry()).is_dir()
+
+
 def packaged_binaries() -> Path:
     """Return the folder with the older Kubernetes of `packaged`. Raises `release.UnavailableError`."""
     return cache.entry(_PACKAGED, lambda folder: packaged.download(folder, COMPONENTS))
@@ -117,8 +127,8 @@ def packaged_binaries() -> Path:
 
 def soonest_binaries(log: Log = to_stderr) -> Path:
     """Like `binaries`, but take the older Kubernetes of `packaged` before compiling."""
-    if os.environ.get(FOLDER_VARIABLE) or (cache.home() / _entry()).is_dir():
-        return binaries(log)
+    if has_newest():
+        return _newest_binaries(log)
     if (cache.home() / _PACKAGED).is_dir():
         return cache.home() / _PACKAGED
 

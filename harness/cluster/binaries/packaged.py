@@ -1,7 +1,8 @@
 """Get Kubernetes from conda-forge and etcd from Debian, without installing either.
 
-That takes seconds where compiling takes minutes. conda-forge has an older release than the tests need,
-so only the demo and the tests of the oldest supported release use it.
+That takes seconds where compiling takes minutes. conda-forge has an older release than some tests need.
+The tests of the oldest supported release use it, and so do the demo and `./dev test` if the newest
+release would have to be compiled.
 """
 
 from __future__ import annotations

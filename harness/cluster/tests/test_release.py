@@ -14,8 +14,9 @@ from pathlib import Path
 
 import pytest
 
-from harness.cluster.binaries import build, packaged, release
+from harness.cluster.binaries import build, packaged, release, untested
 from harness.cluster.binaries.release import Archive, UnavailableError
+from tools.dev.lab import NO_COMPILE
 from tools.progress import Progress
 
 SCRIPT = b"#!/bin/sh\necho etcd 3.7\n"
@@ -162,6 +163,7 @@ def available(tmp_path: Path, address: str, monkeypatch: pytest.MonkeyPatch):
 
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.delenv("KUBERNETES_BINARIES", raising=False)
+    monkeypatch.delenv(NO_COMPILE, raising=False)
     monkeypatch.setattr(
         build, "compile_into", lambda folder, _: (folder / "etcd").write_text("compiled")
     )
@@ -169,7 +171,7 @@ def available(tmp_path: Path, address: str, monkeypatch: pytest.MonkeyPatch):
 
 
 @pytest.mark.parametrize(("binaries", "official", "conda", "taken"), SOURCES)
-def test_kubernetes_is_compiled_last_and_only_the_demo_takes_an_older_release(
+def test_kubernetes_is_compiled_last_and_an_older_release_is_taken_only_on_request(
     available, binaries, official, conda, taken
 ) -> None:
     available(official, conda)
@@ -183,6 +185,18 @@ def test_the_demo_takes_the_release_of_the_tests_once_they_have_built_it(availab
     older = build.soonest_binaries()
     assert build.soonest_binaries() == older
     assert build.binaries() == build.soonest_binaries() != older
+
+
+def test_the_quick_tier_compiles_nothing_and_says_what_that_leaves_untested(available, monkeypatch):
+    available(official=False, conda=True)
+    monkeypatch.setenv(NO_COMPILE, "1")
+    assert (build.binaries() / "etcd").read_text() == "packaged"
+    assert untested.text().endswith("./dev nox -s kubernetes\n")
+
+    monkeypatch.delenv(NO_COMPILE)
+    newest = build.binaries()
+    monkeypatch.setenv(NO_COMPILE, "1")
+    assert (build.binaries(), untested.text()) == (newest, "")
 
 
 # -- a folder with binaries

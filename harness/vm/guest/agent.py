@@ -1,4 +1,4 @@
-"""The agent in the guest: runs programs for the host, over a virtio-serial port.
+"""The agent in the guest: runs programs for the host, over a serial port.
 
 This file is copied into the guest at each boot and runs with the Python of its root, so it uses only
 the standard library. Both sides send one JSON object per line.
@@ -30,11 +30,12 @@ import sys
 import termios
 import threading
 import time
+import tty
 from pathlib import Path
 from typing import Any, BinaryIO
 
-# The only port, as the kernel names it. udev's link to it can be missing on a busy host.
-PORT = "vport*p1"
+# A pattern for the kernel's name of the port. udev's link to it can be missing on a busy host.
+PORT = os.environ["LAB_PORT"]
 PORT_SECONDS = 60.0
 ALIVE_SECONDS = 3.0
 # A child process that left the session may keep a pipe open. The agent waits this long for its end.
@@ -51,7 +52,9 @@ class Port:
             if time.monotonic() > end:
                 sys.exit(f"lab: the kernel has no /dev/{PORT}")
             time.sleep(0.05)
-        self._fd = os.open(path, os.O_RDWR)
+        self._fd = os.open(path, os.O_RDWR | os.O_NOCTTY)
+        if os.isatty(self._fd):  # a terminal would echo the messages, and cut long lines
+            tty.setraw(self._fd)
         self._lock = threading.Lock()
 
     def send(self, **message: Any) -> None:

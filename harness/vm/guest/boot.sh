@@ -23,8 +23,14 @@ mount --make-rshared /
 hostname lab
 echo "127.0.0.1 localhost lab" > /etc/hosts
 
+# The kubelet does not start without a clock speed (cAdvisor, GetClockSpeed). User-Mode Linux states none.
+if ! grep -q '^cpu MHz' /proc/cpuinfo; then
+    { cat /proc/cpuinfo; printf 'cpu MHz\t\t: 2000.000\n'; } > /run/cpuinfo
+    mount --bind /run/cpuinfo /proc/cpuinfo
+fi
+
 # shellcheck disable=SC2046 # one word for each module
-modprobe --all $(cat /lab/modules)
+modprobe --all $(echo "$LAB_MODULES" | tr , ' ') $(cat /lab/modules)
 # With the first cgroup of a controller, the kernel rewrites code of its page allocator (static keys).
 # If another processor runs that code meanwhile, QEMU 7.2 can keep a temporary int3 in its translation,
 # which crashes the guest. So this cgroup stays, and the other processors only start now (maxcpus=1).
@@ -38,7 +44,7 @@ done
 udevadm trigger --action=add --subsystem-match=misc --subsystem-match=input --subsystem-match=net
 udevadm settle --timeout=30
 
-# The addresses of QEMU's user network are fixed, so no DHCP client is needed.
+# The addresses of slirp, the network of QEMU and User-Mode Linux, are fixed, so no DHCP client is needed.
 ip link set lo up
 # shellcheck disable=SC2010 # the kernel chooses these names
 card=$(ls /sys/class/net | grep -v '^lo$' | head -n 1)

@@ -14,13 +14,13 @@ pytest_plugins = ["pytester"]
 CONFTEST = """
 import os, subprocess, sys, threading
 from pathlib import Path
-from harness.vm import guest_pytest, qemu, reports, root
+from harness.vm import accelerator, guest_pytest, machines, reports, root
 from harness.vm.recipe import RECIPES
 
-pytest_plugins = ["harness.vm.plugin"]
+pytest_plugins = ["harness.tiers", "harness.vm.plugin"]
 HERE = Path(__file__).parent
 reports.PIPE = str(HERE / "pipe")
-qemu.REPOSITORY = HERE
+machines.REPOSITORY = HERE
 guest_pytest.compile_repository = lambda tree, tests: None
 root.build = lambda name: root.Root(name, RECIPES[name], HERE)
 
@@ -44,24 +44,26 @@ class Program:
         self.thread.join()
         self.process.stdout.close()
         if status == 99:
-            raise qemu.GuestDiedError("the guest exited", "Kernel panic - not syncing", HERE)
-        return qemu.CompletedProgram(tuple(self.argv), status, self.output.decode(), "")
+            raise machines.GuestDiedError("the guest exited", "Kernel panic - not syncing", HERE)
+        return machines.CompletedProgram(tuple(self.argv), status, self.output.decode(), "")
 
 class Machine:
     def __init__(self, options):
         self.results = options.results
         (HERE / "booted").write_text(options.root)
+        (HERE / "accel").write_text(accelerator.best(options.root))
+        self.kernel = "5.10.0-32-amd64" if options.root == "linux-5.10" else "7.2.12"
     def start(self):
         START
-    def begin(self, argv, env=None, sink=qemu.discard):
+    def begin(self, argv, env=None, sink=machines.discard):
         return Program(argv, env, sink)
-    def run(self, argv, env=None, sink=qemu.discard):
+    def run(self, argv, env=None, sink=machines.discard):
         return self.begin(argv, env, sink).wait()
     def stop(self):
         (HERE / "off").touch()
 
 if os.environ.get("LAB_GUEST") != "1":
-    qemu.Machine = Machine
+    machines.Machine = Machine
 """
 
 INI = """
@@ -69,6 +71,8 @@ INI = """
 markers =
     lab: in the guest
     cluster: in the guest
+    long: in a shard
+    qemu: not under User-Mode Linux
 asyncio_mode = auto
 asyncio_default_fixture_loop_scope = function
 """
@@ -135,6 +139,7 @@ def test_after():
 def run(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch) -> pytest.Pytester:
     monkeypatch.setenv("XDG_CACHE_HOME", str(pytester.path / "cache"))
     monkeypatch.delenv("LAB_GUEST", raising=False)
+    monkeypatch.delenv("LAB_ACCEL", raising=False)
     pytester.makeini(INI)
     pytester.makeconftest(CONFTEST.replace("START", "pass"))
     return pytester
@@ -208,7 +213,7 @@ def test_without_a_guest_the_tests_are_skipped_or_fail_with_the_reason(
 
 @pytest.mark.timeout(60)
 def test_a_guest_that_does_not_boot_is_a_failure_and_not_a_skip(run: pytest.Pytester) -> None:
-    died = "raise qemu.GuestDiedError('the guest died while booting', 'no root', HERE)"
+    died = "raise machines.GuestDiedError('the guest died while booting', 'no root', HERE)"
     run.makeconftest(CONFTEST.replace("START", died))
     run.makepyfile(DYING)
     result = run.runpytest_subprocess()
@@ -227,3 +232,45 @@ def test_an_import_error_in_the_guest_fails_the_tests_of_the_module(
     result.stdout.fnmatch_lines(
         ["*pytest in the guest ended*before this test*", "*not for guests*"]
     )
+
+
+MARKED = """
+import pytest
+
+@pytest.mark.lab
+def test_anywhere():
+    pass
+
+@pytest.mark.lab
+@pytest.mark.qemu("the virtual console")
+def test_with_a_console():
+    pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("options", "passed", "under_uml"),
+    [
+        ([], 2, False),
+        (["--qemu-tests=only"], 1, False),
+        (["--qemu-tests=without"], 1, True),
+        (["-k", "anywhere"], 1, True),
+        (["-k", "anywhere", "--lab-root=linux-5.10"], 1, False),
+    ],
+)
+def test_a_test_that_needs_qemu_gets_it_although_user_mode_linux_was_chosen(
+    run, monkeypatch, options, passed, under_uml
+):
+    monkeypatch.setenv("LAB_ACCEL", "uml")
+    run.makepyfile(MARKED)
+    run.runpytest_subprocess(*options).assert_outcomes(passed=passed, deselected=2 - passed)
+    assert ((run.path / "accel").read_text() == "uml") is under_uml
+
+
+def test_a_shard_fails_on_another_kernel_than_the_one_that_it_is_about(run):
+    marks = '@pytest.mark.lab\n@pytest.mark.long("old-kernel")'
+    run.makepyfile(f"import pytest\n{marks}\ndef test_x(): ...")
+    run.runpytest_subprocess("--tier=old-kernel", "--lab-root=linux-5.10").assert_outcomes(passed=1)
+    result = run.runpytest_subprocess("--tier=old-kernel")
+    assert result.ret == pytest.ExitCode.TESTS_FAILED
+    result.stdout.fnmatch_lines(["*old-kernel tests kernel 5.10, but 7.2.12 is running*"])

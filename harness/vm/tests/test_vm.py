@@ -1,4 +1,4 @@
-"""`harness.vm.qemu` reports the results of programs, and how a guest died.
+"""`harness.vm.machines` reports the results of programs, and how a guest died.
 
 A script that speaks the agent's protocol replaces the guest here. test_real_vm.py boots a real one.
 """
@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from harness.vm import accelerator, qemu, root
+from harness.vm import accelerator, machines, qemu, root
 from harness.vm.recipe import RECIPES
 
 # Replaces QEMU: listens on the agent's socket and runs the script of the test.
@@ -44,27 +44,27 @@ def guest(
     script: str,
     under_kvm: str | None = None,
     **options: Any,
-) -> Iterator[qemu.Machine]:
+) -> Iterator[machines.Machine]:
     program = folder / "fake-guest.py"
     program.write_text(FAKE_GUEST.replace("SCRIPT", textwrap.dedent(script)))
     (folder / "initramfs").write_bytes(b"")
     rootfs = root.Root("forky", RECIPES["forky"], folder)
     monkeypatch.setattr(root, "build", lambda _name: rootfs)
-    monkeypatch.setattr(accelerator, "best", lambda: "tcg" if under_kvm is None else "kvm")
+    monkeypatch.setattr(accelerator, "best", lambda _root: "tcg" if under_kvm is None else "kvm")
     monkeypatch.setenv("XDG_CACHE_HOME", str(folder))
 
-    def command(machine: qemu.Machine, _: object, accelerator: str, *__: object) -> list[str]:
+    def command(boot, accelerator: str) -> list[str]:
         if accelerator == "kvm":
             return ["sh", "-c", under_kvm or "exit 1"]
         return [
             sys.executable,
             str(program),
-            f"{machine._work}/agent",
-            f"{machine.logs}/console.log",
+            f"{boot.work}/agent",
+            str(boot.console_log),
         ]
 
-    monkeypatch.setattr(qemu.Machine, "_command", command)
-    with qemu.boot(results=folder / "results", **options) as machine:
+    monkeypatch.setattr(qemu, "_command", command)
+    with machines.boot(results=folder / "results", **options) as machine:
         yield machine
 
 
@@ -150,7 +150,7 @@ def test_the_error_after_a_panic_has_the_message_of_the_kernel(
         console.write("[ 9.0] Kernel panic - not syncing: Fatal exception\\n")
     """
     with (
-        pytest.raises(qemu.GuestDiedError, match="Fatal exception") as caught,
+        pytest.raises(machines.GuestDiedError, match="Fatal exception") as caught,
         guest(monkeypatch, tmp_path, script) as machine,
     ):
         machine.run(["program"])
@@ -167,7 +167,7 @@ def test_a_guest_that_sends_no_messages_is_reported_as_hanging(
         time.sleep(60)
     """
     with (
-        pytest.raises(qemu.GuestDiedError, match="the guest hangs: no message") as caught,
+        pytest.raises(machines.GuestDiedError, match="the guest hangs: no message") as caught,
         guest(monkeypatch, tmp_path, script, silence_seconds=0.1) as machine,
     ):
         machine.run(["program"])
@@ -189,7 +189,7 @@ if not crashed.exists():
     program = FAKE_GUEST.replace(ready, crash + ready)
     monkeypatch.setattr(sys.modules[__name__], "FAKE_GUEST", program)
     with (
-        pytest.raises(qemu.GuestDiedError, match="Fatal exception in interrupt"),
+        pytest.raises(machines.GuestDiedError, match="Fatal exception in interrupt"),
         guest(monkeypatch, tmp_path, "finish()"),
     ):
         pytest.fail("the guest was booted again")
@@ -206,7 +206,7 @@ def test_a_guest_that_does_not_boot_is_reported_after_the_timeout(
         time.sleep(60)
     """
     with (
-        pytest.raises(qemu.GuestDiedError, match="did not boot within 1 s") as caught,
+        pytest.raises(machines.GuestDiedError, match="did not boot within 1 s") as caught,
         guest(monkeypatch, tmp_path, script, boot_seconds=1),
     ):
         pytest.fail("there is no guest to run anything in")
@@ -220,7 +220,7 @@ def test_the_error_when_qemu_does_not_start_has_the_message_of_qemu(
         sys.modules[__name__], "FAKE_GUEST", "raise SystemExit('qemu: no such machine')#SCRIPT"
     )
     with (
-        pytest.raises(qemu.GuestDiedError, match="QEMU did not start; qemu: no such machine"),
+        pytest.raises(machines.GuestDiedError, match="QEMU did not start; qemu: no such machine"),
         guest(monkeypatch, tmp_path, ""),
     ):
         pytest.fail("there is no guest to run anything in")

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import asyncio
 import os
+import random
+import subprocess
 import tempfile
 from functools import partial
 from pathlib import Path
@@ -16,6 +18,9 @@ import pytest
 
 from .simulation.fleet import Fleet
 from .simulation.walk import Walk
+
+# 200 walks find a fault that affects 2% of all walks with a chance of 98%. A release runs 2,000.
+WALKS = int(os.environ.get("WALKS", "200"))
 
 
 @pytest.fixture
@@ -46,14 +51,18 @@ def test_a_few_quick_walks_lose_nothing(walk, seed: int) -> None:
     walk(seed)
 
 
-@pytest.mark.timeout(3600)
-@pytest.mark.parametrize(
-    "first",
-    [
-        pytest.param(0, marks=pytest.mark.long("walks-1")),
-        pytest.param(1000, marks=pytest.mark.long("walks-2")),
-    ],
-)
-def test_a_thousand_walks_lose_nothing(walk, first: int) -> None:
-    for seed in range(first, first + 1000):
+def first_seed() -> int:
+    """Return a seed that is the same for one commit, so that each commit tries other walks."""
+    command = ["git", "-c", "safe.directory=*", "rev-parse", "HEAD"]
+    done = subprocess.run(command, cwd=Path(__file__).parent, capture_output=True, text=True)
+    return random.getrandbits(32) if done.returncode else int(done.stdout[:8], 16)
+
+
+@pytest.mark.long("walks")
+@pytest.mark.timeout(30 * WALKS)
+def test_many_walks_lose_nothing(walk, capsys: pytest.CaptureFixture[str]) -> None:
+    first = first_seed()
+    with capsys.disabled():
+        print(f"\n{WALKS} walks with the seeds {first} to {first + WALKS - 1}")
+    for seed in range(first, first + WALKS):
         walk(seed)

@@ -15,7 +15,7 @@ from draplugin.kube import PODS, RESOURCECLAIMS
 from harness import waiting
 from harness.cluster.node import images
 
-pytestmark = [pytest.mark.cluster, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.cluster, pytest.mark.qemu("USB gadgets"), pytest.mark.timeout(900)]
 until = partial(waiting.until, seconds=300, interval=1)
 EXAMPLE = Path(__file__).parents[2] / "examples/serial-driver"
 GADGETS = Path("/sys/kernel/config/usb_gadget")

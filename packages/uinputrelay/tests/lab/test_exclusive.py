@@ -160,6 +160,7 @@ def _tap(device: Source, code: int) -> None:
     device.frame(key(code, 0))
 
 
+@pytest.mark.qemu("the virtual console")
 def test_an_unclaimed_keyboard_does_not_type_on_the_virtual_terminal(
     bench: Bench, plug: Plug, terminal: int
 ) -> None:

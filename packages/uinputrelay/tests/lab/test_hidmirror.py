@@ -47,6 +47,7 @@ def handlers(path: str) -> set[str]:
 
 
 @pytest.mark.quick
+@pytest.mark.qemu("the virtual console")
 def test_only_readers_receive_the_keys_of_a_claimed_keyboard(
     bench: Bench, plug: Plug, read: Read, terminal: int
 ) -> None:

@@ -123,6 +123,7 @@ def test_a_keyboard_works_for_the_next_claim_and_no_longer_for_the_last_one(
         assert reader.events() == press
 
 
+@pytest.mark.qemu("the virtual console")
 def test_a_container_cannot_type_on_the_virtual_terminal(
     bench: Bench, plug: Plug, read: Read, terminal: int, in_container: InContainer
 ) -> None:

@@ -35,6 +35,7 @@ HAT0X = 16
 ELITE = replace(gamepad(), types={**gamepad().types, 1: (*range(1, 128), BTN_SOUTH, BTN_EAST)})
 
 
+@pytest.mark.qemu("the virtual console")
 def test_each_event_arrives_on_one_mirror_and_none_on_the_console(
     bench: Bench, plug: Plug, read: Read, terminal: int
 ) -> None:

@@ -1,0 +1,51 @@
+"""Choose how the guests of `./dev test` run, and which Kubernetes they get.
+
+The harness knows both. It runs in the environment that nox creates, so this module asks it through
+sessions of nox, and passes the choices to the tests in environment variables.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from .plan import Request
+from .steps import fail
+
+ACCEL = "LAB_ACCEL"
+UML = "uml"
+# If this variable is set, the tests take an older, packaged Kubernetes instead of compiling one.
+NO_COMPILE = "KUBERNETES_WITHOUT_COMPILING"
+
+
+def may_use_uml(request: Request) -> bool:
+    """Return whether User-Mode Linux may be needed, which depends on the request and on the user."""
+    chosen = os.environ.get(ACCEL)
+    return chosen == UML if chosen else request.prefers_uml
+
+
+def prepare(nox: Path, request: Request) -> list[str]:
+    """Set the environment variables for the tests. Returns lines to print after the results."""
+    if request.tier == "quick":
+        os.environ[NO_COMPILE] = "1"
+    if os.environ.get(ACCEL) or not request.prefers_uml:
+        return []
+    accel, *remarks = _ask(nox, "fastest-guest")
+    os.environ[ACCEL] = accel
+    return remarks
+
+
+def untested(nox: Path, request: Request) -> list[str]:
+    """Return lines that say what the Kubernetes of this run has left untested."""
+    return _ask(nox, "untested") if request.tier == "quick" else []
+
+
+def _ask(nox: Path, session: str) -> list[str]:
+    """Run a session that writes its answer to a file, and return the lines of the answer."""
+    with TemporaryDirectory() as folder:
+        answer = Path(folder, "answer")
+        if subprocess.run([nox, "-s", session, "--", answer], check=False).returncode:
+            fail(f"the session {session} has failed")
+        return answer.read_text().splitlines()

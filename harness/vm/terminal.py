@@ -102,8 +102,3 @@ class Terminal:
         except OSError:  # Linux reports the end of the program as an error (EIO)
             return False
         return True
-
-    def cpu_seconds(self) -> float:
-        """Return the CPU time that the program has used so far (proc_pid_stat(5))."""
-        stat = Path(f"/proc/{self._process.pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(stat[11]) + int(stat[12])) / os.sysconf("SC_CLK_TCK")

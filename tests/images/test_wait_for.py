@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import re
+import signal
 import subprocess
 from pathlib import Path
 
 import pytest
 
 from harness.containers.sandbox import IMAGE
+from harness.waiting import wait_until
 
 
 @pytest.fixture
@@ -27,9 +30,14 @@ def test_the_command_runs_as_soon_as_the_file_exists(
     assert output == "started\n"
 
 
+def catches_sigterm(pid: int) -> bool:
+    """Return whether a process has a handler for SIGTERM (proc_pid_status(5))."""
+    caught = re.search(r"SigCgt:\s*(\w+)", Path(f"/proc/{pid}/status").read_text())[1]
+    return bool(int(caught, 16) & 1 << (signal.SIGTERM - 1))
+
+
 def test_it_ends_when_the_pod_is_deleted_meanwhile(waiting: subprocess.Popen[str]) -> None:
-    with pytest.raises(subprocess.TimeoutExpired):
-        waiting.wait(0.5)  # until the shell has set its trap
+    wait_until(lambda: catches_sigterm(waiting.pid), "the trap of the shell")
     waiting.terminate()
     output, _ = waiting.communicate(timeout=30)
     assert output == ""

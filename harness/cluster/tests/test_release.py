@@ -109,7 +109,8 @@ def test_a_failed_download_leaves_no_file_and_names_the_address_and_the_reason(
     content: bytes,
     reason: str,
 ) -> None:
-    monkeypatch.setattr(release, "_SILENCE", 0.2)
+    if path == "silent":
+        monkeypatch.setattr(release, "_SILENCE", 0.2)
     url = f"{address}/{path}"
     with pytest.raises(UnavailableError, match=rf"cannot download {re.escape(url)}: .*{reason}"):
         download(tmp_path, archive(url, program, content))

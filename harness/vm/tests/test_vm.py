@@ -161,11 +161,11 @@ def test_the_error_after_a_panic_has_the_message_of_the_kernel(
 def test_a_guest_that_sends_no_messages_is_reported_as_hanging(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    script = """
-        next(runs)
-        console.write("the last line\\n")
-        time.sleep(60)
-    """
+    # The console has its line before the agent is ready, and the silence only counts from then on.
+    ready = 'send(event="ready"'
+    program = FAKE_GUEST.replace(ready, f'console.write("the last line\\n")\n{ready}')
+    monkeypatch.setattr(sys.modules[__name__], "FAKE_GUEST", program)
+    script = "time.sleep(60)"
     with (
         pytest.raises(machines.GuestDiedError, match="the guest hangs: no message") as caught,
         guest(monkeypatch, tmp_path, script, silence_seconds=0.1) as machine,
@@ -198,13 +198,10 @@ if not crashed.exists():
 def test_a_guest_that_does_not_boot_is_reported_after_the_timeout(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setattr(
-        sys.modules[__name__], "FAKE_GUEST", FAKE_GUEST.split("def finish")[0] + "SCRIPT"
-    )
-    script = """
-        console.write("stuck here\\n")
-        time.sleep(60)
-    """
+    # The console has its line before the socket exists, and the timeout only counts from then on.
+    program = FAKE_GUEST.replace("server = socket", "SCRIPT\nserver = socket").split("def send")[0]
+    monkeypatch.setattr(sys.modules[__name__], "FAKE_GUEST", f"{program}time.sleep(60)")
+    script = 'print("stuck here", file=open(sys.argv[2], "a"), flush=True)'
     with (
         pytest.raises(machines.GuestDiedError, match="did not boot within 1 s") as caught,
         guest(monkeypatch, tmp_path, script, boot_seconds=1),

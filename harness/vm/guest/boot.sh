@@ -27,6 +27,9 @@ echo "127.0.0.1 localhost lab" > /etc/hosts
 if ! grep -q '^cpu MHz' /proc/cpuinfo; then
     { cat /proc/cpuinfo; printf 'cpu MHz\t\t: 2000.000\n'; } > /run/cpuinfo
     mount --bind /run/cpuinfo /proc/cpuinfo
+    # A user namespace can mount proc only if some mount of it hides no file (fs/namespace.c, mount_too_revealing).
+    mkdir -p /run/lab/proc
+    mount -t proc none /run/lab/proc
 fi
 
 # shellcheck disable=SC2046 # one word for each module

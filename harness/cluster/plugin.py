@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from harness import tiers
-from harness.cluster.binaries import build, older
+from harness.cluster.binaries import build, older, packaged
 from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
 from harness.cluster.node import images, store
@@ -93,6 +93,20 @@ def pytest_collection_finish(session: pytest.Session) -> None:
         binaries(session.config)
 
 
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Skip a test with the marker `newer_kubernetes` if this run has the packaged release."""
+    marker = item.get_closest_marker("newer_kubernetes")
+    if marker and _release(item.config).startswith(f"{packaged.RELEASE}."):
+        pytest.skip(f"needs a newer Kubernetes than {packaged.RELEASE}, for {marker.args[0]}")
+
+
+def _release(config: pytest.Config) -> str:
+    """Return the version that the API server of this test run reports, such as 1.37.2."""
+    from harness.cluster import controlplane
+
+    return ".".join(map(str, controlplane.version(binaries(config))))
+
+
 @pytest.hookimpl(optionalhook=True)
 def pytest_lab_prepare(
     config: pytest.Config, items: Sequence[pytest.Item], tree: Path, results: str
@@ -118,8 +132,7 @@ def shared_control_plane(config: pytest.Config) -> ControlPlane:
         gates = _WITHOUT_TAINTS if config.getoption("without_device_taints") else {}
         config.stash[_RUNNING] = controlplane.start(binaries=binaries(config), feature_gates=gates)
         config.add_cleanup(config.stash[_RUNNING].stop)
-        release = ".".join(map(str, controlplane.version(binaries(config))))
-        tiers.require_release(config, "kubernetes", release)
+        tiers.require_release(config, "kubernetes", _release(config))
     return config.stash[_RUNNING]
 
 

@@ -169,6 +169,7 @@ def is_class(item: Object) -> bool:
 # -- taints
 
 
+@pytest.mark.newer_kubernetes("device taints")
 def test_tolerating_disconnected_sets_how_long_a_radio_may_be_silent_before_the_pod_ends(
     scheduling: Scheduling,
 ) -> None:
@@ -183,6 +184,7 @@ def test_tolerating_disconnected_sets_how_long_a_radio_may_be_silent_before_the_
     assert not scheduling.is_evicted("endless")
 
 
+@pytest.mark.newer_kubernetes("device taints")
 def test_a_standing_claim_keeps_its_allocation_across_an_eviction(scheduling: Scheduling) -> None:
     """A Deployment creates the next pod while the evicted one ends, so it needs a claim template."""
     scheduling.publish(pad())
@@ -199,6 +201,7 @@ def test_a_standing_claim_keeps_its_allocation_across_an_eviction(scheduling: Sc
 # -- the media bus
 
 
+@pytest.mark.newer_kubernetes("device taints")
 def test_the_noschedule_taint_parks_the_next_claim_and_leaves_the_running_holder_alone(
     scheduling: Scheduling,
 ) -> None:

@@ -61,6 +61,7 @@ async def test_the_server_is_verified_unless_the_client_says_otherwise(official,
         assert await connected.server_version() >= (1, 34)
 
 
+@pytest.mark.newer_kubernetes("binding conditions")
 async def test_models_are_written_read_checked_and_converted(
     official, client, driver, node, namespace
 ):

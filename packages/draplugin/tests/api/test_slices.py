@@ -17,6 +17,7 @@ until = partial(waiting.until, seconds=45)
 pytestmark = [pytest.mark.api, pytest.mark.quick]
 
 
+@pytest.mark.newer_kubernetes("device taints")
 async def test_published_devices_are_in_a_slice_owned_by_the_node(
     client: Api, driver: str, node: str
 ) -> None:
@@ -66,6 +67,7 @@ async def test_publishing_the_same_devices_again_writes_nothing(
     assert last == after
 
 
+@pytest.mark.newer_kubernetes("device taints")
 async def test_an_unchanged_taint_keeps_its_time(client: Api, driver: str, node: str) -> None:
     taint = Taint("example.com/asleep", "NoExecute")
     async with SlicePublisher(client, driver, node) as publisher, asyncio.timeout(45):
@@ -130,6 +132,7 @@ async def test_the_generation_increases_if_more_than_one_slice_changes(
         assert {s["spec"]["pool"]["generation"] for s in stored} == {2}
 
 
+@pytest.mark.newer_kubernetes("device taints")
 async def test_the_next_instance_continues_to_use_the_slices(
     client: Api, driver: str, node: str
 ) -> None:
@@ -266,6 +269,7 @@ async def test_a_pool_with_the_name_of_another_pools_second_slice_deletes_nothin
         assert pools == ["first", "first"]
 
 
+@pytest.mark.newer_kubernetes("consumable capacity")
 async def test_what_the_server_does_not_take_is_named_with_its_reason(client, driver, node):
     devices = [
         Device("list", {"bauds": [1]}),

@@ -139,6 +139,7 @@ async def delivered(system: System, expected: frozenset[int] | None) -> None:
     await until(types, f"event types {expected}", accept=lambda it: it == expected)
 
 
+@pytest.mark.newer_kubernetes("device taints")
 async def test_a_controller_from_its_pairing_to_a_claim_to_its_end(system: System) -> None:
     system.start()
     await system.ready()
@@ -184,6 +185,7 @@ async def test_a_peripheral_that_was_written_by_hand_gets_its_device(system: Sys
     await system.bluez_property(DEVICE, "Alias", "Sofa")
 
 
+@pytest.mark.newer_kubernetes("device taints")
 async def test_a_controller_that_is_being_unpaired_is_refused(system: System) -> None:
     """bluetoothd does not answer the request to remove it."""
     system.start()

@@ -170,6 +170,7 @@ async def test_names_and_flags_are_unpacked_from_the_class_of_device_and_the_ser
         await system.wait_for(PERIPHERALS, address.dashes, lambda _: True)
 
 
+@pytest.mark.newer_kubernetes("device taints")
 async def test_a_media_bus_stays_in_the_slice_until_its_claim_is_released(system: System) -> None:
     """The operator forgets an unplugged radio when its Adapter is deleted."""
     system.start()
@@ -189,6 +190,7 @@ async def test_a_media_bus_stays_in_the_slice_until_its_claim_is_released(system
     await system.gone(RESOURCESLICES, SLICE)
 
 
+@pytest.mark.newer_kubernetes("device taints")
 async def test_a_controller_whose_radio_moved_stays_in_the_slice_until_its_claim_is_released(
     system: System,
 ) -> None:

@@ -64,6 +64,7 @@ def test_only_readers_receive_the_keys_of_a_claimed_keyboard(
     assert wait_typed(terminal, b"b") == b"b"
 
 
+@pytest.mark.qemu("the virtual console")
 def test_the_kernel_does_not_connect_the_mirror_with_its_console() -> None:
     spec = mirror_spec(KEYBOARD)
     with closing(create_mirror(spec, PHYS)) as mirror:

@@ -262,6 +262,7 @@ def _unannounced_upload(pool, game):
 
 
 @pytest.mark.parametrize("end", ["continues", "is killed", "is replaced"])
+@pytest.mark.qemu("the stack of a thread in /proc")
 def test_an_upload_whose_announcement_was_lost_succeeds_and_all_effects_play_afterwards(
     relay, start_relay, pad, remote_game, end
 ):

@@ -51,6 +51,8 @@ _KERNEL_ARGUMENTS = (
     # The kernel passes the arguments that it does not know to guest/init as variables.
     *("LAB_ROOT=/dev/ubda", "LAB_PORT=ttyS0"),
 )
+# The start of the name of the socket with which a guest reserves a processor of the host.
+_RESERVATION = "bluetooth.liken.sh/lab-processor"
 
 
 class Uml:
@@ -125,7 +127,7 @@ def _free_processor() -> Iterator[int]:
         # Only one socket can have an abstract name, and the name is free again when its process ends.
         with socket.socket(socket.AF_UNIX) as reservation:
             try:
-                reservation.bind(f"\0bluetooth.liken.sh/lab-processor-{processor}")
+                reservation.bind(f"\0{_RESERVATION}-{processor}")
             except OSError:
                 continue
             yield processor

@@ -69,7 +69,7 @@ def _build(folder: Path) -> None:
         try:
             progress.detail = "downloading Debian's source package"
             _download(source, log)
-            progress.detail = f"compiling, which takes several minutes (log: {log_path})"
+            progress.detail = f"compiling, which can take a quarter of an hour (log: {log_path})"
             _compile(source, folder, log)
         except subprocess.CalledProcessError as error:
             tail = log_path.read_text(errors="replace").splitlines()[-15:]

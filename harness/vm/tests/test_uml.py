@@ -1,0 +1,49 @@
+"""The sandbox and the kernel options of User-Mode Linux. test_real_vm.py boots a real guest."""
+
+from __future__ import annotations
+
+import io
+import os
+from pathlib import Path
+
+import pytest
+
+from harness.vm import root, uml, uml_kernel
+from harness.vm.disk import Disk
+from harness.vm.options import Boot, Options, Share
+from harness.vm.recipe import RECIPES
+
+
+def test_the_kernel_can_write_only_to_the_results_and_to_a_lasting_disk(monkeypatch):
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
+    shares = (
+        Share(Path("/repository"), "/repository", "scratch"),
+        Share(Path("/results"), "/results", "rw"),
+        Share(Path("/binaries"), "/run/k8s/bin"),
+    )
+    disks = (Disk(Path("/lasting.img")), Disk(Path("/images.img"), volatile=True))
+    rootfs = root.Root("forky", RECIPES["forky"], Path("/root"))
+    boot = Boot(Options(disks=disks), rootfs, shares, b"", Path("/logs"), Path("/work"))
+    command = uml._sandbox_command(boot, Path("/linux"))
+    writable = [command[n + 1] for n, word in enumerate(command) if word == "--bind"]
+    assert writable == ["/results", "/lasting.img"]
+    # With CAP_SYS_ADMIN, the kernel's process could make its mounts writable again.
+    assert "--bounding-set=-all,+dac_override,+chown,+fowner" in command
+
+
+@pytest.mark.skipif(len(os.sched_getaffinity(0)) < 2, reason="needs two processors")
+def test_two_guests_get_different_processors(monkeypatch):
+    # Real guests of this machine must not take part.
+    monkeypatch.setattr(uml, "_RESERVATION", f"test-{os.getpid()}")
+    with uml._free_processor() as first, uml._free_processor() as second:
+        assert first != second
+    with uml._free_processor() as third:
+        assert third == first
+
+
+def test_an_option_that_the_kernels_source_has_dropped_ends_the_build(tmp_path, monkeypatch):
+    accepted = uml_kernel.OPTIONS.read_text().replace("CONFIG_HIDRAW=y", "")
+    (tmp_path / ".config").write_text(accepted)
+    monkeypatch.setattr(uml_kernel, "_run", lambda *_: None)
+    with pytest.raises(root.BuildError, match="does not accept CONFIG_HIDRAW=y"):
+        uml_kernel._compile(tmp_path, tmp_path, io.StringIO())

@@ -106,8 +106,8 @@ def stages(arguments: str, **machine) -> list[plan.Stage]:
     return plan.stages(plan.parse(arguments.split()), **machine)
 
 
-def sessions(arguments: str) -> set[str]:
-    jobs = [job for stage in stages(arguments) for job in stage.jobs.values()]
+def sessions(arguments: str, **machine) -> set[str]:
+    jobs = [job for stage in stages(arguments, **machine) for job in stage.jobs.values()]
     return {word for job in jobs for word in job if not word.startswith("-")}
 
 
@@ -124,10 +124,11 @@ class Recorder:
         self.commands.append(command)
 
 
+@pytest.mark.parametrize("uml", [False, True])
 @pytest.mark.parametrize("marker", sorted(NEEDS))
-def test_the_tier_full_runs_the_tests_of_each_marker(marker, monkeypatch) -> None:
+def test_the_tier_full_runs_the_tests_of_each_marker(marker, uml, monkeypatch) -> None:
     session, known = Recorder(monkeypatch), nox.registry.get()
-    for name in sessions("full"):
+    for name in sessions("full", uml=uml):
         if "units" not in known[name].tags:
             known[name](session)
     selections = [each[each.index("-m") + 1] for each in session.commands if each[0] == "pytest"]
@@ -180,7 +181,10 @@ def test_two_shards_run_at_once_but_nothing_runs_beside_qemu(uml, cores, expecte
 
 def test_the_tier_full_runs_the_tests_that_need_qemu_after_the_others_and_alone() -> None:
     *_, others, marked = stages("full", uml=True)
-    assert list(others.jobs.values()) == [["-s", "e2e", "--", "--qemu-tests=without"]]
+    assert list(others.jobs.values()) == [
+        ["-s", "lab", "--", "--qemu-tests=without"],
+        ["-s", "cluster", "--", "--qemu-tests=without"],
+    ]
     assert list(marked.jobs.values()) == [["-s", "e2e", "--", "--qemu-tests=only"]]
 
 

@@ -67,10 +67,14 @@ _STAGES = {
                 "api": ["-s", "api"],
             }
         ),
-        Stage({"vm": ["-s", "e2e", "--", "--qemu-tests=without"]}),
-        Stage({"qemu": ["-s", "e2e", "--", "--qemu-tests=only"]}),
+        Stage({"vm": ["-s", "e2e"]}),
     ],
 }
+# These replace the last stage of full. A guest under User-Mode Linux needs only one core.
+_FULL_UNDER_UML = [
+    Stage({name: ["-s", name, "--", "--qemu-tests=without"] for name in ("lab", "cluster")}),
+    Stage({"qemu": ["-s", "e2e", "--", "--qemu-tests=only"]}),
+]
 # The end of an argument for nox or pytest -> the key of `needs.EXTRAS` for it.
 _EXTRAS = {"arm64": "arm64", "image-tests": "arm64", "package": "arm64", "web": "browser"}
 
@@ -104,6 +108,8 @@ def stages(request: Request, *, uml: bool = False, cores: int = 2) -> list[Stage
     """Return the stages for a request. `uml` says whether its guests run under User-Mode Linux."""
     if request.tier == "long":
         planned = _shard_stages(request, uml=uml, cores=cores)
+    elif request.tier == "full" and uml and not request.for_pytest:
+        planned = [*_STAGES["full"][:-1], *_FULL_UNDER_UML]
     elif not request.for_pytest:
         planned = _STAGES[request.tier]
     elif request.tier == "units":

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from tools.dev import jobs, lab, passes, plan
+from tools import needs
+from tools.dev import apt, jobs, lab, main, passes, plan, steps
 
 ROOT = Path(__file__).parents[2]
 
@@ -46,6 +47,21 @@ def test_the_users_choice_of_qemu_is_kept(nox):
     request = plan.parse(["long", "restarts"])
     lab.prepare(nox, request)
     assert (os.environ[lab.ACCEL], lab.may_use_uml(request)) == ("qemu", False)
+
+
+def test_the_tests_go_on_if_the_tools_for_user_mode_linux_cannot_be_installed(
+    nox, monkeypatch, capsys
+):
+    def install(wanted):
+        if wanted == needs.UML:
+            steps.fail("apt has no package bubblewrap")
+
+    monkeypatch.setattr(apt, "install", install)
+    monkeypatch.setattr(apt, "unpack", lambda _: None)
+    monkeypatch.setattr(needs, "why_no_mounts", lambda: "")
+    monkeypatch.setattr(main, "_install_nox", lambda: nox.parent)
+    assert main._set_up("test", ["full"], plan.parse(["full"])) == nox
+    assert "will not work: apt has no package bubblewrap" in capsys.readouterr().err
 
 
 def test_continuous_integration_gets_the_newest_kubernetes_before_its_tests():

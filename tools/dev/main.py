@@ -106,6 +106,11 @@ def _set_up(command: str, options: list[str], request: plan.Request | None) -> P
             f"the environments are made in {plan.ROOT}, where you cannot write; use your own clone"
         )
     apt.install([*needs.PYTHON, *_for_the_lab(command, options, request)])
+    if command == "setup" or (request and lab.may_use_uml(request)):
+        try:
+            apt.install(needs.UML)
+        except SystemExit as failure:  # the guests can still run in QEMU
+            log(f"User-Mode Linux will not work: {str(failure).removeprefix('dev: ')}")
     if command != "demo":  # its first run starts sooner without them
         apt.unpack(needs.UNPACKED)
     tools = _install_nox()
@@ -122,10 +127,9 @@ def _for_the_lab(
         return []
     stages = plan.stages(request) if request else []
     words = [*options, *(word for stage in stages for job in stage.jobs.values() for word in job)]
-    for_uml = needs.UML if request and lab.may_use_uml(request) else ()
     # Without root many sessions still work, and the others say what they lack.
     is_wanted = command == "setup" or apt.root_prefix() is not None
-    return [*((*needs.LAB, *for_uml) if is_wanted else ()), *plan.extras(words)]
+    return [*(needs.LAB if is_wanted else ()), *plan.extras(words)]
 
 
 def _install_nox() -> Path:

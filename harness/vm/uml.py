@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import signal
 import socket
 import subprocess
 from collections.abc import Iterator
@@ -101,7 +102,7 @@ class Uml:
 def _running(
     command: list[str], output: Path, errors: Path, *descriptors: int
 ) -> Iterator[subprocess.Popen[bytes]]:
-    """Run a program with its output in these files, and kill it at the end of the block."""
+    """Run a program with its output in these files, and kill its process group at the end of the block."""
     output.unlink(missing_ok=True)
     errors.unlink(missing_ok=True)
     with output.open("ab") as stdout, errors.open("ab") as stderr:
@@ -111,11 +112,14 @@ def _running(
             stdout=stdout,
             stderr=stderr,
             pass_fds=descriptors,
+            process_group=0,
         )
     try:
         yield process
     finally:
-        process.kill()
+        # Until the guest connects, slirp4netns has a child process, which would outlive it.
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
         process.wait()
 
 

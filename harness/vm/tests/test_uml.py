@@ -41,6 +41,17 @@ def test_two_guests_get_different_processors(monkeypatch):
         assert third == first
 
 
+def test_a_program_of_the_host_ends_with_its_child_processes(tmp_path):
+    reading, writing = os.pipe()
+    script = f"sleep 600 & echo started > /dev/fd/{writing}; wait"
+    with os.fdopen(reading) as pipe:
+        with uml._running(["sh", "-c", script], tmp_path / "log", tmp_path / "log", writing):
+            os.close(writing)
+            assert pipe.readline() == "started\n"
+        # The pipe ends only when no process has it open.
+        assert pipe.read() == ""
+
+
 def test_an_option_that_the_kernels_source_has_dropped_ends_the_build(tmp_path, monkeypatch):
     accepted = uml_kernel.OPTIONS.read_text().replace("CONFIG_HIDRAW=y", "")
     (tmp_path / ".config").write_text(accepted)

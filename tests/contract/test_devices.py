@@ -389,8 +389,7 @@ async def test_a_remote_that_lost_its_link_while_it_was_awake_gets_no_press(
     lost = await wait_until_connected(viewer, {"reason": "Asleep"})
     await viewer.wake()
     returned = await wait_until_connected(viewer, {"status": "True"})
-    if returned - lost >= SHORTEST_SLEEP:
-        pytest.skip("this machine was so slow that the lost link counts as a sleep")
+    assert returned - lost < SHORTEST_SLEEP, "the machine was too slow to show anything"
     assert events(await viewer.press(), "KEY_UNKNOWN") == before
 
 

@@ -37,7 +37,11 @@ modprobe --all $(echo "$LAB_MODULES" | tr , ' ') $(cat /lab/modules)
 # With the first cgroup of a controller, the kernel rewrites code of its page allocator (static keys).
 # If another processor runs that code meanwhile, QEMU 7.2 can keep a temporary int3 in its translation,
 # which crashes the guest. So this cgroup stays, and the other processors only start now (maxcpus=1).
-echo "+cpuset +memory" > /sys/fs/cgroup/cgroup.subtree_control
+for controller in cpuset memory; do
+    if grep -qw "$controller" /sys/fs/cgroup/cgroup.controllers; then
+        echo "+$controller" > /sys/fs/cgroup/cgroup.subtree_control
+    fi
+done
 mkdir /sys/fs/cgroup/static-keys
 for online in /sys/devices/system/cpu/cpu[1-9]*/online; do
     [ ! -e "$online" ] || echo 1 > "$online"

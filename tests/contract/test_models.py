@@ -23,6 +23,7 @@ async def live(stage, product, name, nodes=0):
         await pad.wait_until_stored()
         device = await pad.wait_until_published()
         assert attributes(device)[MODELS[name].input_class] is True
+        assert attributes(device)["inputKind"] == MODELS[name].input_kind
         await start_reader(pad, pad.claim_manifest())
         async with same_descriptors(pad):
             await compare_every_control(pad)

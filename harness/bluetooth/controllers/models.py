@@ -10,7 +10,7 @@ from harness.bluetooth.controllers import reports
 from harness.bluetooth.controllers.layout import Report
 
 # Class of device (BR/EDR) and appearance (LE), from the Assigned Numbers, 2.8 and 2.6.
-_GAMEPAD_CLASS, _JOYSTICK_CLASS = 0x002508, 0x002504
+_GAMEPAD_CLASS, _JOYSTICK_CLASS, _KEYBOARD_CLASS = 0x002508, 0x002504, 0x002540
 _GAMEPAD, _KEYBOARD, _REMOTE_CONTROL = 0x03C4, 0x03C1, 0x0180
 _PID_CODES = 0x1209  # a vendor number that no driver of the kernel claims
 
@@ -30,8 +30,9 @@ class Model:
     name: the name on the air. ids: vendor, product and version. kind: the class of device, or the
     appearance. address: its type, for LE. waits: the host has to open HID after the pairing.
     driver: the kernel's. input_nodes, mirrors: how many the kernel creates and a pod gets.
-    input_class: one of its classes. button: what the tests press, with the index of its field in
-    the first report and the value. advice: what its owner has to know.
+    input_class: one of its classes. input_kind: the attribute inputKind. button: what the tests
+    press, with the index of its field in the first report and the value.
+    advice: what its owner has to know.
     """
 
     title: str
@@ -46,6 +47,7 @@ class Model:
     input_nodes: int = 1
     mirrors: int = 0
     input_class: str = "joystick"
+    input_kind: str = "gamepad"
     button: tuple[str, int, int] = ("BTN_SOUTH", 0, 1)
     advice: str
 
@@ -176,8 +178,8 @@ MODELS = {
         input_class="key",
         button=("BTN_SOUTH", 0, 1 << 11),
         advice=(
-            "Press the red button under the battery cover, not 1 and 2. The DeviceClass `gamepad`"
-            " does not match it. Plug an extension in before the pod starts."
+            "Press the red button under the battery cover, not 1 and 2. Plug an extension in"
+            " before the pod starts."
         ),
     ),
     "keyboard": Model(
@@ -189,6 +191,7 @@ MODELS = {
         sleep=Sleep.FALLS_SILENT,
         reports=(reports.TYPING, reports.MEDIA),
         input_class="keyboard",
+        input_kind="keyboard",
         button=("KEY_ENTER", 2, reports.KEY_ENTER),
         advice="Its address changes until it is paired. [Keyboards](../how-to/keyboards.md) has more.",
     ),
@@ -201,6 +204,7 @@ MODELS = {
         sleep=Sleep.FALLS_SILENT,
         reports=(reports.ARROWS, reports.MEDIA),
         input_class="key",
+        input_kind="remote",
         button=("KEY_ENTER", 0, reports.KEY_ENTER),
         advice=(
             "If it does not announce itself as a keyboard, [the key that wakes it can be"
@@ -216,10 +220,43 @@ MODELS = {
         sleep=Sleep.DISCONNECTS,
         reports=(reports.TYPING,),
         input_class="keyboard",
+        input_kind="keyboard",
         button=("KEY_ENTER", 2, reports.KEY_ENTER),
         advice=(
             "Put it into its keyboard mode (HID). [The first scan after a sleep is"
             " complete](../how-to/keyboards.md#after-a-sleep)."
         ),
+    ),
+    "ipega": Model(
+        title="ipega PG-9017S",
+        name="ipega gamepad controller",
+        ids=(0x05AC, 0x022C, 0x011B),
+        kind=_KEYBOARD_CLASS,
+        driver="apple",
+        reports=reports.IPEGA,
+        mirrors=2,
+        advice=(
+            "Switch it on in its gamepad mode. It announces itself as a keyboard, and [counts as a"
+            " gamepad](devices.md#the-kind-of-an-input-device)."
+        ),
+    ),
+    "8bitdo-zero": Model(
+        title="8BitDo Zero",
+        name="8Bitdo Zero GamePad",
+        ids=(0x05A0, 0x3232, 0x0109),
+        kind=_GAMEPAD_CLASS,
+        reports=reports.ZERO,
+        input_nodes=2,
+        advice="Its d-pad sends arrow keys on a second device, so bind those in your game.",
+    ),
+    "luna": Model(
+        title="Amazon Luna",
+        name="Luna",
+        ids=(0x0171, 0x0419, 0x0100),
+        kind=_GAMEPAD,
+        address="public",
+        reports=reports.LUNA,
+        input_nodes=2,
+        advice="Its Home button is the key `KEY_HOMEPAGE` on a second device.",
     ),
 }

@@ -70,6 +70,22 @@ _STADIA = (
 )
 STADIA = (Report(3, _STADIA, _GAMEPAD),)
 
+# -- gamepads with keys
+
+_BYTE_STICKS = tuple(axis(DESKTOP, usage, 8, 0x80) for usage in (_X, _Y, _Z, _RZ))
+_PLAIN_PAD = (buttons(BUTTON, range(1, 17)), hat(0), padding(4), *_BYTE_STICKS)
+# The gamepad's controls follow MissionControl, issue 119. That the descriptor also has the keyboard
+# of the other modes is an assumption, and the harder case: hid-apple makes one node of all reports.
+IPEGA = (Report(7, _PLAIN_PAD, _GAMEPAD), TYPING, MEDIA)
+# The d-pad sends arrow keys (MissionControl, issue 72).
+_ARROW_KEYS = (buttons(KEYBOARD, range(0xE0, 0xE8)), padding(8), *ARROWS.fields)
+ZERO = (Report(3, _PLAIN_PAD, _GAMEPAD), Report(1, _ARROW_KEYS, _KEYBOARD))
+# The Home button is in a collection of its own (SDL, issue 8578).
+LUNA = (
+    Report(1, _PLAIN_PAD, _GAMEPAD),
+    Report(2, (buttons(CONSUMER, [_HOME]), padding(7)), _CONTROLS),
+)
+
 # -- Sony: the structures of drivers/hid/hid-playstation.c
 
 _STICK, _TRIGGER, _SENSOR = Field(8, 0x80, (0, 0xFF)), Field(8, 0, (0xFF,)), Field(16, 0, (0x2000,))

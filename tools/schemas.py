@@ -71,7 +71,7 @@ def _parameters() -> Manifest:
             # In some languages $ also matches before a final line break.
             color={"type": "string", "pattern": "^#[0-9a-fA-F]{6}$", "maxLength": 7},
         ),
-        order={"enum": ["address", parameters.CONNECTED]},
+        order={"enum": list(parameters.ORDERS)},
         hostUsers={"type": "boolean"},
         wakePress={"type": "boolean"},
     )

@@ -61,9 +61,9 @@ spec:
         + variables.addresses[0].upperAscii().replace('-', ':')
       message: write an address in upper case with colons
     - expression: >-
-        !variables.own.matches('(majorClass|minorClass|addressType)\\s*[=!]=\\s*["\'][a-z-]*[A-Z _]')
+        !variables.own.matches('(majorClass|minorClass|addressType|inputKind)\\s*[=!]=\\s*["\'][a-z-]*[A-Z _]')
       message: >-
-        the values of majorClass, minorClass and addressType are in lower case with dashes, such as
+        the values of majorClass, minorClass, addressType and inputKind are in lower case with dashes, such as
         "gamepad" and "remote-control"
     - expression: "!variables.own.matches('(?i)[=!]=\\\\s*[\"\\'](true|false)[\"\\']')"
       message: an attribute such as connected is true or false without quotes

@@ -160,6 +160,14 @@ spec:
                   x-kubernetes-validations:
                     - rule: self == 0 || self >= 10
                       message: idleTimeoutSeconds must be 0 for never, or at least 10
+                inputKind:
+                  type: string
+                  enum: [gamepad, keyboard, remote, mouse, other]
+                  description: >-
+                    What kind of input device this is. Set it only if status.inputKind is wrong,
+                    which can happen for a device with both keys and the controls of a gamepad. A
+                    game can get every device of the kind gamepad, with all its keys. Restart the
+                    pod that uses the device after a change.
             status:
               type: object
               description: The observed state of this device. Only the operator writes it.
@@ -231,6 +239,14 @@ spec:
                   items:
                     type: string
                     maxLength: 32
+                inputKind:
+                  type: string
+                  maxLength: 32
+                  description: >-
+                    What kind of input device this is: gamepad, keyboard, remote, mouse or other.
+                    Wheels and flight sticks count as gamepads. It is spec.inputKind if that is set.
+                    Otherwise it is not set until the device has connected once. The ResourceSlice
+                    has the same value in the attribute inputKind.
                 claims:
                   type: array
                   description: >-
@@ -249,6 +265,13 @@ spec:
                   items:
                     type: string
                     maxLength: 317
+                player:
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  description: >-
+                    The number of the device's player in the pod that uses it. Not set unless the
+                    claim numbers its controllers with the parameter order or lights.
                 lastConnectedAt:
                   type: string
                   format: date-time

@@ -50,7 +50,7 @@ def attributes() -> set[str]:
         address_type="public", uuids=uuids,
     )  # fmt: skip
     found = devices._description_attributes(description, alias="")
-    return {"address", "connected", *found, *inputid.CLASSES, "rumble", "lights"}
+    return {"address", "connected", *found, *inputid.CLASSES, "inputKind", "rumble", "lights"}
 
 
 def test_the_page_lists_every_attribute_and_no_other() -> None:

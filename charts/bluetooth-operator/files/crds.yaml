@@ -684,6 +684,18 @@ spec:
                 x-kubernetes-validations:
                 - message: idleTimeoutSeconds must be 0 for never, or at least 10
                   rule: self == 0 || self >= 10
+              inputKind:
+                description: What kind of input device this is. Set it only if status.inputKind
+                  is wrong, which can happen for a device with both keys and the controls
+                  of a gamepad. A game can get every device of the kind gamepad, with
+                  all its keys. Restart the pod that uses the device after a change.
+                enum:
+                - gamepad
+                - keyboard
+                - remote
+                - mouse
+                - other
+                type: string
               sharedWithNode:
                 default: false
                 description: 'Whether the node itself may also receive the events
@@ -835,6 +847,14 @@ spec:
                   icon.
                 maxLength: 248
                 type: string
+              inputKind:
+                description: 'What kind of input device this is: gamepad, keyboard,
+                  remote, mouse or other. Wheels and flight sticks count as gamepads.
+                  It is spec.inputKind if that is set. Otherwise it is not set until
+                  the device has connected once. The ResourceSlice has the same value
+                  in the attribute inputKind.'
+                maxLength: 32
+                type: string
               inputs:
                 description: 'The input classes of the device: accelerometer, joystick,
                   key, keyboard, mouse, pointingstick, switch, tablet, tablet_pad,
@@ -895,6 +915,13 @@ spec:
                   paired through a PairingRequest.
                 format: date-time
                 type: string
+              player:
+                description: The number of the device's player in the pod that uses
+                  it. Not set unless the claim numbers its controllers with the parameter
+                  order or lights.
+                format: int32
+                minimum: 1
+                type: integer
               pods:
                 description: The pods that use these claims, each as namespace/name.
                 items:

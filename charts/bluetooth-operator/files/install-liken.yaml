@@ -414,8 +414,9 @@ spec:
     message: 'parameters of bluetooth.liken.sh: lights.color must be like "#ff0040",
       in quotes'
   - expression: variables.parameters.all(p, !has(p.order) || p.order in ['address',
-      'connected'])
-    message: 'parameters of bluetooth.liken.sh: order must be address or connected'
+      'connected', 'paired'])
+    message: 'parameters of bluetooth.liken.sh: order must be address, connected or
+      paired'
   - expression: variables.parameters.all(p, !has(p.hostUsers) || type(p.hostUsers)
       == bool)
     message: 'parameters of bluetooth.liken.sh: hostUsers must be true or false, without
@@ -489,10 +490,10 @@ spec:
     message: write an address in upper case with colons
     messageExpression: '''no device has the address '' + variables.addresses[0] +
       ''; write '' + variables.addresses[0].upperAscii().replace(''-'', '':'')'
-  - expression: '!variables.own.matches(''(majorClass|minorClass|addressType)\\s*[=!]=\\s*["\''][a-z-]*[A-Z
+  - expression: '!variables.own.matches(''(majorClass|minorClass|addressType|inputKind)\\s*[=!]=\\s*["\''][a-z-]*[A-Z
       _]'')'
-    message: the values of majorClass, minorClass and addressType are in lower case
-      with dashes, such as "gamepad" and "remote-control"
+    message: the values of majorClass, minorClass, addressType and inputKind are in
+      lower case with dashes, such as "gamepad" and "remote-control"
   - expression: '!variables.own.matches(''(?i)[=!]=\\s*["\''](true|false)["\'']'')'
     message: an attribute such as connected is true or false without quotes
   - expression: size(variables.drivers) == 0

@@ -12,14 +12,9 @@ spec:
             deviceClassName: bluetooth-input
             selectors:
               - cel:
-                  # Headphones, mice and gamepads can have keys too. A device lacks the attributes
-                  # that are not true of it, so test them with has().
+                  # A device lacks the attribute until it has connected once, so it needs a default.
                   expression: |
-                    has(device.attributes["bluetooth.liken.sh"].key) &&
-                    !has(device.attributes["bluetooth.liken.sh"].audioSink) &&
-                    device.attributes["bluetooth.liken.sh"].?icon.orValue("") != "input-mouse" &&
-                    (!has(device.attributes["bluetooth.liken.sh"].joystick) ||
-                    device.attributes["bluetooth.liken.sh"].?icon.orValue("") == "input-keyboard")
+                    device.attributes["bluetooth.liken.sh"].?inputKind.orValue("") in ["keyboard", "remote"]
             tolerations:
               - key: bluetooth.liken.sh/disconnected
                 operator: Exists

@@ -31,6 +31,6 @@ spec:
         - opaque:
             driver: bluetooth.liken.sh
             parameters:
-              # The gamepads that are on when the pod starts are the first players, and show their numbers.
-              order: connected
+              # The gamepads that are on when the pod starts are the first players, from the one that was paired first.
+              order: paired
               lights: {player: 1}

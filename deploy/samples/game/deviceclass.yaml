@@ -6,15 +6,15 @@ metadata:
 spec:
   selectors:
     - cel:
-        # Some keyboards have axes, so udev calls them joysticks too.
         expression: |
           device.driver == "bluetooth.liken.sh" &&
-          has(device.attributes["bluetooth.liken.sh"].joystick) &&
-          device.attributes["bluetooth.liken.sh"].?icon.orValue("") != "input-keyboard"
+          device.attributes["bluetooth.liken.sh"].?inputKind.orValue("") == "gamepad"
   config:
     - opaque:
         driver: bluetooth.liken.sh
         parameters:
-          inputs: [joystick]
+          # Some gamepads send a few of their buttons as keys. Motion sensors and touchpads stay out.
+          inputs: [joystick, key, keyboard]
+          wakePress: false
           discovery: [udev, names, joydev]
           feedback: [rumble]

@@ -6,11 +6,9 @@ spec:
   # The devices that a claim can get.
   selectors:
     - cel:
-        # Some keyboards have axes, so udev calls them joysticks too.
         expression: |
           device.driver == "bluetooth.liken.sh" &&
-          has(device.attributes["bluetooth.liken.sh"].joystick) &&
-          device.attributes["bluetooth.liken.sh"].?icon.orValue("") != "input-keyboard"
+          device.attributes["bluetooth.liken.sh"].?inputKind.orValue("") == "gamepad"
   # The events that the pod receives. The parameter inputs of a claim replaces this one.
   config:
     - opaque:

@@ -6,14 +6,9 @@ metadata:
 spec:
   selectors:
     - cel:
-        # Headphones, mice and gamepads can have keys too. Some keyboards also have axes.
         expression: |
           device.driver == "bluetooth.liken.sh" &&
-          has(device.attributes["bluetooth.liken.sh"].key) &&
-          !has(device.attributes["bluetooth.liken.sh"].audioSink) &&
-          device.attributes["bluetooth.liken.sh"].?icon.orValue("") != "input-mouse" &&
-          (!has(device.attributes["bluetooth.liken.sh"].joystick) ||
-          device.attributes["bluetooth.liken.sh"].?icon.orValue("") == "input-keyboard")
+          device.attributes["bluetooth.liken.sh"].?inputKind.orValue("") in ["keyboard", "remote"]
   config:
     - opaque:
         driver: bluetooth.liken.sh

@@ -1,12 +1,15 @@
 """Several pads in one request, pods with a user namespace, and the health of controllers."""
 
 import asyncio
+import json
 from dataclasses import replace
 
 import pytest
 from bluetooth_operator.act.health import HealthReports
 from bluetooth_operator.act.kubelet import ControllerHandler
+from bluetooth_operator.claims.parameters import Lights, Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers
+from bluetooth_operator.plan.devices import devices as published
 from bluetooth_operator.plan.health import health
 from bluezclient import Address, Reason
 from draplugin import Allocation, Claim, ClaimRef, OpaqueConfig, PreparedClaim
@@ -14,6 +17,7 @@ from draplugin.api import ResourceClaim, codec
 from uinputrelay import Observed, PeripheralState
 
 from .conftest import mirror
+from .test_peripherals import status_of
 
 DRIVER, REF = "bluetooth.liken.sh", ClaimRef("games", "pad", "c1")
 LOW, HIGH = Address("A0:AB:51:33:B7:12"), Address("A0:AB:51:33:B7:13")
@@ -60,6 +64,58 @@ async def test_only_with_the_parameter_the_pad_that_is_on_is_player_1(build, ord
     assert [device.env for device in devices] == [
         {"SDL_JOYSTICK_DEVICE": paths} if order else {}
     ] * 2
+
+
+def both_on(build, dates):
+    """`dates` has the creation and the last pairing of the Peripherals of LOW and HIGH, as years."""
+    peripherals = []
+    for address, (created, paired) in zip((LOW, HIGH), dates, strict=True):
+        item = build.peripheral_object()
+        item["metadata"] |= {"name": address.dashes}
+        item["metadata"] |= {"creationTimestamp": f"{created}-01-01T00:00:00Z"}
+        item["status"] = {"pairedAt": f"{paired}-01-01T00:00:00Z"} if paired else {}
+        peripherals.append(item)
+    world = home(build, on=LOW)
+    pads = {path: replace(pad, connected=True) for path, pad in world.bluez.devices.items()}
+    cluster = build.cluster(bonds=world.objects.bonds.values(), peripherals=peripherals)
+    return replace(world, cluster=cluster, bluez=replace(world.bluez, devices=pads))
+
+
+FIRST_PLAYERS = {
+    "a friend's pad with a lower address": ("paired", [(2026, 2026), (2020, 2020)], HIGH),
+    "the owner's pad was paired again": ("paired", [(2025, 2025), (2020, 2026)], HIGH),
+    "the owner's pad was imported later": ("paired", [(2020, 2020), (2026, None)], HIGH),
+    "both were restored": ("paired", [(2026, None), (2025, None)], LOW),
+    "the released order stays": ("connected", [(2026, 2026), (2020, 2020)], LOW),
+}
+
+
+@pytest.mark.parametrize(("order", "dates", "first"), FIRST_PLAYERS.values(), ids=FIRST_PLAYERS)
+async def test_with_the_order_paired_the_oldest_pad_is_player_1(build, order, dates, first):
+    _, records = await prepare(both_on(build, dates), NAMED | {"order": order}, LOW, HIGH)
+    assert players(records)[first] == ("pad-1", 1)
+    assert [each.address for each in records if each.player == 1] == [first]
+
+
+def test_a_game_for_one_player_gets_the_oldest_pad_that_is_on(build):
+    assert published(both_on(build, [(2026, 2026), (2020, 2020)]))[0].name == HIGH.dashes
+
+
+async def test_with_the_order_paired_a_pad_that_is_off_comes_last_and_0_3_0_reads_the_record(build):
+    (first, _), records = await prepare(home(build, HIGH), NAMED | {"order": "paired"}, LOW, HIGH)
+    assert players(records)[HIGH] == ("pad-1", 1)
+    assert json.loads(first.annotations["parameters"])["order"] == "connected"
+
+
+@pytest.mark.parametrize(
+    ("shown", "place", "player"),
+    [(None, None, None), (3, None, 3), (None, 1, 2), (2, 1, 2), (3, 1, 3), (1, 4, 5), (4, 7, 8)],
+)
+def test_the_peripheral_has_the_player_number_even_beyond_the_four_lights(
+    build, shown, place, player
+):
+    claimed = replace(build.claim(parameters=Parameters(lights=Lights(shown))), place=place)
+    assert status_of(build.world(device=build.pad(), prepared=(claimed,))).player == player
 
 
 async def test_the_places_stay_when_the_kubelet_asks_again(build):

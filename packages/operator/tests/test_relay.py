@@ -15,7 +15,7 @@ from bluetooth_operator.plan.devices import devices
 from bluetooth_operator.plan.keys.saving import secrets
 from bluetooth_operator.plan.relay import desired_state
 from bluetooth_operator.plan.whole import plan
-from bluezclient import DeviceDescription, Link, Reason
+from bluezclient import Link, Reason
 from draplugin import Taint
 from uinputrelay import Axis, DesiredNode, ReservedNumber
 
@@ -58,7 +58,7 @@ def test_a_narrowed_node_delivers_the_scan_codes_of_its_keys(build: Any) -> None
     keys = frozenset({EV_KEY})
     for codes, expected in (((4,), keys | {EV_MSC}), ((4, 5), keys), ((), keys)):
         node = replace(build.remote_node, types={**build.remote_node.types, EV_MSC: codes})
-        assert event_types(node, [inputs("key")], DeviceDescription()) == expected
+        assert event_types(node, [inputs("key")], "remote") == expected
 
 
 def test_an_axis_gets_the_largest_fuzz_and_the_largest_flat_of_all_claims(build: Any) -> None:

@@ -23,7 +23,7 @@ from bluetooth_operator.claims.prepared import (
     prepared_controllers,
     record,
 )
-from bluetooth_operator.plan.descriptions import description_at
+from bluetooth_operator.plan.descriptions import input_kind_of
 from bluetooth_operator.plan.relay import desired_state
 from draplugin import Prepared, cdi
 from draplugin.parameters import decode
@@ -69,7 +69,7 @@ def write(folder: Path) -> None:
 
 def _prepared(cdi_folder: Path) -> Prepared:
     parameters = decode(Parameters, {**PARAMETERS, **OPTIONS})
-    given = delivery([MIRROR], parameters, description_at(gamepad.world(), PAD), "pad")
+    given = delivery([MIRROR], parameters, input_kind_of(gamepad.world(), PAD), "pad")
     annotations = record(PAD, parameters, [MIRROR]) | discovery_record(given, [MIRROR], "pad")
     return deliver(Prepared(PAD.dashes, NODE, ("pad",), annotations=annotations), given, cdi_folder)
 
@@ -77,8 +77,8 @@ def _prepared(cdi_folder: Path) -> Prepared:
 def _with_a_place(folder: Path) -> Prepared:
     """A lone pad of a request for several, in a pod with a user namespace."""
     asked = {"discovery": ["names", "joydev"], "order": "connected", "hostUsers": False}
-    parameters, description = decode(Parameters, asked), description_at(gamepad.world(), PAD)
-    given = delivery([MIRROR], parameters, description, "pad", "pad-1")
+    parameters, kind = decode(Parameters, asked), input_kind_of(gamepad.world(), PAD)
+    given = delivery([MIRROR], parameters, kind, "pad", "pad-1")
     annotations = record(PAD, parameters, [MIRROR]) | discovery_record(given, [MIRROR], "pad")
     annotations |= place_record(0, "pad-1")
     return deliver(Prepared(PAD.dashes, NODE, ("pad",), annotations=annotations), given, folder)

@@ -10,6 +10,7 @@ from bluezclient import classify
 from draplugin.explain.spelling import Spelling, Value
 
 from . import names
+from .claims.input_kind import KINDS
 from .kinds.metadata import parse_address
 
 _CLASSES = [classify.class_of_device(value << 2) for value in range(1 << 11)]
@@ -49,6 +50,7 @@ SPELLING = Spelling(
     {
         "address": _address,
         "addressType": _one_of(("public", "random")),
+        "inputKind": _one_of(KINDS),
         "kind": _one_of(("mediaBus",)),
         "majorClass": _one_of(found.major for found in _CLASSES),
         "minorClass": _one_of(found.minor for found in _CLASSES),

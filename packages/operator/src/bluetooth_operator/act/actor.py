@@ -158,7 +158,7 @@ class Actor:
     async def _update_claim_nodes(self, action: UpdateClaimNodes) -> None:
         claimed, mirrors = action.claimed, action.mirrors
         folders = claimed.folder, claimed.numbered_folder
-        given = delivery(mirrors, claimed.parameters, action.device, *folders)
+        given = delivery(mirrors, claimed.parameters, action.input_kind, *folders)
         annotations = {
             **record(claimed.address, claimed.parameters, mirrors, claimed.nodes),
             **discovery_record(given, mirrors, claimed.folder, claimed.joysticks),

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
@@ -19,7 +20,7 @@ from draplugin.parameters import parameters_for
 from .. import names
 from ..claims.classes import input_classes
 from ..claims.delivery import delivery, joysticks
-from ..claims.parameters import CONNECTED, RUMBLE, Parameters
+from ..claims.parameters import PAIRED, RUMBLE, Parameters
 from ..claims.prepared import discovery_record, place_record, record
 from ..claims.requests import (
     folder_of,
@@ -32,10 +33,10 @@ from ..claims.requests import (
 from ..claims.unmet import unmet
 from ..kinds.reasons import Reason
 from ..plan.blocking import is_untrusted
-from ..plan.descriptions import description_at
+from ..plan.descriptions import input_kind_of
 from ..plan.devices import devices
 from ..plan.input_ready import relay_error, sends_nothing
-from ..plan.preference import preferred
+from ..plan.preference import connected_first, preferred
 from ..plan.unpairing import is_being_unpaired
 from ..world import World
 from .health import HealthReports
@@ -97,7 +98,7 @@ class ControllerHandler:
         """
         try:
             world = await self._with_new_mirrors(claim)
-            claim = in_order(claim, _places(world, claim))
+            claim = in_order(claim, partial(_places, world, claim))
             prepared = [_prepare(world, claim, each, self._cdi) for each in claim.allocations]
         except Refused:
             self._refused[claim.uid] = frozenset(each.device for each in claim.allocations)
@@ -157,13 +158,15 @@ class ControllerHandler:
         return is_released or bool(begun - recorded - {claim.uid})
 
 
-def _places(world: World, claim: Claim) -> list[str]:
-    """The devices as they were when the claim was first prepared; the kubelet can ask again."""
+def _places(world: World, claim: Claim, order: str | None) -> list[str]:
+    """Return the names of the devices in the order of their player numbers.
+
+    The kubelet can ask again for a claim, whose devices then keep their recorded places.
+    """
     recorded = (each for each in world.prepared if each.claim.uid == claim.uid)
     earlier = sorted(recorded, key=lambda each: each.place or 0)
-    return [each.address.dashes for each in earlier] + [
-        each.address.dashes for each in preferred(world)
-    ]
+    present = preferred(world) if order == PAIRED else connected_first(world)
+    return [each.address.dashes for each in earlier] + [each.address.dashes for each in present]
 
 
 def _changes_rumble(world: World, address: Address, rumble: bool) -> bool:
@@ -179,7 +182,7 @@ def _controllers(claim: Claim) -> list[Allocation]:
 def _unmet(world: World, claim: Claim) -> Iterator[str]:
     for allocation in _controllers(claim):
         address, asked = _address(allocation), parameters_for(claim, allocation, Parameters)
-        facts = world.mirrors(address), description_at(world, address)
+        facts = world.mirrors(address), input_kind_of(world, address)
         yield from unmet(address, asked, *facts, admin_access=bool(allocation.admin_access))
 
 
@@ -190,8 +193,8 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
     address, parameters = _address(allocation), parameters_of(claim, allocation)
     mirrors, folder = world.mirrors(address), folder_of(claim, allocation)
     numbered = numbered_folder_of(claim, allocation)
-    given = delivery(mirrors, parameters, description_at(world, address), folder, numbered)
-    place = place_of(claim, allocation) if parameters.order == CONNECTED else None
+    given = delivery(mirrors, parameters, input_kind_of(world, address), folder, numbered)
+    place = place_of(claim, allocation) if parameters.puts_connected_first else None
     device = Prepared(
         device=allocation.device,
         pool=allocation.pool,
@@ -208,9 +211,7 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
 
 def _gamepads(world: World, claim: Claim) -> set[str]:
     addresses = map(_address, _controllers(claim))
-    return {
-        it.dashes for it in addresses if joysticks(world.mirrors(it), description_at(world, it))
-    }
+    return {it.dashes for it in addresses if joysticks(world.mirrors(it), input_kind_of(world, it))}
 
 
 def _refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
@@ -256,7 +257,7 @@ def _refuse_silent(world: World, address: Address, parameters: Parameters) -> No
             " again.",
             Reason.NO_EVENTS,
         )
-    present = input_classes((each.snapshot for each in mirrors), description_at(world, address))
+    present = input_classes((each.snapshot for each in mirrors), input_kind_of(world, address))
     if parameters.inputs is not None and parameters.inputs.isdisjoint(present):
         wanted = ", ".join(sorted(parameters.inputs))
         raise Refused(

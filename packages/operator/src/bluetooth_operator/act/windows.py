@@ -27,7 +27,7 @@ from bluezclient import (
 from bluezclient.classify import kind
 from draplugin.kube import ApiError
 
-from ..claims.classes import GAMEPADS
+from ..claims.input_kind import ANNOUNCED_GAMEPADS
 from ..kinds.reasons import Reason
 from ..plan.pairing_window import DesiredWindow
 from ..world import PairingFailure, WindowState
@@ -259,7 +259,10 @@ class _Window:
         confirmation at all.
         """
         device = self._window.pairing if self._window else None
-        return device is not None and kind(device.class_of_device, device.appearance) in GAMEPADS
+        return (
+            device is not None
+            and kind(device.class_of_device, device.appearance) in ANNOUNCED_GAMEPADS
+        )
 
     def _confirmed(self) -> str:
         """`spec.confirm` of the request whose device is being paired."""

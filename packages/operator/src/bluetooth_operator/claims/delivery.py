@@ -10,7 +10,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 import inputid
-from bluezclient import DeviceDescription
 from draplugin import DeviceNode, Mount, Prepared
 from uinputrelay import NodeState, main_part
 
@@ -38,9 +37,12 @@ class Delivery:
 
 
 def delivery(
-    mirrors: Sequence[NodeState], parameters: Parameters, device: DeviceDescription, *folders: str
+    mirrors: Sequence[NodeState], parameters: Parameters, kind: str, *folders: str
 ) -> Delivery:
-    """What a claim gets. `folders` are the names of its controller in /dev/input/by-request."""
+    """Return what a claim gets for one controller, whose input kind is `kind`.
+
+    `folders` are the names of the controller in /dev/input/by-request.
+    """
     nodes: list[DeviceNode] = []
     entries: dict[str, str] = {}
     named: Counter[str] = Counter()
@@ -48,7 +50,7 @@ def delivery(
         (node,) = device_nodes([mirror])
         if mirror.rumble and RUMBLE not in parameters.feedback:
             node = replace(node, permissions="r")  # the motors belong to another claim
-        classes = _classes(mirror, device)
+        classes = _classes(mirror, kind)
         own = [node, *(_joystick(mirror, classes) if JOYDEV in parameters.discovery else ())]
         nodes += own
         if UDEV in parameters.discovery:
@@ -82,17 +84,17 @@ def device_nodes(mirrors: Iterable[NodeState]) -> tuple[DeviceNode, ...]:
     return tuple(_node(each.path, each.major, each.minor) for each in mirrors if each.path)
 
 
-def joysticks(mirrors: Iterable[NodeState], device: DeviceDescription) -> list[NodeState]:
+def joysticks(mirrors: Iterable[NodeState], kind: str) -> list[NodeState]:
     """The mirrors of the class joystick. The kernel also gives a node jsN to motion sensors."""
-    return [mirror for mirror in mirrors if "joystick" in _classes(mirror, device)]
+    return [mirror for mirror in mirrors if "joystick" in _classes(mirror, kind)]
 
 
 def _node(path: str, major: int | None, minor: int | None) -> DeviceNode:
     return DeviceNode(path, path, "c", major, minor, "rw", NODE_MODE)
 
 
-def _classes(mirror: NodeState, device: DeviceDescription) -> list[str]:
-    classes = node_classes(main_part(mirror.snapshot), device)
+def _classes(mirror: NodeState, kind: str) -> list[str]:
+    classes = node_classes(main_part(mirror.snapshot), kind)
     return [name for name in inputid.CLASSES if name in classes]
 
 

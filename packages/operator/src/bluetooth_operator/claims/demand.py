@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 import inputid
-from bluezclient import DeviceDescription
 from inputid.codes import EV_KEY, EV_MSC
 from uinputrelay import Axis, Lights, ReservedNumber, Snapshot, largest
 from uinputrelay.model import MAX_RESERVED
@@ -18,14 +17,15 @@ MSC_SCAN = 4  # linux/input-event-codes.h
 
 
 def event_types(
-    snapshot: Snapshot, all_parameters: Iterable[Parameters], device: DeviceDescription
+    snapshot: Snapshot, all_parameters: Iterable[Parameters], kind: str
 ) -> frozenset[int] | None:
     """The event types of one input node that at least one of the claims receives.
 
     None means all events: a claim without `inputs` receives them, and so does one that names all
-    classes of the node. If the result is empty, the relay does not read the input node.
+    classes of the node. If the result is empty, the relay does not read the input node. `kind` is
+    the input kind of the device.
     """
-    classes = node_classes(snapshot, device)
+    classes = node_classes(snapshot, kind)
     wanted: frozenset[str] = frozenset()
     for parameters in all_parameters:
         if parameters.inputs is None:

@@ -22,7 +22,8 @@ MAX_AMOUNT = 2**31 - 1
 UDEV, NAMES, JOYDEV, RUMBLE = "udev", "names", "joydev", "rumble"
 DISCOVERY = frozenset({UDEV, NAMES, JOYDEV})
 FEEDBACK = frozenset({RUMBLE})
-CONNECTED = "connected"
+CONNECTED, PAIRED = "connected", "paired"
+ORDERS = ("address", CONNECTED, PAIRED)
 
 # The kernel does not change the number of contacts that a device has reserved, so ABS_MT_SLOT is
 # left out.
@@ -107,8 +108,13 @@ class Parameters:
             )
         _check_words("discovery", self.discovery, DISCOVERY)
         _check_words("feedback", self.feedback, FEEDBACK)
-        if self.order not in (None, "address", CONNECTED):
-            raise ValueError("order must be address or connected")
+        if self.order not in (None, *ORDERS):
+            raise ValueError("order must be address, connected or paired")
+
+    @property
+    def puts_connected_first(self) -> bool:
+        """Whether the player numbers depend on which controllers are on when the pod starts."""
+        return self.order in (CONNECTED, PAIRED)
 
     def to_json(self) -> dict[str, object]:
         """The form in which the parameters are recorded with the prepared claim."""
@@ -122,7 +128,9 @@ class Parameters:
             "discovery": sorted(self.discovery),
             "feedback": sorted(self.feedback),
             "lights": self.lights.to_json(),
-            "order": self.order,
+            # After a rollback, 0.3.0 would evict the pod for a record with the order `paired`. The
+            # record also contains the resulting place, so the difference no longer matters.
+            "order": CONNECTED if self.order == PAIRED else self.order,
         }
         given: dict[str, object] = {name: value for name, value in members.items() if value}
         switches = {"hostUsers": self.host_users, "wakePress": self.wake_press}

@@ -19,6 +19,7 @@ from bluezclient import Address, AddressError
 from draplugin import ClaimRef, Prepared, PreparedClaim
 from draplugin.parameters import ParameterError, decode
 from uinputrelay import NodeState
+from uinputrelay.lights import PLAYERS
 
 from .. import names
 from ..kinds.formats import FORMAT, format_problem
@@ -30,7 +31,7 @@ PARAMETERS = "parameters"
 NODES = "nodes"
 # Only for claims with `discovery`. An earlier release ignores them.
 FOLDER, NUMBERED_FOLDER, JOYSTICKS = "folder", "numbered-folder", "joysticks"
-# Only with `order: connected`.
+# Only with the orders `connected` and `paired`.
 PLACE = "place"
 _FORMAT, _DEMAND = "format", "demand"
 
@@ -73,6 +74,16 @@ class PreparedController:
     folder: str = ""
     numbered_folder: str = ""
     place: int | None = None
+
+    @property
+    def player(self) -> int | None:
+        """The number of the controller's player, or None if the claim does not number players."""
+        shown = self.parameters.lights.player
+        if self.place is None:
+            return shown
+        # The lights start again at 1 after the fourth player.
+        first_of_request = (shown - 1 - self.place) % PLAYERS + 1 if shown else 1
+        return first_of_request + self.place
 
     def moved(self, mirrors: Iterable[NodeState]) -> bool:
         """Whether a container may have a node that is no longer one of the controller's mirrors.

@@ -2,24 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 
 from draplugin import Allocation, Claim, Refused
 from draplugin.parameters import parameters_for
 from uinputrelay.lights import PLAYERS
 
+from ..names import MEDIA_SUFFIX
 from .delivery import BY_REQUEST
-from .parameters import CONNECTED, NAMES, Lights, Parameters
+from .parameters import NAMES, Lights, Parameters
 
 
-def in_order(claim: Claim, devices: Sequence[str]) -> Claim:
-    """The claim with the allocations of each request in this order, for `order: connected`."""
+def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Claim:
+    """Return the claim with the allocations of each request sorted.
+
+    `ranking` returns the names of the devices, best first, for a value of the parameter `order`.
+    """
     requests = [each.request for each in claim.allocations]
-    places = {device: place for place, device in enumerate(dict.fromkeys(devices))}
 
     def key(allocation: Allocation) -> tuple[int, int]:
-        return requests.index(allocation.request), places.get(allocation.device, len(places))
+        request = requests.index(allocation.request)
+        if allocation.device.endswith(MEDIA_SUFFIX):  # a media bus takes no parameters
+            return request, 0
+        ranked = [*ranking(parameters_for(claim, allocation, Parameters).order), allocation.device]
+        return request, ranked.index(allocation.device)
 
     return replace(claim, allocations=tuple(sorted(claim.allocations, key=key)))
 
@@ -85,7 +92,7 @@ def sdl_order(claim: Claim, gamepads: Collection[str]) -> dict[str, str]:
 def place_of(claim: Claim, allocation: Allocation) -> int:
     """The place of a controller among those of its request, from 0."""
     devices = _devices(claim, allocation)
-    is_given = parameters_for(claim, allocation, Parameters).order == CONNECTED
+    is_given = parameters_for(claim, allocation, Parameters).puts_connected_first
     return (devices if is_given else sorted(devices)).index(allocation.device)
 
 

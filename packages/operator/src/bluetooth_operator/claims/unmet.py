@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bluezclient import Address, DeviceDescription
+from bluezclient import Address
 from uinputrelay import NodeState, can_rumble
 from uinputrelay.lights import shown_by
 
@@ -16,13 +16,13 @@ def unmet(
     address: Address,
     asked: Parameters,
     mirrors: Sequence[NodeState],
-    device: DeviceDescription,
+    kind: str,
     *,
     admin_access: bool = False,
 ) -> Iterator[str]:
     """One sentence for each parameter that has no effect on this controller, with its remedy."""
     if JOYDEV in asked.discovery:
-        yield from _joydev(address, joysticks(mirrors, device))
+        yield from _joydev(address, joysticks(mirrors, kind))
     if admin_access:
         if asked.feedback or asked.lights != Lights():
             yield f"A claim with adminAccess gets no rumble or lights of controller {address}."

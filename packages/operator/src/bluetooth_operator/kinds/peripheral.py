@@ -18,13 +18,15 @@ from .metadata import Metadata, address_named, parse_address, parse_metadata
 class PeripheralSpec:
     """What a user sets. An empty alias leaves the name to the device.
 
-    `idle_timeout_seconds` None is the default of the installation.
+    `idle_timeout_seconds` None is the default of the installation. An empty `input_kind` leaves
+    the kind to the operator.
     """
 
     alias: str = ""
     trusted: bool = True
     shared_with_node: bool = renamed("sharedWithNode", False)
     idle_timeout_seconds: int | None = renamed("idleTimeoutSeconds", None)
+    input_kind: str = renamed("inputKind", "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,8 +51,10 @@ class PeripheralStatus:
     battery: int | None = None
     last_battery: LastBattery | None = field(default=None, metadata={"json": "lastBattery"})
     inputs: tuple[str, ...] = ()
+    input_kind: str = renamed("inputKind", "")
     claims: tuple[str, ...] = ()
     pods: tuple[str, ...] = ()
+    player: int | None = None
     last_connected_at: str = renamed("lastConnectedAt", "")
     secret: str = ""
     paired_at: str = renamed("pairedAt", "")

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from bluezclient import Address, DeviceDescription
+from bluezclient import Address
 from draplugin.kube import SECRETS, Resource
 from uinputrelay import NodeState
 
@@ -302,7 +302,7 @@ class UpdateClaimNodes:
     claimed: PreparedController
     mirrors: tuple[NodeState, ...]
     why: str = ""
-    device: DeviceDescription = field(default_factory=DeviceDescription, compare=False)
+    input_kind: str = field(default="", compare=False)
     is_evicted: bool = True
 
     @property

@@ -14,7 +14,7 @@ from uinputrelay import NodeState
 from ..claims.prepared import PreparedController
 from ..world import World
 from .actions import UpdateClaimNodes
-from .descriptions import description_at
+from .descriptions import input_kind_of
 
 
 def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
@@ -23,8 +23,8 @@ def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
         mirrors = world.mirrors(claimed.address)
         if claimed.outdated(mirrors):
             why = _why_moved([claimed], mirrors)
-            device = description_at(world, claimed.address)
-            yield UpdateClaimNodes(claimed, mirrors, why, device, world.taints_kept)
+            kind = input_kind_of(world, claimed.address)
+            yield UpdateClaimNodes(claimed, mirrors, why, kind, world.taints_kept)
 
 
 def reason_to_evict(world: World, address: Address) -> str:

@@ -1,11 +1,13 @@
-"""What a controller says about itself: its name, type and services."""
+"""What a controller says about itself: its name, type and services, and its input kind."""
 
 from __future__ import annotations
 
 from bluezclient import Address, DeviceDescription
 
-from ..world import World
+from ..claims.input_kind import detected_kind
+from ..world import World, derived
 from .keys.ownership import Controller, controllers
+from .keys.snapshots import snapshots_of
 
 
 def description_of(controller: Controller) -> DeviceDescription:
@@ -17,7 +19,17 @@ def description_of(controller: Controller) -> DeviceDescription:
     return DeviceDescription()
 
 
-def description_at(world: World, address: Address) -> DeviceDescription:
-    """The description of the controller with this address; an empty one if it is not known."""
-    known = (description_of(each) for each in controllers(world) if each.address == address)
-    return next(known, DeviceDescription())
+def input_kind_of(world: World, address: Address) -> str:
+    """Return the input kind of a controller, such as "gamepad"; empty if it is unknown."""
+    return _input_kinds(world).get(address, "")
+
+
+@derived
+def _input_kinds(world: World) -> dict[Address, str]:
+    return {controller.address: _input_kind(world, controller) for controller in controllers(world)}
+
+
+def _input_kind(world: World, controller: Controller) -> str:
+    peripheral = world.objects.peripherals.get(controller.address)
+    stated = peripheral.spec.input_kind if peripheral else ""
+    return stated or detected_kind(snapshots_of(world, controller), description_of(controller))

@@ -21,7 +21,7 @@ from ..kinds.metadata import parse_address
 from ..world import World
 from .blocking import is_untrusted
 from .claim_nodes import reason_to_evict
-from .descriptions import description_of
+from .descriptions import description_of, input_kind_of
 from .input_ready import sends_nothing
 from .keys.ownership import Controller, controllers
 from .keys.snapshots import snapshots_of
@@ -89,7 +89,7 @@ def _moved_away(address: Address) -> Device:
 
 def classes_of(world: World, controller: Controller) -> tuple[str, ...]:
     """The input classes of the controller."""
-    return input_classes(snapshots_of(world, controller), description_of(controller))
+    return input_classes(snapshots_of(world, controller), input_kind_of(world, controller.address))
 
 
 def _controller(world: World, controller: Controller) -> Device:
@@ -102,6 +102,8 @@ def _controller(world: World, controller: Controller) -> Device:
         **dict.fromkeys(classes_of(world, controller), True),
         **_feedback_attributes(snapshots_of(world, controller)),
     }
+    if input_kind := input_kind_of(world, controller.address):
+        attributes["inputKind"] = input_kind
     return Device(
         name=controller.address.dashes,
         attributes=attributes,

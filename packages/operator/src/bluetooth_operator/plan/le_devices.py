@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from bluezclient import Address, Device, classify
 
-from ..claims.classes import GAMEPADS
+from ..claims.input_kind import ANNOUNCED_GAMEPADS
 from ..names import HID_OVER_GATT
 from ..settings.values import GAMEPAD, Timing, resolves_addresses, timing
 from ..world import World
@@ -84,7 +84,9 @@ def _timing(world: World, device: Device) -> Timing | None:
     if b"[ConnectionParameters]" in world.files_of(device.key).get("info", b""):
         return None  # the device has chosen
     own = (each for each in controllers(world) if each.address == device.address)
-    is_gamepad = classify.kind(device.class_of_device, device.appearance) in GAMEPADS or any(
+    is_gamepad = classify.kind(
+        device.class_of_device, device.appearance
+    ) in ANNOUNCED_GAMEPADS or any(
         "joystick" in classes_of(world, controller) for controller in own
     )
     return timing(world.settings, GAMEPAD) if is_gamepad else None

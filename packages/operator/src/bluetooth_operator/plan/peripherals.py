@@ -32,6 +32,7 @@ from .adapters import radio_problem
 from .battery import battery, kept_battery, last_battery
 from .blocking import awaits_restart
 from .claim_nodes import reason_to_evict
+from .descriptions import input_kind_of
 from .devices import classes_of
 from .events import peripheral_events
 from .input_ready import input_ready
@@ -157,7 +158,8 @@ def write(
 def _facts(world: World, peripheral: Peripheral, controller: Controller) -> PeripheralStatus:
     """The status without its conditions."""
     device, known = controller.device, peripheral.status
-    claims = tuple(sorted(str(claimed.claim) for claimed in world.claims_on(controller.address)))
+    prepared = world.claims_on(controller.address)
+    claims = tuple(sorted(str(claimed.claim) for claimed in prepared))
     paired_at, request = _pairing(world, controller)
     return PeripheralStatus(
         address=controller.address.colons,
@@ -169,8 +171,10 @@ def _facts(world: World, peripheral: Peripheral, controller: Controller) -> Peri
         battery=battery(world, device),
         last_battery=last_battery(world, controller),
         inputs=classes_of(world, controller),
+        input_kind=input_kind_of(world, controller.address),
         claims=claims,
         pods=_pods(world, claims, known),
+        player=next(filter(None, (each.player for each in prepared)), None),
         last_connected_at=last_connected_at(world, controller),
         secret=secret_name(controller.address) if controller.stored else "",
         paired_at=paired_at or known.paired_at,

@@ -10,7 +10,7 @@ from uinputrelay.model import MAX_NODES, MAX_PERIPHERALS
 
 from ..claims import demand
 from ..world import World, derived
-from .descriptions import description_of
+from .descriptions import description_of, input_kind_of
 from .keys.ownership import Controller, controllers
 from .keys.snapshots import snapshots_of
 from .switching_off import idle_timeout
@@ -39,8 +39,9 @@ def relayed_devices(world: World) -> frozenset[Address]:
 def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
     peripheral = world.objects.peripherals.get(controller.address)
     parameters = [claimed.parameters for claimed in world.claims_on(controller.address)]
+    kind = input_kind_of(world, controller.address)
     nodes = (
-        DesiredNode(snapshot, demand.event_types(snapshot, parameters, description_of(controller)))
+        DesiredNode(snapshot, demand.event_types(snapshot, parameters, kind))
         for snapshot in snapshots_of(world, controller)
     )
     return DesiredPeripheral(

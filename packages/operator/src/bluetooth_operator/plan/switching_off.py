@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from bluezclient import Reason, classify
 
 from .. import names
-from ..claims.classes import GAMEPADS
+from ..claims.input_kind import ANNOUNCED_GAMEPADS
 from ..kinds.conditions import seconds
 from ..world import SwitchedOff, World
 from .actions import SwitchOff
@@ -69,7 +69,7 @@ def _is_gamepad(world: World, controller: Controller) -> bool:
     description = description_of(controller)
     kind = classify.kind(description.class_of_device, description.appearance)
     if kind not in ("", "hid", "peripheral"):
-        return kind in GAMEPADS
+        return kind in ANNOUNCED_GAMEPADS
     return any(snapshot.has_gamepad_controls for snapshot in snapshots_of(world, controller))
 
 

@@ -1,0 +1,85 @@
+"""Decide whether an input device is a gamepad, a keyboard, a remote or a mouse.
+
+Neither the controls nor the announcement of a device can be trusted alone. Cheap gamepads announce
+themselves as keyboards, such as the ipega PG-9017S (emu-ex-plus-alpha, issue 47). Keyboards and
+mice declare axes that they do not have, so that udev calls them joysticks.
+
+The controls decide where they can. A device with both the keys of a keyboard and the buttons of a
+gamepad can be either, so its announcement and its name decide. The owner can overrule the result
+with `spec.inputKind` of the Peripheral.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence, Set
+
+import inputid
+from bluezclient import DeviceDescription, classify
+from inputid import codes
+from uinputrelay import Snapshot
+
+GAMEPAD, KEYBOARD, REMOTE, MOUSE, OTHER = "gamepad", "keyboard", "remote", "mouse", "other"
+KINDS = (GAMEPAD, KEYBOARD, REMOTE, MOUSE, OTHER)
+# The words of `bluezclient.classify.kind` for a device that announces itself as a gamepad.
+ANNOUNCED_GAMEPADS = ("gamepad", "joystick")
+
+_POINTERS = frozenset({"mouse", "pointingstick", "touchpad"})
+# linux/input-event-codes.h: the buttons of joysticks and gamepads, from BTN_TRIGGER to BTN_THUMBR.
+_GAME_BUTTONS = frozenset(range(0x120, 0x13F))
+# The keys from KEY_ESC to KEY_DELETE, which include Enter and the arrows, and KEY_OK and
+# KEY_SELECT. Nobody can type or move through a menu without any of them.
+_MENU_KEYS = frozenset((*range(1, 112), 0x160, 0x161))
+# Ids would not help: keyboards such as the Rii i4 borrow the same ids from Apple as the ipega.
+_NAME_OF_GAMEPAD = re.compile("game ?pad|joy ?pad|joystick|game ?controller", re.IGNORECASE)
+_NAME_OF_OTHERS = re.compile("keyboard|remote", re.IGNORECASE)
+
+
+def detected_kind(snapshots: Sequence[Snapshot], device: DeviceDescription) -> str:
+    """Return one of `KINDS`, or an empty text if the input nodes are not known yet."""
+    if not snapshots:
+        return ""
+    classes = {name for snapshot in snapshots for name in inputid.classes(snapshot.capabilities)}
+    if _is_gamepad(snapshots, classes, device):
+        return GAMEPAD
+    if "audioSink" in classify.profile_flags(device.uuids):
+        return OTHER  # the buttons of headphones are keys too
+    if device.icon == "input-mouse":
+        return MOUSE
+    if "keyboard" in classes:
+        return KEYBOARD
+    if "key" in classes:
+        return REMOTE
+    return OTHER if _POINTERS.isdisjoint(classes) else MOUSE
+
+
+def _is_gamepad(
+    snapshots: Sequence[Snapshot], classes: Set[str], device: DeviceDescription
+) -> bool:
+    is_joystick = "joystick" in classes
+    game_nodes = [snapshot for snapshot in snapshots if _has_game_buttons(snapshot)]
+    if classify.kind(device.class_of_device, device.appearance) in ANNOUNCED_GAMEPADS:
+        return is_joystick or bool(game_nodes)
+    announces_keyboard = device.icon == "input-keyboard"
+    if not game_nodes:
+        # Pedals have only axes. On a keyboard or a mouse, axes without buttons are a leftover.
+        has_another_use = announces_keyboard or not classes.isdisjoint({"keyboard", "mouse"})
+        return is_joystick and not has_another_use
+    keys = {code for snapshot in snapshots for code in snapshot.codes(codes.EV_KEY)}
+    if _MENU_KEYS.isdisjoint(keys) or any(map(_is_named_like_a_gamepad, game_nodes)):
+        return True
+    return is_joystick and not announces_keyboard
+
+
+def _has_game_buttons(snapshot: Snapshot) -> bool:
+    """Return whether a node has the buttons of a gamepad, a wheel or a flight stick."""
+    buttons = _GAME_BUTTONS.intersection(snapshot.codes(codes.EV_KEY))
+    is_joystick = "joystick" in inputid.classes(snapshot.capabilities)
+    return snapshot.has_gamepad_controls or (is_joystick and len(buttons) > 1)
+
+
+def _is_named_like_a_gamepad(snapshot: Snapshot) -> bool:
+    """Look at the name of a node, because the name in bluetoothd can be a user's alias."""
+    return bool(_NAME_OF_GAMEPAD.search(snapshot.name)) and not _NAME_OF_OTHERS.search(
+        snapshot.name
+    )

@@ -55,4 +55,7 @@ def _needed(request: Request) -> set[Permission]:
 
 def refused(made: Iterable[Request], expected: Mapping[int, str]) -> list[Request]:
     """Return the requests with an error, except for those with an expected status."""
-    return [request for request in made if request.code >= 400 and request.code not in expected]
+    # If a pod ends during a request, the API server logs the status 504 with this message
+    # (k8s.io/apiserver, pkg/endpoints/handlers/finisher). Nothing was refused then.
+    answered = (request for request in made if not request.message.endswith("context canceled"))
+    return [request for request in answered if request.code >= 400 and request.code not in expected]

@@ -206,6 +206,103 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: claim-mounts.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: '!has(object.metadata.ownerReferences)'
+    name: is-applied-by-a-user
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: '*'
+    - apiGroups:
+      - batch
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - jobs
+      - cronjobs
+      scope: '*'
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - deployments
+      - statefulsets
+      - daemonsets
+      scope: '*'
+  paramKind:
+    apiVersion: resource.k8s.io/v1
+    kind: ResourceClaim
+  validations:
+  - expression: '!(variables.containers.exists(c, c.?volumeMounts.orValue([]).exists(m,
+      m.mountPath.matches( ''^/*(dev(/+input(/+(event[0-9]+|js[0-9]+|by-request(/.*)?))?)?)?/*$'')))
+      && variables.isOurs)'
+    message: the container with the Bluetooth controller mounts /dev/input or /dev,
+      where its claim puts device files, so it cannot start, finds no controller,
+      or leaves these files on the node; remove that mount
+  - expression: '!(variables.containers.exists(c, c.?volumeMounts.orValue([]).exists(m,
+      m.mountPath.matches(''^/*(var/+)?run(/+udev(/+data)?)?/*$'') && (m.?readOnly.orValue(false)
+      || variables.pod.spec.?volumes.orValue([]).exists(v, v.name == m.name && has(v.hostPath)))))
+      && variables.hasUdev)'
+    message: the container with the Bluetooth controller mounts /run/udev, so the
+      node's udev can hide the entries that its claim puts there; remove that mount
+  variables:
+  - expression: 'request.resource.resource == ''pods'' ? dyn(object) : request.resource.resource
+      == ''cronjobs'' ? dyn(object).spec.jobTemplate.spec.template : dyn(object).spec.template'
+    name: pod
+  - expression: has(dyn(params.spec).spec)
+    name: isTemplate
+  - expression: 'variables.pod.spec.?resourceClaims.orValue([]).filter(c, params.metadata.name
+      == (variables.isTemplate ? c.?resourceClaimTemplateName : c.?resourceClaimName).orValue('''')).map(c,
+      c.name)'
+    name: claims
+  - expression: variables.pod.?metadata.?annotations.orValue({})
+    name: annotations
+  - expression: '!variables.isTemplate || variables.annotations[?''bluetooth.liken.sh/claim''].orValue('''')
+      != params.metadata.name ? '''' : ([''bluetooth.liken.sh/container'', ''kubectl.kubernetes.io/default-container'']
+      .map(key, variables.annotations[?key].orValue('''')) .filter(name, variables.pod.spec.containers.exists(c,
+      c.name == name)) + [variables.pod.spec.containers[0].name])[0]'
+    name: annotated
+  - expression: variables.pod.spec.containers.filter(c, c.name == variables.annotated
+      || c.?resources.?claims.orValue([]).exists(r, r.name in variables.claims))
+    name: containers
+  - expression: '(variables.isTemplate ? dyn(params.spec).spec : dyn(params.spec)).?devices.orValue({})'
+    name: devices
+  - expression: 'variables.devices.?config.orValue([]).exists(c, c.?opaque.?driver.orValue('''')
+      == ''bluetooth.liken.sh'') || variables.devices.?requests.orValue([]).exists(r,
+      (has(r.exactly) ? [r.exactly] : r.firstAvailable).exists(e, !e.deviceClassName.matches(''^bluetooth-(media|adapter)'')
+      && (e.deviceClassName.matches(''^(bluetooth-.*|game|gamepad|kiosk)$'') || e.?tolerations.orValue([]).exists(t,
+      t.?key.orValue('''').startsWith(''bluetooth.liken.sh/'')) || e.?selectors.orValue([]).exists(s,
+      s.cel.expression.contains(''bluetooth.liken.sh'') && !s.cel.expression.contains(''mediaBus'')))))'
+    name: isOurs
+  - expression: 'variables.devices.?config.orValue([]).exists(c, c.?opaque.?driver.orValue('''')
+      == ''bluetooth.liken.sh'' && ''udev'' in c.opaque.parameters.?discovery.orValue([]))
+      || variables.devices.?requests.orValue([]).exists(r, (has(r.exactly) ? [r.exactly]
+      : r.firstAvailable) .exists(e, e.deviceClassName in [''game'', ''kiosk'']))'
+    name: hasUdev
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: evictions.bluetooth.liken.sh
 spec:
   failurePolicy: Ignore
@@ -536,6 +633,103 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: template-mounts.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: '!has(object.metadata.ownerReferences)'
+    name: is-applied-by-a-user
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: '*'
+    - apiGroups:
+      - batch
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - jobs
+      - cronjobs
+      scope: '*'
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - deployments
+      - statefulsets
+      - daemonsets
+      scope: '*'
+  paramKind:
+    apiVersion: resource.k8s.io/v1
+    kind: ResourceClaimTemplate
+  validations:
+  - expression: '!(variables.containers.exists(c, c.?volumeMounts.orValue([]).exists(m,
+      m.mountPath.matches( ''^/*(dev(/+input(/+(event[0-9]+|js[0-9]+|by-request(/.*)?))?)?)?/*$'')))
+      && variables.isOurs)'
+    message: the container with the Bluetooth controller mounts /dev/input or /dev,
+      where its claim puts device files, so it cannot start, finds no controller,
+      or leaves these files on the node; remove that mount
+  - expression: '!(variables.containers.exists(c, c.?volumeMounts.orValue([]).exists(m,
+      m.mountPath.matches(''^/*(var/+)?run(/+udev(/+data)?)?/*$'') && (m.?readOnly.orValue(false)
+      || variables.pod.spec.?volumes.orValue([]).exists(v, v.name == m.name && has(v.hostPath)))))
+      && variables.hasUdev)'
+    message: the container with the Bluetooth controller mounts /run/udev, so the
+      node's udev can hide the entries that its claim puts there; remove that mount
+  variables:
+  - expression: 'request.resource.resource == ''pods'' ? dyn(object) : request.resource.resource
+      == ''cronjobs'' ? dyn(object).spec.jobTemplate.spec.template : dyn(object).spec.template'
+    name: pod
+  - expression: has(dyn(params.spec).spec)
+    name: isTemplate
+  - expression: 'variables.pod.spec.?resourceClaims.orValue([]).filter(c, params.metadata.name
+      == (variables.isTemplate ? c.?resourceClaimTemplateName : c.?resourceClaimName).orValue('''')).map(c,
+      c.name)'
+    name: claims
+  - expression: variables.pod.?metadata.?annotations.orValue({})
+    name: annotations
+  - expression: '!variables.isTemplate || variables.annotations[?''bluetooth.liken.sh/claim''].orValue('''')
+      != params.metadata.name ? '''' : ([''bluetooth.liken.sh/container'', ''kubectl.kubernetes.io/default-container'']
+      .map(key, variables.annotations[?key].orValue('''')) .filter(name, variables.pod.spec.containers.exists(c,
+      c.name == name)) + [variables.pod.spec.containers[0].name])[0]'
+    name: annotated
+  - expression: variables.pod.spec.containers.filter(c, c.name == variables.annotated
+      || c.?resources.?claims.orValue([]).exists(r, r.name in variables.claims))
+    name: containers
+  - expression: '(variables.isTemplate ? dyn(params.spec).spec : dyn(params.spec)).?devices.orValue({})'
+    name: devices
+  - expression: 'variables.devices.?config.orValue([]).exists(c, c.?opaque.?driver.orValue('''')
+      == ''bluetooth.liken.sh'') || variables.devices.?requests.orValue([]).exists(r,
+      (has(r.exactly) ? [r.exactly] : r.firstAvailable).exists(e, !e.deviceClassName.matches(''^bluetooth-(media|adapter)'')
+      && (e.deviceClassName.matches(''^(bluetooth-.*|game|gamepad|kiosk)$'') || e.?tolerations.orValue([]).exists(t,
+      t.?key.orValue('''').startsWith(''bluetooth.liken.sh/'')) || e.?selectors.orValue([]).exists(s,
+      s.cel.expression.contains(''bluetooth.liken.sh'') && !s.cel.expression.contains(''mediaBus'')))))'
+    name: isOurs
+  - expression: 'variables.devices.?config.orValue([]).exists(c, c.?opaque.?driver.orValue('''')
+      == ''bluetooth.liken.sh'' && ''udev'' in c.opaque.parameters.?discovery.orValue([]))
+      || variables.devices.?requests.orValue([]).exists(r, (has(r.exactly) ? [r.exactly]
+      : r.firstAvailable) .exists(e, e.deviceClassName in [''game'', ''kiosk'']))'
+    name: hasUdev
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: updates.bluetooth.liken.sh
 spec:
   failurePolicy: Ignore
@@ -593,6 +787,18 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
+  name: claim-mounts.bluetooth.liken.sh
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: claim-mounts.bluetooth.liken.sh
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
   name: evictions.bluetooth.liken.sh
 spec:
   policyName: evictions.bluetooth.liken.sh
@@ -632,6 +838,18 @@ metadata:
   name: spelling.bluetooth.liken.sh
 spec:
   policyName: spelling.bluetooth.liken.sh
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: template-mounts.bluetooth.liken.sh
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: template-mounts.bluetooth.liken.sh
   validationActions:
   - Warn
 ---

@@ -5,6 +5,7 @@ resources:
   - policy.yaml
   - evictions.yaml
   - warnings.yaml
+  - mounts.yaml
   - rbac.yaml
   - operator.yaml
   - relay.yaml

@@ -77,6 +77,12 @@ url_of_ingress() {
     echo "${host:+http${secret:+s}://$host}"
 }
 
+# Prints a list in which each Bluetooth address, in any spelling, is replaced by the name of its Adapter.
+as_adapter_names() {
+    byte='([0-9a-f]{2})[:_-]?'
+    printf '%s\n' "$1" | tr A-F a-f | sed -E "s/$byte$byte$byte$byte$byte([0-9a-f]{2})/\\1-\\2-\\3-\\4-\\5-\\6/g"
+}
+
 change_choices() {
     case $runtime in k0s* | microk8s*) choose "${runtime% *}" on ;; esac
     keys=$(echo "$SETTINGS" | cut -d' ' -f1 | xargs) configured=''
@@ -87,6 +93,7 @@ change_choices() {
             is_in "${value%%=*}" "$keys" && [ "${value#*=}" != "$value" ] ||
                 fail "--set needs KEY=VALUE, with one of these keys: $keys"
             choose "${value%%=*}" "${value#*=}"
+            [ "${value%%=*}" != web.radios ] || choose web.radios "$(as_adapter_names "${value#*=}")"
             configured="$configured ${value%%.*}"
         elif [ "$value" = $BY_ANNOTATION ]; then
             [ "$option" != --with ] || has_mutating_policies || fail "the component $value needs Kubernetes 1.36."

@@ -1,6 +1,7 @@
 # Waiting for the pods, and saying why they do not start.
 
 ROLLOUT_SECONDS=600
+only_page_is_left=false
 OUR_PODS='app.kubernetes.io/name in (bluetooth-operator,uinputrelay,bluetooth-web)'
 
 # $STATE/unfinished exists from the start of a rollout until one succeeds. It has the word `first` if none has yet.
@@ -23,7 +24,9 @@ roll_out() {
     # The images from before stay for a rollback. After a failed update they are not the last ones that worked.
     after=$(installed_images)
     [ "$before" = "$after" ] || [ -n "$unfinished" ] || unpin_except "$before" "$after"
-    ! is_on web || wait_for bluetooth-web deployment/bluetooth-web
+    is_on web || return 0
+    only_page_is_left=true
+    wait_for bluetooth-web deployment/bluetooth-web
 }
 
 # Without an answer of the cluster this is false, so that an update is never undone.
@@ -102,7 +105,11 @@ stop_if_failed() {
     [ -s "$work/failed" ] || return 0
     while read -r pod its_node container reason; do
         printf '%s\n' "The container $container of $pod on $its_node has failed: $reason"
-        kubectl -n "$1" logs "$pod" -c "$container" --tail=15 </dev/null 2>/dev/null | sed 's/^/    /'
+        # The kubelet prints that sentence instead of a log while it replaces the container.
+        kubectl -n "$1" logs "$pod" -c "$container" --tail=15 </dev/null 2>/dev/null |
+            grep -v '^unable to retrieve container logs' >"$work/log" ||
+            echo "Its log is not available now. Try: $(kubectl_for_user) logs -n $1 $pod -c $container" >"$work/log"
+        sed 's/^/    /' "$work/log"
     done <"$work/failed" | printable >&2
     cut -d' ' -f2 "$work/failed" | grep -qxF "$node" || undo_on_failure=false
     give_up "a container does not start, for the reason above."
@@ -119,6 +126,8 @@ time_out() {
 }
 
 give_up() {
+    ! $only_page_is_left ||
+        fail "$1 The operator works; only the web page does not. sudo ./install --without web switches it off."
     ! $undo_on_failure || fail "$1 See docs/how-to/troubleshooting.md."
     fail "$1 See docs/how-to/troubleshooting.md. sudo ./install undo gives the node its radio back."
 }

@@ -6,7 +6,8 @@ undo() {
         check_not_helm
         # Without the operator the kubelet cannot end these pods.
         users=$(claims_in_use)
-        [ -z "$users" ] || fail "first delete the pods that use these claims: $users"
+        [ -z "$users" ] || fail "pods still use controllers, with these claims: $users. For each Deployment or \
+StatefulSet, first run: $(kubectl_for_user) bluetooth use WORKLOAD -n NAMESPACE --undo. Delete other pods."
         # The page's ConfigMap is about to be deleted, and may have edits.
         (read_choices && is_on web && save_choices) || true
     else

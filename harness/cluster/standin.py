@@ -7,19 +7,39 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from harness.cluster.client import ApiClient
+from harness.cluster.client import ApiClient, Object
 
 _INTERVAL = 0.2  # seconds
 # A real kubelet needs about this long. With much less, the claim of an evicted pod would often be
 # released before the next pod is scheduled.
 _ENDS_AFTER = 1.5
-_RUNNING = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+_ENDED = {"terminated": {"exitCode": 1, "reason": "Error"}}
+# The name of an image -> the members of the status that a kubelet reports for such a container.
+BROKEN_IMAGES: dict[str, Object] = {
+    "crashes": {"state": {"waiting": {"reason": "CrashLoopBackOff"}}, "lastState": _ENDED},
+    "missing": {"state": {"waiting": {"reason": "ErrImagePull", "message": "not found"}}},
+}
 
 
 def ready_node(client: ApiClient, name: str) -> None:
     """Give a Node room for pods. They have to tolerate every taint, because it has no heartbeat."""
     status = {"capacity": {"cpu": "4", "memory": "4Gi", "pods": "110"}}
     assert client.patch(f"/api/v1/nodes/{name}/status", {"status": status}).error is None
+
+
+def _started(pod: Object) -> Object:
+    """Return the status of a pod whose containers run, except those with one of `BROKEN_IMAGES`."""
+    statuses = [
+        {
+            "name": container["name"],
+            "image": container["image"],
+            "ready": container["image"] not in BROKEN_IMAGES,
+            **BROKEN_IMAGES.get(container["image"], {"state": {"running": {}}}),
+        }
+        for container in pod["spec"]["containers"]
+    ]
+    ready = {"type": "Ready", "status": str(all(status["ready"] for status in statuses))}
+    return {"phase": "Running", "conditions": [ready], "containerStatuses": statuses}
 
 
 @contextmanager
@@ -36,7 +56,7 @@ def kubelets(client: ApiClient, namespace: str) -> Iterator[set[str]]:
                 seen.add(uid)
                 if "deletionTimestamp" not in pod["metadata"]:
                     if "nodeName" in pod["spec"] and pod["status"]["phase"] == "Pending":
-                        client.patch(f"{own}/status", {"status": _RUNNING})
+                        client.patch(f"{own}/status", {"status": _started(pod)})
                 elif time.monotonic() > ending.setdefault(uid, time.monotonic()) + _ENDS_AFTER:
                     client.patch(f"{own}/status", {"status": {"phase": "Succeeded"}})
                     client.call(

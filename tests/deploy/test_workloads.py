@@ -4,6 +4,7 @@ import json
 import os
 import re
 import subprocess
+import sys
 from functools import partial
 from pathlib import Path
 
@@ -32,17 +33,18 @@ from .test_chart import helm
 pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
 
 DRIVER, ANYWHERE = "bluetooth.liken.sh", [{"operator": "Exists"}]
-GAMEPAD, KEYS = {"input": True, "joystick": True}, {"input": True, "key": True}
+GAMEPAD = {"input": True, "joystick": True, "inputKind": "gamepad"}
+KEYS = {"input": True, "key": True}
 # What each has, in the order of the addresses.
 DEVICES = {
     "drawer": GAMEPAD,
     "hand": GAMEPAD,
     "friend": GAMEPAD,
     "elite": {**GAMEPAD, **KEYS, "keyboard": True, "icon": "input-gaming"},
-    "mouse": {**KEYS, "mouse": True, "icon": "input-mouse"},
-    "headphones": {**KEYS, "audioSink": True},
-    "keyboard": {**GAMEPAD, **KEYS, "icon": "input-keyboard"},
-    "remote": {**KEYS, "mouse": True},
+    "mouse": {**KEYS, "mouse": True, "icon": "input-mouse", "inputKind": "mouse"},
+    "headphones": {**KEYS, "audioSink": True, "inputKind": "other"},
+    "keyboard": {**GAMEPAD, **KEYS, "icon": "input-keyboard", "inputKind": "keyboard"},
+    "remote": {**KEYS, "mouse": True, "inputKind": "remote"},
 }
 NAMES = {name: f"a0-00-00-00-00-{number:02x}" for number, name in enumerate(DEVICES)}
 
@@ -76,7 +78,7 @@ class Home:
             check=True,
         ).stderr
 
-    def publish(self, on="", off="", node="den", taints=()):
+    def publish(self, on="", off="", node="den", taints=(), alias=""):
         """`on` and `off` are names of DEVICES; `taints` are further ones of those that are off."""
         listed = [
             device(
@@ -84,7 +86,7 @@ class Home:
                 *([] if name in on.split() else [DISCONNECTED, *taints]),
                 address=NAMES[name].upper().replace("-", ":"),
                 connected=name in on.split(),
-                name=name,
+                name=alias or name,
                 **DEVICES[name],
             )
             for name in f"{on} {off}".split()
@@ -107,25 +109,34 @@ class Home:
     def wait_for(self, *expected):
         wait_until(self.held, f"claims with {expected}", accept=sorted(expected).__eq__, seconds=90)
 
+    def warning(self, item):
+        """Wait until the API server warns about mounts of this object, and return its warnings."""
+        look = partial(self.apply, item, dry_run="server")
+        return wait_until(look, "a warning", accept=lambda text: "mounts" in text)
+
+    def findings(self):
+        """Return what doctor says about the workloads."""
+        report = self._plugin("doctor", "-o=json", status=3)
+        found = json.JSONDecoder().raw_decode(report)[0]["findings"]
+        return [it for it in found if self.namespace in it["text"] or "extended" in it["text"]]
+
     def doctor(self, words):
         """Wait for this finding about a workload, and return it."""
-
-        def look():
-            report = self._plugin("doctor", "-o=json", status=3)
-            found = json.JSONDecoder().raw_decode(report)[0]["findings"]
-            return [it for it in found if self.namespace in it["text"] or "extended" in it["text"]]
 
         def named(found):
             return [it for it in found if words in it["text"]]
 
-        return named(wait_until(look, words, accept=named, seconds=90))[0]
+        return named(wait_until(self.findings, words, accept=named, seconds=90))[0]
 
     def follow(self, finding):
         """Run its command as it is printed."""
-        path = f"{Path(self._kubectl.program).parent}:{os.environ['PATH']}"
+        folders = (Path(self._kubectl.program).parent, Path(sys.executable).parent)
+        path = ":".join((*map(str, folders), os.environ["PATH"]))
         environment = {"PATH": path, "KUBECONFIG": str(self._kubectl.kubeconfig), "HOME": "/tmp"}
         assert finding["command"]
-        subprocess.run(["sh", "-ec", finding["command"]], env=environment, check=True)
+        subprocess.run(
+            ["sh", "-ec", finding["command"]], env=environment, check=True, cwd=DEPLOY.parent
+        )
 
 
 COMPONENT = str(DEPLOY / "components/claim-by-annotation")
@@ -410,6 +421,17 @@ def test_apply_lint_and_doctor_warn_of_a_rolling_update_and_the_command_ends_it(
     home.kubectl("rollout", "restart", "deployment/game")
     home.follow(home.doctor("Its old pod has remote"))
     home.kubectl("rollout", "status", "deployment/game", "--timeout=90s", timeout=100)
+
+
+def test_the_presets_work_with_an_operator_of_0_3_0(home, monkeypatch):
+    for name, attributes in DEVICES.items():
+        earlier = {key: value for key, value in attributes.items() if key != "inputKind"}
+        monkeypatch.setitem(DEVICES, name, earlier)
+    home.publish(on="mouse headphones keyboard hand")
+    home.apply(workload())
+    home.plugin("use", "game", "--players=2", "--preset=kiosk")
+    assert home.held() == ["hand", "keyboard"]
+    assert '"paired"' not in json.dumps(home.items("resourceclaimtemplates")[0]["spec"])
 
 
 def test_doctor_names_each_other_cause(home, kubectl):

@@ -222,7 +222,7 @@ MISTAKES = {
     "--set web.allow=block": "Add --with web",
     "--with web --set radios=a": "one of these keys",
     "--with web --set web.radios": "needs KEY=VALUE",
-    "--with web --set web.radios=04:4A:69:66:92:27": "An example: --set web.radios=04-4a",
+    "--with web --set web.radios=04:4A:69:66:92": "An example: --set web.radios=04-4a",
     """--with web --set 'web.url=http://a",B:"'""": "is not valid for web.url",
     "--with web --set web.household=nowhere": "first create the namespace nowhere",
     "--with web --set web.household=bluetooth-web": "only for the page",

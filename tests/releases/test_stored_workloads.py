@@ -84,6 +84,7 @@ async def test_the_page_finds_the_workload_by_its_template(objects):
 
     cluster = mock.Mock(clock=lambda: NOW)
     cluster.settings.allowed, cluster.api.list = {"restart"}, templates
+    cluster.peripherals.items = {}
     get = cluster.api.impersonating.return_value.get = mock.AsyncMock(return_value=workload)
     programs = await Programs(cluster).read(is_fresh=True)
     assert list(programs) == [f"{NAMESPACE}.{kind.lower()}.{name}"]
@@ -96,7 +97,7 @@ async def test_the_page_finds_the_workload_by_its_template(objects):
 
 def test_the_policies_name_the_annotations_of_the_workload(objects):
     components, workload = HERE.parents[1] / "deploy/components", objects[0]
-    (mark,) = (key for key in workload["metadata"]["annotations"] if "liken.sh" in key)
+    (mark,) = (key for key in workload["metadata"]["annotations"] if "liken.sh/before" in key)
     assert f"'{mark}' in oldObject" in (components / "web/access.yaml").read_text()
     for key in workload["spec"]["template"]["metadata"].get("annotations", {}):
         assert f"'{key}'" in (components / "claim-by-annotation/policy.yaml").read_text()

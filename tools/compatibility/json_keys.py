@@ -56,7 +56,7 @@ def json_keys() -> list[Item]:
 def doctor_keys() -> Iterator[Item]:
     """Yield the keys of both commands `doctor`, which need a cluster and print a dataclass."""
     from bluetooth_operator.doctor.checks import Finding as OfNode
-    from kubectl_bluetooth.finding import Finding as OfCluster
+    from kubectl_bluetooth.shared.finding import Finding as OfCluster
 
     for command, finding in (("bluetooth-operator", OfNode), ("kubectl-bluetooth", OfCluster)):
         yield from (

@@ -21,7 +21,10 @@
 {{- $url = printf "%s://%s" (ternary "http" "https" (empty $web.ingress.tlsSecret)) $web.ingress.host -}}
 {{- end -}}
 {{- $expose := include "bluetooth.webExposure" . -}}
-{{- $data := dict "HOUSEHOLD" $web.household "RADIOS" (join "," $web.radios | replace "all" "*") "ALLOW" (join "," $web.allow) "URL" $url "EXPOSE" $expose -}}
+{{- /* An address in any spelling becomes the name of its Adapter. */ -}}
+{{- $bytes := print (repeat 5 "([0-9a-f]{2})[:_-]?") "([0-9a-f]{2})" -}}
+{{- $radios := regexReplaceAll $bytes (join "," $web.radios | lower) "${1}-${2}-${3}-${4}-${5}-${6}" -}}
+{{- $data := dict "HOUSEHOLD" $web.household "RADIOS" ($radios | replace "all" "*") "ALLOW" (join "," $web.allow) "URL" $url "EXPOSE" $expose -}}
 {{- $text := print (.Files.Get "files/web-page.yaml") "---\n" (.Files.Get "files/web-access.yaml") -}}
 {{- range $key, $value := $data -}}
 {{- $text = replace (printf "$(WEB_%s)" $key) $value $text -}}

@@ -44,6 +44,21 @@ def _workload(kind: str, name: str, spec: Object, **metadata: object) -> Object:
     }
 
 
+def _with_mounts(workload: Object) -> Object:
+    """Return a workload whose program mounts the node's input devices, between two other mounts."""
+    paths = {
+        "games": "/srv/games",
+        "input": "/dev/input",
+        "udev": "/run/udev",
+        "saves": "/srv/saves",
+    }
+    spec = workload["spec"]["template"]["spec"]
+    spec["volumes"] = [{"name": name, "hostPath": {"path": path}} for name, path in paths.items()]
+    mounts = [{"name": name, "mountPath": path} for name, path in paths.items()]
+    spec["containers"][1]["volumeMounts"] = mounts
+    return workload
+
+
 _ROLLING = {
     "strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 2, "maxUnavailable": "10%"}}
 }
@@ -62,6 +77,10 @@ CASES = {
         _workload("StatefulSet", _LONG_NAME, {"updateStrategy": {"type": "RollingUpdate"}}),
         Options(f"statefulset/{_LONG_NAME}", wake_press=False, force=True),
     ),
+    "use-mounts": Case(
+        _with_mounts(_workload("Deployment", "program", _ROLLING)),
+        Options("deployment/program", players=2, force=True, remove_mounts=True),
+    ),
 }
 
 
@@ -74,7 +93,7 @@ def write(folder: Path) -> None:
 def run_use(objects: Iterable[Object], options: Options) -> list[Object]:
     """Run `kubectl bluetooth use` in a namespace with these objects, and return them afterwards."""
     kubectl = _MemoryKubectl(objects)
-    with mock.patch.object(rollout, "follow", return_value=0):
+    with mock.patch.object(rollout, "follow", return_value=True):
         use(kubectl, mock.Mock(), options)
     return kubectl.objects
 
@@ -152,6 +171,11 @@ def _plural(kind: str) -> str:
     return f"{word}es" if word.endswith("s") else f"{word}s"
 
 
+# A list that a patch merges -> the member that identifies its entries.
+_MERGE_KEYS = dict.fromkeys(("containers", "resourceClaims", "volumes"), "name")
+_MERGE_KEYS["volumeMounts"] = "mountPath"
+
+
 def _patched(item: Object, patch: Object) -> Object:
     """Apply a strategic merge patch, and drop the members that become empty."""
     result = dict(item)
@@ -159,10 +183,12 @@ def _patched(item: Object, patch: Object) -> Object:
         value: Any = change
         if isinstance(change, dict):
             value = _patched(item.get(key, {}), change)
-        elif key in ("containers", "resourceClaims"):  # the lists that are merged by name
-            entries = {entry["name"]: entry for entry in item.get(key, ())}
+        elif key in _MERGE_KEYS and {"$patch": "replace"} in change:
+            value = [entry for entry in change if "$patch" not in entry]
+        elif name := _MERGE_KEYS.get(key):
+            entries = {entry[name]: entry for entry in item.get(key, ())}
             for entry in change:
-                entries[entry["name"]] = _patched(entries.get(entry["name"], {}), entry)
+                entries[entry[name]] = _patched(entries.get(entry[name], {}), entry)
             value = [entry for entry in entries.values() if entry.get("$patch") != "delete"]
         result[key] = value
         if value in (None, {}, []):

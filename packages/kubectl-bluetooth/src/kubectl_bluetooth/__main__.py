@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import argparse
 import io
+import os
 import re
 import sys
 from collections.abc import Sequence
 from dataclasses import fields
+from functools import partial
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
-from . import __version__
+from . import __version__, advice, values
 from .kubectl import Kubectl, KubectlError
-from .problem import FAILED, INTERRUPTED, OK, Problem
-from .shared.objects import is_address
+from .problem import FAILED, INTERRUPTED, OK, USAGE, Problem
 from .terminal import Terminal
 
 EPILOG = """\
@@ -22,7 +24,7 @@ exit status:
   0    done
   1    kubectl or the API server reported an error
   2    the arguments are wrong
-  3    nothing was paired, unpaired, saved or changed, the pod of use has not started,
+  3    nothing was paired, unpaired, saved or changed, the program of use does not run,
        or doctor or test has found a problem
   130  Ctrl-C
 """
@@ -50,6 +52,32 @@ FORMATS = ("json", "yaml", "name")
 SHORTEST, LONGEST = 15, 900  # seconds for which a radio can listen
 
 
+class _CommandParser(argparse.ArgumentParser):
+    """The parser of one command, which takes options and arguments in any order.
+
+    In Python 3.11, argparse gives a list of arguments only the words before the next option.
+    """
+
+    def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:
+        """Parse the words with all options moved before the arguments."""
+        options, arguments, words = [], [], iter(args)
+        for word in words:
+            if word == "--":
+                arguments += words
+            elif word.startswith("-") and word != "-" and " " not in word.partition("=")[0]:
+                options += [word, *islice(words, self._takes_next_word(word))]
+            else:
+                arguments.append(word)
+        separator = ["--"] if any(word.startswith("-") for word in arguments) else []
+        return super().parse_known_args([*options, *separator, *arguments], namespace)
+
+    def _takes_next_word(self, word: str) -> bool:
+        known = self._option_string_actions
+        # argparse accepts the beginning of a long option.
+        names = [word] if word in known else [name for name in known if name.startswith(word)]
+        return any(known[name].nargs != 0 for name in names)
+
+
 def parser() -> argparse.ArgumentParser:
     """Return the parser of the whole command line."""
     top = argparse.ArgumentParser(
@@ -60,7 +88,7 @@ def parser() -> argparse.ArgumentParser:
     )
     top.add_argument("--version", action="version", version=f"%(prog)s {__version__}")
     _add_kubectl_options(top, "before")
-    commands = top.add_subparsers(dest="command", metavar="COMMAND")
+    commands = top.add_subparsers(dest="command", metavar="COMMAND", parser_class=_CommandParser)
 
     def add(name: str, text: str, formats: Sequence[str] = FORMATS) -> argparse.ArgumentParser:
         command = commands.add_parser(name, help=text, description=f"{text}.")
@@ -85,14 +113,11 @@ def parser() -> argparse.ArgumentParser:
         add(verb, text, formats=()).add_argument(
             "device", metavar="DEVICE", help="its address or name"
         )
-    claim = add("claim", "Print a ResourceClaim for a paired device")
-    claim.add_argument("device", metavar="DEVICE", help="its address or name")
-    claim.add_argument("--name", default="", help="the name of the claim")
-    claim.add_argument("--template", action="store_true", help="print a ResourceClaimTemplate")
-    _add_parameter_options(claim)
+    _add_claim_options(add("claim", "Print a ResourceClaim for a paired device"))
     rename = add("rename", "Give a paired device a name", formats=())
     rename.add_argument("device", metavar="DEVICE", help="its address or name")
     rename.add_argument("name", metavar="NAME", help="the new name; empty for its own")
+    rename.add_argument("--yes", action="store_true", help="even if a program needs the old name")
     invite = add("invite", "Print a link that logs one browser in to the web page", formats=())
     invite.add_argument("name", metavar="NAME", help="whose it is")
     invite.add_argument("--url", default="", help="where a phone reaches the page")
@@ -118,10 +143,45 @@ def parser() -> argparse.ArgumentParser:
 
 def _add_use_options(command: argparse.ArgumentParser) -> None:
     add = command.add_argument
-    add("workload", metavar="WORKLOAD", help="deployment/NAME or statefulset/NAME")
-    add("devices", metavar="DEVICE", nargs="*", help="certain controllers, by address or name")
-    # A request has at most eight alternatives.
     add(
+        "workload",
+        metavar="WORKLOAD",
+        help="deployment/NAME or statefulset/NAME, also without the slash",
+    )
+    add("devices", metavar="DEVICE", nargs="*", help="certain controllers, by address or name")
+    _add_preset_options(command)
+    text = "by default the one with the name of the workload, or else the first"
+    add("--container", default="", metavar="NAME", help=text)
+    _add_class_option(command)
+    _add_wake_press_option(command)
+    add("--page-only", action="store_true", help="only let the web page restart it")
+    add("--undo", action="store_true", help="take the controllers away again")
+    add("--dry-run", action="store_true", help="only print the plan")
+    text = "remove mounts of the node's /dev/input and /run/udev without a question"
+    add("--remove-mounts", action="store_true", help=text)
+    text = "even if no such controller is free now, or the node's /run/udev stays mounted"
+    add("--force", action="store_true", help=text)
+    add(
+        "--timeout",
+        type=values.duration,
+        default=120,
+        metavar="SECONDS",
+        help="how long to wait for the pod; the default is 120, and 0 does not wait",
+    )
+
+
+def _add_claim_options(command: argparse.ArgumentParser) -> None:
+    text = "its address or name; not needed with --preset or --players"
+    command.add_argument("device", metavar="DEVICE", nargs="?", default="", help=text)
+    _add_preset_options(command)
+    command.add_argument("--name", default="", help="the name of the claim")
+    command.add_argument("--template", action="store_true", help="print a ResourceClaimTemplate")
+    _add_parameter_options(command)
+
+
+def _add_preset_options(command: argparse.ArgumentParser) -> None:
+    # A request has at most eight alternatives.
+    command.add_argument(
         "--players",
         type=int,
         choices=range(1, 9),
@@ -129,25 +189,11 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
         metavar="N",
         help="any gamepads, up to this many; at most 8",
     )
-    add(
+    command.add_argument(
         "--preset",
         choices=("game", "kiosk", "reader"),
         default="",
-        help="what the program is; by default a game for gamepads, and a kiosk for others",
-    )
-    add("--container", default="", metavar="NAME", help="by default the first")
-    _add_class_option(command)
-    _add_wake_press_option(command)
-    add("--page-only", action="store_true", help="only let the web page restart it")
-    add("--undo", action="store_true", help="take the controllers away again")
-    add("--dry-run", action="store_true", help="only print the plan")
-    add("--force", action="store_true", help="even if no such controller is free now")
-    add(
-        "--timeout",
-        type=_duration,
-        default=120,
-        metavar="SECONDS",
-        help="how long to wait for the pod; the default is 120, and 0 does not wait",
+        help="what the program is, which decides how it finds its controllers",
     )
 
 
@@ -157,7 +203,7 @@ def _add_test_options(command: argparse.ArgumentParser) -> None:
     add("--image", default="", help="the operator's image, if you may not list its pods")
     _add_class_option(command)
     text = "how long to wait for the pod; the default is 120"
-    add("--timeout", type=_duration, default=120, metavar="SECONDS", help=text)
+    add("--timeout", type=values.duration, default=120, metavar="SECONDS", help=text)
 
 
 def _add_class_option(command: argparse.ArgumentParser) -> None:
@@ -170,13 +216,6 @@ def _add_class_option(command: argparse.ArgumentParser) -> None:
     )
 
 
-def _duration(text: str) -> int:
-    """Also as kubectl takes it."""
-    if not (found := re.fullmatch("([0-9]{1,6})([smh]?)", text)):
-        raise argparse.ArgumentTypeError(f"{text} is no time such as 90 or 5m")
-    return int(found[1]) * {"m": 60, "h": 3600}.get(found[2], 1)
-
-
 def _add_key_options(*commands: argparse.ArgumentParser) -> None:
     backup, restore, adopt = commands
     backup.add_argument(
@@ -187,7 +226,7 @@ def _add_key_options(*commands: argparse.ArgumentParser) -> None:
     restore.add_argument("--dry-run", action="store_true", help="only print the plan")
     restore.add_argument(
         "--replace",
-        type=_address,
+        type=values.address,
         action="append",
         default=[],
         metavar="ADDRESS",
@@ -218,11 +257,17 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
         metavar="FOLDER",
         help="that of bluetoothd, or a copy; the default is %(default)s",
     )
-    add("--device", dest="chosen", type=_address, help="only this device", **addresses)
-    add("--adapter", type=_address, default="", metavar="ADDRESS", help="only those of this radio")
+    add("--device", dest="chosen", type=values.address, help="only this device", **addresses)
+    add(
+        "--adapter",
+        type=values.address,
+        default="",
+        metavar="ADDRESS",
+        help="only those of this radio",
+    )
     add(
         "--share",
-        type=lambda text: text if text == "none" else _address(text),
+        type=lambda text: text if text == "none" else values.address(text),
         help="the node goes on using this device, or none; by default keyboards and mice",
         **addresses,
     )
@@ -231,16 +276,11 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
     add("--yes", action="store_true", help="do not ask")
 
 
-def _address(text: str) -> str:
-    if text and not is_address(text):
-        raise argparse.ArgumentTypeError(f"{text} is no address such as A0:AB:51:33:B7:12")
-    return text
-
-
-def _seconds(text: str) -> int:
-    if not text.isdecimal() or not SHORTEST <= int(text) <= LONGEST:
-        raise argparse.ArgumentTypeError(f"{text} is no number from {SHORTEST} to {LONGEST}")
-    return int(text)
+def _window(text: str) -> int:
+    if not SHORTEST <= (seconds := values.duration(text)) <= LONGEST:
+        message = f"A radio can listen for {SHORTEST} to {LONGEST} seconds, not for {seconds}."
+        raise argparse.ArgumentTypeError(message)
+    return seconds
 
 
 def _discovery(text: str) -> list[str]:
@@ -294,7 +334,7 @@ def _parameters(options: argparse.Namespace) -> dict[str, object]:
 
 
 def _add_pair_options(command: argparse.ArgumentParser) -> None:
-    address: dict[str, Any] = {"type": _address, "default": "", "metavar": "ADDRESS"}
+    address: dict[str, Any] = {"type": values.address, "default": "", "metavar": "ADDRESS"}
     command.add_argument("--adapter", help="the radio to use", **address)
     device = command.add_mutually_exclusive_group()
     device.add_argument("chosen", nargs="?", help="the same as --device", **address)
@@ -309,10 +349,10 @@ def _add_pair_options(command: argparse.ArgumentParser) -> None:
     command.add_argument(
         "--for",
         dest="seconds",
-        type=_seconds,
+        type=_window,
         default=180,
         metavar="SECONDS",
-        help=f"how long the radio listens, from {SHORTEST} to {LONGEST}; the default is 180",
+        help=f"how long the radio listens, from {SHORTEST}s to {LONGEST // 60}m; the default is 3m",
     )
 
 
@@ -335,9 +375,16 @@ def _add_kubectl_options(command: argparse.ArgumentParser, dest: str = "kubectl"
     group.add_argument(skip, dest=dest, action="append_const", const=skip, help=argparse.SUPPRESS)
 
 
+def _runnable(options: argparse.Namespace, text: str) -> str:
+    """Return a text whose commands work for this user, in the cluster that the options select."""
+    place = Kubectl(*options.before, *options.kubectl).place
+    return advice.runnable(text, place, advice.typed_kubectl(os.environ.get("SUDO_COMMAND", "")))
+
+
 def run(options: argparse.Namespace) -> int:
     """Run a command and return its exit status. Only its own modules are imported."""
-    kubectl, terminal = Kubectl(*options.before, *options.kubectl), Terminal()
+    kubectl = Kubectl(*options.before, *options.kubectl)
+    terminal = Terminal(partial(_runnable, options))
     match options.command:
         case "pair":
             from .pair.command import Options, pair
@@ -399,7 +446,15 @@ def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Te
         case "rename":
             from .devices.rename import rename
 
-            return rename(kubectl, terminal, options.device, options.name)
+            return rename(kubectl, terminal, options.device, options.name, options.yes)
+        case "claim" if options.preset or options.players:
+            from .workloads import preset_claim
+
+            given = {it.name: getattr(options, it.name) for it in fields(preset_claim.Options)}
+            chosen = preset_claim.Options(**given)
+            return preset_claim.print_claim(kubectl, terminal, chosen, _parameters(options))
+        case "claim" if not options.device:
+            raise Problem("Name a device, or add --preset or --players for any that fits.", USAGE)
         case _:
             from .devices.claims import print_claim
 
@@ -449,9 +504,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         return run(options)
     except Problem as problem:
-        return _fail(str(problem), problem.status)
+        return _fail(_runnable(options, str(problem)), problem.status)
     except KubectlError as error:
-        return _fail(explain(error), FAILED)
+        return _fail(_runnable(options, explain(error)), FAILED)
     except KeyboardInterrupt:
         return INTERRUPTED
 

@@ -8,24 +8,23 @@ from __future__ import annotations
 
 import json
 import re
-import shlex
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass, replace
 from functools import partial
 
 from .devices.claims import CLASSES, DEVICE_CLASS
-from .finding import Finding
 from .keys.findings import elsewhere
 from .kubectl import Kubectl, KubectlError, Object
 from .migrate import go_operator
 from .page.findings import findings as of_the_page
 from .problem import OK, UNFINISHED
+from .shared.finding import Finding
 from .shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition
 from .shared.text import readable
 from .terminal import Terminal
 from .terminal.output import write
-from .workloads import cluster
+from .workloads import leftovers, reading
 from .workloads.findings import findings as of_workloads
 
 _STYLES = {"ok": "green", "problem": "bold red", "warning": "yellow", "not visible here": "dim"}
@@ -72,27 +71,17 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
             findings += found
         findings += about_keys
         findings += _workloads(kubectl)
+        findings += leftovers.findings(kubectl.without_namespace())
         findings += of_the_page(kubectl.without_namespace())
         for found in pool.map(lambda pod: _on_node(kubectl, pod), pods or ()):
             findings += found
-    findings = [replace(it, command=at_place(it.command, kubectl.place)) for it in findings]
     if output:
         terminal.ready()
+        findings = [replace(it, command=terminal.runnable(it.command)) for it in findings]
         write({"findings": [asdict(finding) for finding in findings]}, output)
     else:
         _print(terminal, findings)
     return UNFINISHED if any(finding.status == "problem" for finding in findings) else OK
-
-
-def at_place(command: str, place: Sequence[str]) -> str:
-    """Give each kubectl in a command the options that select the cluster, such as --context.
-
-    kubectl finds a plugin only if its name comes first.
-    """
-    options = "".join(f" {shlex.quote(option)}" for option in place)
-    return re.sub(
-        r"(?:^|(?<=[|;&] ))kubectl(?: bluetooth)?(?= )", lambda it: it[0] + options, command
-    )
 
 
 def _run(kubectl: Kubectl, check: Check) -> list[Finding]:
@@ -107,7 +96,7 @@ def _run(kubectl: Kubectl, check: Check) -> list[Finding]:
 
 def _workloads(kubectl: Kubectl) -> list[Finding]:
     try:
-        return of_workloads(cluster.read(kubectl, kubectl.namespace))
+        return of_workloads(reading.read(kubectl, kubectl.namespace))
     except KubectlError as error:
         return [Finding("not visible here", f"Pods and their claims: {error}")]
 

@@ -13,7 +13,7 @@ from .page.address import address, fingerprint, found
 from .problem import OK, Problem
 from .shared import logins
 from .shared.logins import NAMESPACE
-from .shared.text import readable
+from .shared.text import folded, readable
 from .terminal import NARROW, Terminal
 
 
@@ -100,7 +100,7 @@ def revoke(kubectl: Kubectl, terminal: Terminal, name: str) -> int:
     terminal.wait()
     kubectl = _in_own_namespace(kubectl)
     known = _logins(kubectl)
-    named = [it for it in known if name.casefold() in (it.id, it.name.casefold())]
+    named = [it for it in known if folded(name) in (it.id, folded(it.name))]
     if not named:
         listed = ", ".join(sorted({it.name or it.id for it in known})) or "none"
         raise Problem(f"There is no login {name}. Logins: {listed}.")

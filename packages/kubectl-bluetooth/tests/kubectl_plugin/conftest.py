@@ -40,7 +40,9 @@ class RecordedKubectl(Kubectl):
         options: Iterable[str] = (),
     ) -> None:
         super().__init__(*options)
-        self._answers, self._events = answers, events
+        # Unless a test says otherwise, the cluster has no claims and no templates.
+        self._answers = {"get resourceclaims.resource.k8s.io,": "", **answers}
+        self._events = events
         self.calls: list[str] = []
 
     def run(self, *arguments: str, stdin: str = "") -> str:

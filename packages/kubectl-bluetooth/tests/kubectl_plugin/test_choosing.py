@@ -2,10 +2,12 @@
 
 import itertools
 from dataclasses import replace
+from functools import partial
 
 import pytest
 import yaml
 from kubectl_bluetooth import __main__, problem
+from kubectl_bluetooth.advice import runnable
 from kubectl_bluetooth.devices.claims import claim, print_claim
 from kubectl_bluetooth.devices.finding import find
 from kubectl_bluetooth.devices.listing import list_peripherals
@@ -14,6 +16,7 @@ from kubectl_bluetooth.devices.unpair import unpair
 from kubectl_bluetooth.kubectl import Event
 from kubectl_bluetooth.pair.command import Options, pair
 from kubectl_bluetooth.shared.objects import PERIPHERALS, Peripheral
+from kubectl_bluetooth.terminal import Terminal
 
 from .conftest import RecordedKubectl, refused
 from .test_pair import ANSWERS, RADIO, REQUESTS
@@ -71,7 +74,7 @@ def test_what_names_no_device_lists_them(text):
 def test_rename_sets_or_removes_the_alias(name, alias, terminal):
     kubectl = renaming({"items": []})
     assert rename(kubectl, terminal, PAD, name) == problem.OK
-    assert kubectl.calls[1].endswith(
+    assert kubectl.calls[2].endswith(
         f'{NAME} --type=merge --patch={{"spec": {{"alias": {alias}}}}}'
     )
 
@@ -184,10 +187,11 @@ def test_a_script_cannot_unpair_by_a_part_of_a_name(force, terminal):
     assert not [call for call in kubectl.calls if call.startswith("delete")]
 
 
-def test_the_next_step_is_for_the_same_cluster_and_has_no_token(terminal, capsys):
+def test_the_next_step_is_for_the_same_cluster_and_has_no_token(capsys):
     events = [Event("MODIFIED", REQUESTS["Paired Paired"])]
     kubectl = RecordedKubectl(ANSWERS, events, ["--context=home", "--token=secret"])
+    terminal = Terminal(partial(runnable, place=kubectl.place))
     pair(kubectl, terminal, Options(adapter=RADIO))
     assert capsys.readouterr().err.splitlines()[-1] == (
-        f"kubectl bluetooth claim {PAD} --context=home | kubectl apply --context=home -f -"
+        f"kubectl bluetooth --context=home claim {PAD} | kubectl --context=home apply -f -"
     )

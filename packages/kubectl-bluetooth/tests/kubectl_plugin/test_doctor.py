@@ -8,7 +8,7 @@ from dataclasses import asdict
 from typing import Any
 
 import pytest
-from kubectl_bluetooth import doctor, problem
+from kubectl_bluetooth import advice, doctor, problem
 from kubectl_bluetooth.doctor import Finding
 from kubectl_bluetooth.terminal import Terminal
 
@@ -140,7 +140,7 @@ def test_what_the_user_may_not_read_is_not_visible(
     assert doctor.doctor(cluster, terminal, "") == problem.OK
     first, *others = capsys.readouterr().out.splitlines()
     assert first == "ok: Kubernetes v1.37.1"
-    assert len(others) == len(doctor.CHECKS) + 3  # keys in other namespaces, pods, and the page
+    assert len(others) == len(doctor.CHECKS) + 4  # keys elsewhere, pods, their files, the page
     assert all(line.startswith("not visible here: ") for line in others)
 
 
@@ -224,4 +224,4 @@ def test_the_recorded_objects_have_all_kinds() -> None:
     ],
 )  # fmt: skip
 def test_a_printed_command_is_for_the_cluster_that_was_examined(command, printed):
-    assert doctor.at_place(command, ["--context=my home"]) == printed
+    assert advice.runnable(command, ["--context=my home"]) == printed

@@ -127,7 +127,7 @@ def test_one_key_pairs_a_device(start: Start, columns: int) -> None:
     assert re.search(rf"2 +Wireless Controller{address} +gamepad +strong", listed)
     assert re.search(r"The window closes in [0-3]:\d\d", listed)
     session.press("2")
-    session.expect("This claim gives the device to a pod:")
+    session.expect("kubectl bluetooth use deployment/NAME --players 4")
     assert session.finish() == problem.OK
     assert max(map(len, listed.splitlines())) <= columns
 
@@ -157,7 +157,7 @@ def test_a_question_of_the_device_is_answered(
     session = start([after("create", REQUESTS[f"Open {reason}"]), answer, *END], "pair")
     session.expect(text)
     session.press(keys)
-    session.expect("This claim gives the device to a pod:")
+    session.expect("kubectl bluetooth use deployment/NAME --players 4")
     assert session.finish() == problem.OK
 
 
@@ -206,7 +206,7 @@ def test_a_user_who_may_is_asked_for_a_name(start: Start) -> None:
     session.press("2")
     session.expect("Give it a name")
     session.press("Player 2\n")
-    session.expect("resourceClaimName: player-2")
     session.expect(f"Player 2 is paired.*claim {PAD} . kubectl apply")
     assert session.finish() == problem.OK
     assert '{"alias": "Player 2"}' in session.calls
+    assert "apiVersion" not in session.plain

@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 from kubectl_bluetooth.problem import Problem
+from kubectl_bluetooth.shared.diagnosis.annotations import mistakes
+from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload
+from kubectl_bluetooth.shared.diagnosis.shortage import shortage
 from kubectl_bluetooth.shared.objects import Condition, Peripheral
 from kubectl_bluetooth.shared.selectors import may_match
 from kubectl_bluetooth.shared.workloads import workload_of
 from kubectl_bluetooth.workloads import patch
-from kubectl_bluetooth.workloads.annotations import mistakes
-from kubectl_bluetooth.workloads.cluster import Cluster, Workload
-from kubectl_bluetooth.workloads.shortage import shortage
-from kubectl_bluetooth.workloads.template import Wishes, label, template
+from kubectl_bluetooth.workloads.template import Wishes, template
 
 HAS, GAME = 'device.attributes["bluetooth.liken.sh"]', Workload("games", "deployment", "game")
 PAD = Peripheral("a0-ab-51-33-b7-12", "A0:AB:51:33:B7:12", "Pad 1", Condition(), Condition())
@@ -78,9 +78,9 @@ def test_other_wishes_and_other_workloads_get_other_names_that_fit():
     names = {
         template(it, Wishes(players=n))["metadata"]["name"] for it in workloads for n in (2, 4)
     }
-    assert (len(names), len({*map(label, workloads)})) == (8, 4)
+    assert (len(names), len({it.label for it in workloads})) == (8, 4)
     assert max(map(len, names)) <= 253
-    assert max(len(label(it)) for it in workloads) <= 63
+    assert max(len(it.label) for it in workloads) <= 63
 
 
 @pytest.mark.parametrize(

@@ -10,6 +10,7 @@ from aiohttp import web
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
 from .cluster import OWN, Cluster
+from .programs import next_steps
 from .views import Controller, Pairing, Radio, taken_by_others
 
 CLUSTER = web.AppKey("cluster", Cluster)
@@ -74,4 +75,5 @@ def live_parts(name: str, values: Values) -> dict[str, str]:
     return parts
 
 
+_TEMPLATES.globals["next_steps"] = next_steps
 _TEMPLATES.globals["ui"] = _TEMPLATES.get_template("parts.html").module

@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
 from datetime import datetime
 
 from draplugin.kube import Object
 from kubectl_bluetooth.shared.battery import ago
 from kubectl_bluetooth.shared.objects import Adapter, Peripheral, Request, SeenDevice, name_of
+from kubectl_bluetooth.shared.text import folded
 
 from .words import for_household
 
-# The first input class that a device has -> its picture. A gamepad can also have a touchpad.
+# The first input class that a device has -> its picture, if the operator reports no input kind.
 _PICTURES = {
     "joystick": "gamepad",
     "keyboard": "keyboard",
@@ -59,10 +60,7 @@ class Radio:
 
 @dataclass(frozen=True)
 class Controller:
-    """`look` is the class for the style sheet: connected, quiet or attention.
-
-    `attributes` are those of its device that the Peripheral shows; None is not known.
-    """
+    """`look` is the class for the style sheet: connected, quiet or attention."""
 
     name: str
     label: str
@@ -79,7 +77,8 @@ class Controller:
     is_low: bool = False
     last_seen: str = ""
     pods: tuple[str, ...] = ()
-    attributes: Mapping[str, object] = field(default_factory=dict)
+    own_name: str = ""
+    player: int | None = None
     is_free: bool = False
     can_switch_off: bool = False
     is_name_taken: bool = False
@@ -88,15 +87,14 @@ class Controller:
     def all_of(cls, items: Iterable[Object], now: float) -> list[Controller]:
         """Describe these Peripherals. A claim selects by name on all radios."""
         known = [cls.of(item, now) for item in items]
-        count = Counter(it.label.casefold() for it in known)
-        return [replace(it, is_name_taken=count[it.alias.casefold()] > 1) for it in known]
+        count = Counter(folded(it.label) for it in known)
+        return [replace(it, is_name_taken=count[folded(it.alias)] > 1) for it in known]
 
     @classmethod
     def of(cls, item: Object, now: float | None = None) -> Controller:
         """Describe a Peripheral."""
         known, now = Peripheral.parse(item), time.time() if now is None else now
         is_on, seen = known.connected.status == "True", known.last_connected_at
-        attributes = {"address": known.address, "name": known.alias or None, "icon": None}
         look = "attention" if known.advice or known.is_deleted else "quiet"
         workloads = tuple(user.partition("/")[2] for user in known.users)
         return cls(
@@ -104,7 +102,7 @@ class Controller:
             label=known.label,
             alias=known.alias,
             address=known.address,
-            picture=next((it for has, it in _PICTURES.items() if has in known.inputs), "other"),
+            picture=_picture(known),
             state=known.state,
             look="connected" if known.state == "connected" else look,
             battery=known.charge.percentage if known.charge else None,
@@ -115,10 +113,17 @@ class Controller:
             problem=for_household(known.shown.reason, known.advice),
             last_seen="" if is_on or not seen else ago(now - _seconds(seen)) or "just now",
             pods=known.pods,
-            attributes={**attributes, **dict.fromkeys((*known.inputs, "connected"), True)},
+            own_name=known.own_name,
+            player=known.player,
             is_free=bool(known.inputs) and not (known.claims or known.advice or known.is_deleted),
             can_switch_off=known.state == "connected" and not known.is_shared,
         )
+
+
+def _picture(known: Peripheral) -> str:
+    if known.input_kind in _PICTURES.values():
+        return known.input_kind
+    return next((it for has, it in _PICTURES.items() if has in known.inputs), "other")
 
 
 def _seconds(text: str) -> float:

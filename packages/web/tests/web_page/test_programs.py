@@ -6,8 +6,8 @@ import pytest
 from bluetooth_web.cluster import PERIPHERALS
 from bluetooth_web.programs import _KINDS
 from draplugin.kube import RESOURCECLAIMTEMPLATES
+from kubectl_bluetooth.shared.diagnosis.cluster import Workload
 from kubectl_bluetooth.shared.objects import Peripheral
-from kubectl_bluetooth.workloads.cluster import Workload
 from kubectl_bluetooth.workloads.template import Wishes, template
 
 from .conftest import DEN, OTHER_PAD, PAD
@@ -22,7 +22,9 @@ def put_game(api, wishes=None, kind="deployment", status=READY, uses=None, **spe
         RESOURCECLAIMTEMPLATES, template(Workload("games", kind, "game"), wishes or Wishes())
     )
     claim = {"name": "bluetooth", "resourceClaimTemplateName": uses or made["metadata"]["name"]}
-    spec = {"replicas": 1, "template": {"spec": {"resourceClaims": [claim]}}} | spec
+    container = {"name": "game", "resources": {"claims": [{"name": "bluetooth"}]}}
+    pod = {"spec": {"resourceClaims": [claim], "containers": [container]}}
+    spec = {"replicas": 1, "template": pod} | spec
     metadata = {"name": "game", "namespace": "games"}
     api.put(
         _KINDS[kind], {"kind": kind.title(), "metadata": metadata, "spec": spec, "status": status}
@@ -76,6 +78,69 @@ async def test_nothing_is_restarted_unless_the_administrator_allows_it(closed, a
     browser = await closed.open(allowed=frozenset({"block", "unpair"}))
     assert "Restart" not in (await browser.call("GET", OWN)).page
     assert ((await browser.post(GAME)).status, api.writes) == (403, [])
+
+
+IN_GAME = "games/game-5d9f7c8b64-x7k2p"
+
+
+@pytest.mark.parametrize(("players", "has_room"), [(4, True), (1, False)])
+async def test_a_page_that_may_not_restart_names_the_next_step(closed, api, players, has_room):
+    put_game(api, Wishes(players=players))
+    put_pad(api, IN_GAME)
+    playing = api.objects["Peripheral", None, PAD]
+    api.put(PERIPHERALS, playing | {"metadata": {"name": OTHER_PAD}})
+    put_pad(api)
+    browser = await closed.open(allowed=frozenset())
+    named = await browser.post(f"{OWN}/name", alias="Friend", new="yes")
+    page = (await browser.call("GET", named.headers["Location"])).page
+    assert ("kubectl rollout restart deployment/game -n games" in page) is has_room
+    assert ("kubectl bluetooth use" in page) is not has_room
+
+
+@pytest.mark.parametrize("allowed", [frozenset(), frozenset({"restart"})])
+async def test_the_page_asks_before_a_rename_that_takes_the_pad_from_a_game(closed, api, allowed):
+    put_game(api, named(PAD, "Mine"))
+    put_pad(api, IN_GAME)
+    browser = await closed.open(allowed=allowed)
+    question = await browser.post(f"{OWN}/name", alias="<King>")
+    assert "game finds this controller by its name" in question.page
+    assert 'value="&lt;King&gt;"' in question.page
+    assert api.writes == []
+    await browser.post(f"{OWN}/name", alias="<King>", confirmed="yes")
+    assert api.writes == [("patch", "Peripheral", PAD)]
+    assert "game will not find it at its next start" in (await browser.call("GET", OWN)).page
+
+
+async def test_a_rename_that_no_program_notices_needs_no_question(closed, api):
+    put_game(api)
+    put_pad(api, IN_GAME)
+    await (await closed.open()).post(f"{OWN}/name", alias="King")
+    assert api.writes == [("patch", "Peripheral", PAD)]
+
+
+@pytest.mark.parametrize(
+    ("game", "pod", "words"),
+    [
+        ({"status": READY | {"readyReplicas": 0}}, IN_GAME, "game is starting, or has failed"),
+        ({"wishes": named(PAD, "Old name")}, "", "It asks for &#34;Old name&#34;"),
+        ({}, IN_GAME, ""),
+    ],
+)
+async def test_a_controller_s_page_says_what_is_wrong_with_its_program(
+    closed, api, game, pod, words
+):
+    put_game(api, **game)
+    put_pad(api, pod)
+    page = (await (await closed.open()).call("GET", OWN)).page
+    assert words in page
+    assert ('<p class="notice">game' in page) is bool(words)
+
+
+async def test_the_card_of_a_pad_shows_its_player(closed, api):
+    put_pad(api, IN_GAME)
+    playing = api.objects["Peripheral", None, PAD]
+    api.put(PERIPHERALS, playing | {"status": playing["status"] | {"player": 2}})
+    assert "Player 2" in (await (await closed.open()).call("GET", "/")).page
 
 
 @pytest.mark.parametrize(

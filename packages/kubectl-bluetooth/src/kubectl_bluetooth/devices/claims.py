@@ -8,6 +8,7 @@ from collections.abc import Mapping
 
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK
+from ..shared.diagnosis.selection import DEVICE_CLASS as DEVICE_CLASS
 from ..shared.objects import GROUP, NO_NAME, Peripheral
 from ..terminal import Terminal
 from ..terminal.output import to_yaml, write
@@ -16,7 +17,6 @@ from .finding import find
 
 API_VERSION = "resource.k8s.io/v1"
 CLASSES = "deviceclasses.resource.k8s.io"
-DEVICE_CLASS = "bluetooth-input"
 TOLERATES_SLEEP = {"key": f"{GROUP}/disconnected", "operator": "Exists", "effect": "NoExecute"}
 NO_INPUT = (
     "It is no input device, so no pod can claim it. Programs of the node can use it with the"
@@ -45,8 +45,13 @@ def claim(
     devices: Object = {"requests": [{"name": _REQUEST, "exactly": exactly}]}
     if parameters and not is_speaker:
         devices["config"] = [config]
+    return with_devices(devices, name or request_name(peripheral), template, namespace)
+
+
+def with_devices(devices: Object, name: str, template: bool, namespace: str) -> Object:
+    """Return a ResourceClaim or a ResourceClaimTemplate with this member `devices`."""
     spec: Object = {"devices": devices}
-    metadata = {"name": name or request_name(peripheral)}
+    metadata = {"name": name}
     return {
         "apiVersion": API_VERSION,
         "kind": "ResourceClaimTemplate" if template else "ResourceClaim",
@@ -132,8 +137,8 @@ def print_claim(
 
 def print_yaml(kubectl: Kubectl, terminal: Terminal, manifest: Object) -> None:
     """Print a claim, and before it the DeviceClass that it needs if the cluster has none."""
-    (request,) = manifest["spec"].get("spec", manifest["spec"])["devices"]["requests"]
-    name = request["exactly"]["deviceClassName"]
+    request = manifest["spec"].get("spec", manifest["spec"])["devices"]["requests"][0]
+    name = (request.get("exactly") or request["firstAvailable"][0])["deviceClassName"]
     missing = is_missing(kubectl, name)
     terminal.ready()
     if missing:

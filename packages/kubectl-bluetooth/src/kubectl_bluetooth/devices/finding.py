@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-import unicodedata
 from collections.abc import Sequence
 
 from ..kubectl import Kubectl, KubectlError
 from ..problem import Problem
-from ..shared.objects import PERIPHERALS, Condition, Peripheral, address_of, is_address, name_of
+from ..shared.objects import PERIPHERALS, Condition, Peripheral, address_of, name_of, parse_address
+from ..shared.text import folded
 
 
 def find(kubectl: Kubectl, text: str) -> Peripheral:
@@ -42,21 +42,17 @@ def address_in(text: str) -> str:
     # As the commands print it: `Pad (ADDRESS)`, or `peripheral.bluetooth.liken.sh/NAME`.
     printed = re.fullmatch(r"(?s).* \((.{17})\)|peripherals?[\w.]*/(.{17})", text.strip())
     address = (printed[1] or printed[2]) if printed else text.strip()
-    return address if is_address(address) else ""
+    return parse_address(address)
 
 
 def is_part_of_name(text: str, peripheral: Peripheral) -> bool:
     """Whether a text has found this device only as a part of its name."""
-    wanted, label = _folded(text), _folded(peripheral.label)
-    return wanted != label and wanted in label and not is_address(wanted)
+    wanted, label = folded(text), folded(peripheral.label)
+    return wanted != label and wanted in label and not parse_address(wanted)
 
 
 def matching(peripherals: Sequence[Peripheral], text: str) -> list[Peripheral]:
     """Return the devices with this name or, if there is none, with it in their name."""
-    wanted = _folded(text)
-    same = [each for each in peripherals if _folded(each.label) == wanted]
-    return same or [each for each in peripherals if wanted and wanted in _folded(each.label)]
-
-
-def _folded(text: str) -> str:
-    return " ".join(unicodedata.normalize("NFKC", text).casefold().split())
+    wanted = folded(text)
+    same = [each for each in peripherals if folded(each.label) == wanted]
+    return same or [each for each in peripherals if wanted and wanted in folded(each.label)]

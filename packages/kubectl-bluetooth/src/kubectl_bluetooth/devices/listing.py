@@ -43,15 +43,32 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
         terminal.ready()
         write(found, output)
     elif peripherals:
-        places = {it.address: (it.node, it.radio) for it in peripherals} if output else None
-        table = PeripheralTable(rows(with_pods(kubectl, peripherals)), places)
+        places = {it.address: (it.node, it.radio, it.input_kind or "-") for it in peripherals}
+        table = PeripheralTable(rows(with_pods(kubectl, peripherals)), places if output else None)
         if not terminal.plain_table(table.cells):
             terminal.result(table)
         for line in problems(peripherals):
             terminal.say(f"\n{line}")
+        _say_what_programs_lack(kubectl, terminal)
     else:
         terminal.say('No device is paired. To pair one, run "kubectl bluetooth pair".')
     return OK
+
+
+def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal) -> None:
+    """Say below the table why a program lacks its controllers, as far as the user may see."""
+    # These imports and the calls take time, so they come after the table.
+    from ..shared.diagnosis.programs import programs
+    from ..shared.diagnosis.steps import diagnose
+    from ..workloads.reading import read_if_used
+
+    cluster = read_if_used(kubectl)
+    for program in programs(cluster):
+        diagnosis = diagnose(cluster, program)
+        if diagnosis is not None and diagnosis.step is not None:
+            terminal.say(f"\n{diagnosis.finding.text}")
+            if diagnosis.finding.command:
+                terminal.say(f"    {diagnosis.finding.command}")
 
 
 def watch_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
@@ -113,10 +130,15 @@ def rows(peripherals: Iterable[Peripheral]) -> list[Row]:
             peripheral.address,
             peripheral.state,
             peripheral.charge.text(time.time()) if peripheral.charge else "-",
-            ", ".join(peripheral.users) or "-",
+            _used_by(peripheral),
         )
         for peripheral in peripherals
     )
+
+
+def _used_by(peripheral: Peripheral) -> str:
+    users = ", ".join(peripheral.users)
+    return f"{users} (player {peripheral.player})" if users and peripheral.player else users or "-"
 
 
 def problems(peripherals: Iterable[Peripheral]) -> Iterator[str]:
@@ -131,7 +153,8 @@ class PeripheralTable:
     """The table for `list` and `watch`."""
 
     rows: Sequence[Row]
-    places: Mapping[str, tuple[str, str]] | None = None  # node and radio by address, for -o wide
+    # For -o wide: the node, the radio and the input kind, by address.
+    places: Mapping[str, Sequence[str]] | None = None
 
     @property
     def cells(self) -> list[Sequence[str]]:
@@ -139,7 +162,8 @@ class PeripheralTable:
         titles = ("NAME", "ADDRESS", "STATE", "BATTERY", "USED BY")
         if self.places is None:
             return [titles, *self.rows]
-        return [(*titles, "NODE", "RADIO"), *((*it, *self.places[it.address]) for it in self.rows)]
+        rows = ((*row, *self.places[row.address]) for row in self.rows)
+        return [(*titles, "NODE", "RADIO", "KIND"), *rows]
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
         """Draw the table for this width."""

@@ -5,22 +5,39 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ..kubectl import Kubectl, KubectlError
-from ..problem import OK
+from ..problem import OK, UNFINISHED, Problem
+from ..shared.diagnosis.changes import broken_by_rename
+from ..shared.diagnosis.selection import Selection
 from ..shared.objects import PERIPHERALS, Peripheral
-from ..shared.text import readable
+from ..shared.text import folded, readable
 from ..terminal import Terminal
+from ..workloads.reading import read_if_used
 from .finding import find
 
 
-def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str) -> int:
+def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str, yes: bool = False) -> int:
     """Set the alias; an empty one gives the device its own name again. Returns the exit status."""
     terminal.wait()
     known, name = find(kubectl, device), name.strip()
+    cluster = read_if_used(kubectl)
+    broken = broken_by_rename(cluster, known.name, name or known.own_name)
+    for program in broken:
+        text = f"{program.workload} selects it by the name {known.label}, and will not find it"
+        terminal.say(f"{text} at its next start.", "yellow")
+    # Without a terminal the command goes on, as scripts for earlier releases expect.
+    if broken and terminal.interactive and not (yes or terminal.confirm("Rename it anyway?", "")):
+        raise Problem("Nothing was changed.", UNFINISHED)
     kubectl.patch(PERIPHERALS, known.name, {"alias": name or None})
     terminal.say(
         f"{known.label} ({known.address}) has {f'the name {name}' if name else 'its own name'} now."
     )
-    terminal.say("A claim that selects it by its old name no longer matches.")
+    for program in (program for program in broken if program.templates):
+        before = Selection.of(program.templates[0])
+        named = (name or known.address if text == known.label else text for text in before.named)
+        terminal.say(f"This restarts {program.workload} with the new name:")
+        terminal.say(f"    {replace(before, named=tuple(named)).command(program.workload)}")
+    if not cluster.controllers:  # the user may not see the workloads, or there is none yet
+        terminal.say("A claim that selects it by its old name no longer matches.")
     _warn_if_taken(kubectl, terminal, known, name)
     return OK
 
@@ -48,6 +65,6 @@ def _warn_if_taken(kubectl: Kubectl, terminal: Terminal, known: Peripheral, name
     except KubectlError:  # the name is set, and the user may not list
         return
     for other in map(Peripheral.parse, items):
-        if other.name != known.name and other.label.casefold() == readable(name).casefold():
+        if other.name != known.name and folded(other.label) == folded(readable(name)):
             text = f"{other.address} is called {other.label} too."
             terminal.say(f"{text} A claim for this name can get either, so rename one.", "yellow")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ..kubectl import Kubectl, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
-from ..shared.objects import name_of
+from ..shared.objects import name_of, parse_address
 from ..terminal import Terminal
 from . import stored
 from .stored import HELD, RADIO
@@ -16,7 +16,8 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
     kubectl = kubectl.without_namespace().with_namespace(stored.operator_namespace(kubectl))
     secrets = stored.read(kubectl, set()).secrets
     held = sorted(name for name in secrets if stored.role(name) == "held")
-    chosen = [name for name in held if name_of(device) in (name, stored.address(name))]
+    meant = name_of(parse_address(device) or device)
+    chosen = [name for name in held if meant in (name, stored.address(name))]
     if not chosen:
         listed = ", ".join(sorted(set(map(stored.address, held)))) or "none"
         raise Problem(f"No key of {device} is held. Devices with a held key: {listed}.", USAGE)

@@ -42,6 +42,8 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
     names = {stored.marks(item, "labels").get(KEY, "") for item in secrets}
     if "" in names:
         terminal.say("Anyone with this backup can imitate the devices, so keep it private.")
+    if file != "-" and any((folder / ".git").exists() for folder in path.resolve().parents):
+        terminal.say(f"{path} is inside a git repository. Move it, so that you do not commit it.")
     if needed := ", ".join(sorted(names - {""})):
         terminal.say(
             "Also save /etc/bluetooth.liken.sh/keys of a node. The backup cannot be read without"

@@ -48,6 +48,7 @@ class Folder:
     bonds: list[Bond] = field(default_factory=list)
     identities: dict[str, bytes] = field(default_factory=dict, repr=False)
     skipped: list[str] = field(default_factory=list)
+    radios: list[str] = field(default_factory=list)
 
 
 def read(root: Path) -> Folder:
@@ -71,6 +72,7 @@ def _read_radio(folder: Path, found: Folder) -> None:
     if folder.name.startswith("static-"):
         _skip(found, folder, "the operator cannot use a radio without an address of its own")
     elif _is_folder(folder):
+        found.radios.append(folder.name)
         for entry in sorted(folder.iterdir()):
             try:
                 _read_entry(entry, found)

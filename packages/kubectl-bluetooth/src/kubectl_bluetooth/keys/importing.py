@@ -46,6 +46,12 @@ def import_bonds(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         raise Problem(f"{options.folder} has no key of {unknown}.", USAGE)
     if options.chosen:
         bonds = [bond for bond in bonds if bond.device in map(name_of, options.chosen)]
+    if not folder.radios:
+        terminal.say(
+            f"Nothing was changed, because {options.folder} has no folder of a radio. Such a folder"
+            f" has the radio's address as its name, and is usually in {FOLDER}."
+        )
+        return OK
     if not bonds:
         terminal.say(f"Nothing was changed, because {options.folder} has nothing left to import.")
         return OK

@@ -64,9 +64,9 @@ class Target:
             except KubectlError as error:
                 message = f"{step.text}: {error}\nNo key is lost. Run the command again."
                 raise Problem(message) from None
-        then = (
-            "Press a button on each device" if self.has_kinds else "Now install the operator there"
-        )
+        then = "Press a button on each device"
+        if not self.has_kinds:
+            then = "The devices connect once the operator runs in that namespace"
         terminal.say(f"{verb.removesuffix('e')}ed into {namespace}. {then}.")
         return OK
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from ..finding import Finding
 from ..kubectl import Kubectl, KubectlError, Object
+from ..shared.diagnosis.cluster import Workload
+from ..shared.finding import Finding
 from ..shared.logins import NAMESPACE
 from ..shared.objects import ADAPTERS, GROUP
 from ..shared.workloads import RESTART_POLICY
 from ..workloads import grant
-from ..workloads.cluster import Workload
 from ..workloads.patch import BEFORE
 from .address import address, found
 

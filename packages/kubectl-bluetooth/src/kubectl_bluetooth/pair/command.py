@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import os
 import secrets
-import shlex
 import signal
+import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -61,7 +60,7 @@ class Options:
 
 
 def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
-    """Pair a device and print a claim for it. Returns the exit status."""
+    """Pair a device and print the next step or a claim. Returns the exit status."""
     terminal.wait()
     adapter = name_of(options.adapter) or _choose_adapter(kubectl, terminal)
     if options.device:
@@ -78,28 +77,28 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if options.output:
         write(kubectl.get(REQUESTS, name), options.output)
         return OK
+    from . import next_step  # not before now, so that the first output appears sooner
+
     paired = find(kubectl, request.peripheral)
     # With --device or --name, a script may be running on this terminal.
-    if terminal.interactive and not (options.device or options.pattern or paired.alias):
+    may_ask = terminal.interactive and not (options.device or options.pattern)
+    if may_ask and not paired.alias:
         paired = ask_for_name(kubectl, terminal, paired)
     is_speaker = speakers.is_speaker(kubectl, paired)
     if not (is_speaker or paired.has_input):
         terminal.say(f"{paired.label} is paired. {claims.NO_INPUT}")
         return OK
+    if sys.stdout.isatty() and not is_speaker:
+        terminal.say(f"{paired.label} is paired.")
+        known = next_step.when_known(kubectl, paired)
+        return next_step.lead_on(kubectl, terminal, known, may_ask=may_ask)
     manifest = claims.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     claims.print_yaml(kubectl, terminal, manifest)
-    namespace = f" -n {kubectl.namespace}" if kubectl.namespace else ""
-    place = "".join(f" {shlex.quote(option)}" for option in kubectl.place)
-    program = _typed_kubectl(os.environ.get("SUDO_COMMAND", ""))
     terminal.say(f"\n{paired.label} is paired.")
-    if not is_speaker:
-        wish = "--players 4" if "joystick" in paired.inputs else paired.address
-        terminal.say("To give it to a Deployment, run this with its name:")
-        terminal.say(f"{program} bluetooth use deployment/NAME {wish}{namespace}{place}")
-    terminal.say("To create the claim for a single pod, run:")
-    printing = f"{program} bluetooth claim {paired.address}{namespace}{place}"
-    terminal.say(f"{printing} | {program} apply{place} -f -")
+    for_deployment, for_pod = next_step.commands_for(paired, kubectl.namespace)
+    for line in for_pod if is_speaker else (*for_deployment, *for_pod):
+        terminal.say(line)
     return OK
 
 
@@ -111,12 +110,6 @@ def _warn_if_used(kubectl: Kubectl, terminal: Terminal, device: str, adapter: st
         return  # it is new, or the user may only pair
     if known.claims and known.connected.status == "True" and name_of(known.radio) != adapter:
         terminal.say(in_use(known.address, known.node))
-
-
-def _typed_kubectl(sudo_command: str) -> str:
-    """Return how the user has called kubectl. On k3s both halves of a pipe need sudo."""
-    program = sudo_command.partition(" bluetooth ")[0]
-    return f"sudo {program}" if program.endswith("kubectl") else "kubectl"
 
 
 def _manifest(name: str, adapter: str, options: Options) -> Object:

@@ -71,6 +71,7 @@ class Peripheral:
     """A paired device. `claims` and `pods` use it, each as namespace/name.
 
     `is_answered`: the operator has seen the present spec. `is_shared`: the node uses it too.
+    `own_name` is the name that the device reports, and `label` its alias or else that name.
     """
 
     name: str
@@ -92,6 +93,9 @@ class Peripheral:
     is_shared: bool = False
     charge: Charge | None = None
     last_connected_at: str = ""
+    input_kind: str = ""
+    player: int | None = None
+    own_name: str = ""
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -123,7 +127,15 @@ class Peripheral:
             spec.get("sharedWithNode", False),
             Charge.of(status.get("lastBattery"), percentage),
             status.get("lastConnectedAt", ""),
+            readable(status.get("inputKind", "")),
+            status.get("player"),
+            readable(reported or ""),
         )
+
+    @property
+    def is_gamepad(self) -> bool:
+        """Whether games should get the device. An operator of 0.3.0 reports only its classes."""
+        return self.input_kind == "gamepad" if self.input_kind else "joystick" in self.inputs
 
     @property
     def shown(self) -> Condition:
@@ -177,8 +189,19 @@ def name_of(address: str) -> str:
     return address.lower().replace(":", "-")
 
 
+def parse_address(text: str) -> str:
+    """Return an address that a user has typed in upper case with colons; empty for other texts.
+
+    It may have colons, dashes, underscores as in BlueZ's logs, or no separators.
+    """
+    pattern = r"(?:dev_)?([0-9a-f]{2}([-:_]?[0-9a-f]{2}){5})"
+    if not (found := re.fullmatch(pattern, text.strip(), re.IGNORECASE)):
+        return ""
+    return ":".join(re.findall("[0-9A-F]{2}", found[1].upper()))
+
+
 def is_address(text: str) -> bool:
-    """Whether a text is an address, with colons or dashes."""
+    """Whether a stored name is an address, with colons or dashes."""
     return re.fullmatch(r"([0-9a-f]{2}-){5}[0-9a-f]{2}", name_of(text)) is not None
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import shutil
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING
 
@@ -18,14 +18,20 @@ if TYPE_CHECKING:
     from rich.console import Console, RenderableType
     from rich.live import Live
 
+    from ..shared.finding import Finding
+
 WAITING = "Asking the cluster ..."
 NARROW, UNLIMITED = 80, 10_000  # columns
 
 
 class Terminal:
-    """The terminal of the user, or the files and pipes that replace it."""
+    """The terminal of the user, or the files and pipes that replace it.
 
-    def __init__(self) -> None:
+    Each line passes through `runnable`, which adapts its kubectl commands to this user.
+    """
+
+    def __init__(self, runnable: Callable[[str], str] = str) -> None:
+        self.runnable = runnable
         self._consoles: dict[bool, Console] = {}
         self._live: Live | None = None
         self._keyboard: Keyboard | None = None
@@ -57,12 +63,24 @@ class Terminal:
     def say(self, text: str, style: str = "") -> None:
         """Print a line to stderr."""
         self.ready()
-        self._console(stderr=True).print(text, style=style or None)
+        self._print(self._console(stderr=True), text, style)
 
     def result(self, content: RenderableType, style: str = "") -> None:
         """Print a line or a table to stdout."""
         self.ready()
-        self._console(stderr=False).print(content, style=style or None)
+        self._print(self._console(stderr=False), content, style)
+
+    def finding(self, finding: Finding) -> None:
+        """Print the text of a finding to stdout, and its command in the next line."""
+        self.result(finding.text)
+        if finding.command:
+            self.result(f"    {finding.command}")
+
+    def _print(self, console: Console, content: RenderableType, style: str) -> None:
+        # A command must stay on one line, or it could not be copied. The terminal wraps it.
+        is_command = isinstance(content, str) and content.startswith(("kubectl ", "    "))
+        adapted = self.runnable(content) if isinstance(content, str) else content
+        console.print(adapted, style=style or None, soft_wrap=is_command)
 
     def plain_table(self, rows: Sequence[Sequence[str]]) -> bool:
         """Print a table without loading `rich`. Returns False unless it is ASCII and fits."""

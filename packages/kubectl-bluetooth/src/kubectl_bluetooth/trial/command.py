@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 import queue
+from collections.abc import Iterator
+from contextlib import suppress
 
 from .. import __version__
 from ..devices.claims import NO_INPUT, is_missing
 from ..devices.finding import find
-from ..kubectl import Kubectl
+from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
+from ..shared.diagnosis.cluster import Workload
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..shared.text import readable
 from ..terminal import Terminal
@@ -29,7 +32,8 @@ def try_device(
     terminal.wait()
     device = find(kubectl, text)
     if problem := obstacle(device):
-        raise Problem(f"{device.label} cannot be tested. {problem}", UNFINISHED)
+        refusal = (f"{device.label} cannot be tested. {problem}", *_how_to_stop(kubectl, device))
+        raise Problem("\n".join(refusal), UNFINISHED)
     if is_missing(kubectl, device_class):
         advice = 'Name another with --class, or run "kubectl bluetooth doctor".'
         raise Problem(f"There is no DeviceClass {device_class}. {advice}", UNFINISHED)
@@ -55,6 +59,21 @@ def obstacle(device: Peripheral) -> str:
     if device.users:
         return f"It is in use by {', '.join(device.users)}. Stop that first."
     return device.advice or device.ready.message if device.ready.status == "False" else ""
+
+
+def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
+    """Yield the commands that free a device, and those that start its program again."""
+    for namespace, _, name in (user.partition("/") for user in device.pods[:1]):
+        place = kubectl.without_namespace().with_namespace(namespace)
+        with suppress(KubectlError):  # the user may not see that namespace
+            workload = Workload.of(place.get("pod", name))
+            if workload.use:
+                replicas = place.get(workload.kind, workload.name)["spec"]["replicas"]
+                yield f"    kubectl scale {workload.arguments} --replicas=0"
+                yield "After the test, start it again:"
+                yield f"    kubectl scale {workload.arguments} --replicas={replicas}"
+            else:
+                yield f"    kubectl delete {workload.arguments}"
 
 
 def _converse(

@@ -7,9 +7,8 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 from ..kubectl import Kubectl, KubectlError, Object
+from ..shared.diagnosis.cluster import Workload
 from ..shared.workloads import RESTART_POLICY, RESTARTER
-from .cluster import Workload
-from .template import label
 
 PREFIX = "bluetooth-web-restarts."
 _RBAC = "rbac.authorization.k8s.io"
@@ -19,7 +18,7 @@ Step = tuple[str, Callable[[], object]]
 
 def name_for(workload: Workload) -> str:
     """Return the name of its Role and its RoleBinding."""
-    return PREFIX + label(workload)
+    return PREFIX + workload.label
 
 
 def guards(kubectl: Kubectl) -> list[Object]:

@@ -7,9 +7,10 @@ from contextlib import suppress
 
 from ..kubectl import Object
 from ..problem import USAGE, Problem
+from ..shared.diagnosis.cluster import CONTAINER_ANNOTATION, Workload, annotations_of
+from ..shared.diagnosis.programs import DEFAULT_CONTAINER, container_named_after
 from ..shared.objects import GROUP
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
-from .cluster import CONTAINER_ANNOTATION, Workload, annotations_of
 from .template import is_made_for
 
 # On the workload: its strategy before the first `use`, as JSON.
@@ -17,8 +18,12 @@ BEFORE = f"{GROUP}/before-use"
 _RECREATE = {"type": "Recreate", "rollingUpdate": None}
 
 
-def container_of(item: Object, wanted: str) -> str:
-    """Return the container with this name; without one, that of the last `use` or kubectl's."""
+def container_of(item: Object, wanted: str, stated_before: str = "") -> Object:
+    """Return the container that gets the claim. Raises Problem if none has the name `wanted`.
+
+    Without that name, the earlier choice counts, then kubectl's default container, then the
+    container that is named after the workload, and then the first one.
+    """
     pod = item["spec"]["template"]
     names = [container["name"] for container in pod["spec"]["containers"]]
     if wanted and wanted not in names:
@@ -28,9 +33,33 @@ def container_of(item: Object, wanted: str) -> str:
         wanted,
         annotations.get(CONTAINER_ANNOTATION),
         *(it["name"] for it in pod["spec"]["containers"] if OWN_CLAIM in _claim_names(it)),
-        annotations.get("kubectl.kubernetes.io/default-container"),
+        stated_before,
+        annotations.get(DEFAULT_CONTAINER),
+        container_named_after(Workload.of(item), names),
     )
-    return str(next((name for name in preferred if name in names), names[0]))
+    chosen = next((name for name in preferred if name in names), names[0])
+    return dict(pod["spec"]["containers"][names.index(chosen)])
+
+
+def merged(first: Object, second: Object) -> Object:
+    """Return one patch with the changes of two, so that the workload restarts only once."""
+    result = dict(first)
+    for key, change in second.items():
+        if key == "containers":
+            by_name = {container["name"]: container for container in first.get(key, ())}
+            by_name |= {it["name"]: by_name.get(it["name"], {}) | it for it in change}
+            result[key] = list(by_name.values())
+        else:
+            result[key] = merged(first.get(key, {}), change) if isinstance(change, dict) else change
+    return result
+
+
+def changes_claims(patch: Object) -> bool:
+    """Return whether a patch changes the claims of the pods, or the annotation for a claim."""
+    pod = patch.get("spec", {}).get("template", {})
+    spec = pod.get("spec", {})
+    in_container = any("resources" in container for container in spec.get("containers", ()))
+    return "metadata" in pod or "resourceClaims" in spec or in_container
 
 
 def giving(item: Object, template: str, container: str, *, by_annotation: bool) -> Object:

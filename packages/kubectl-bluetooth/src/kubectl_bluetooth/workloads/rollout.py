@@ -1,93 +1,78 @@
-"""Waits until the new pod of a workload has its controllers, and says what it waits for."""
+"""Waits until the new pod of a workload runs with its controllers, and says what it waits for."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from dataclasses import replace
 
-from ..finding import Finding
 from ..kubectl import Kubectl, Object
-from ..problem import OK, UNFINISHED, Problem
+from ..shared.diagnosis.cluster import Cluster, Workload, annotations_of, claims_of
+from ..shared.diagnosis.programs import containers_with, program_of
+from ..shared.diagnosis.steps import Diagnosis, Step, about, diagnose
+from ..shared.finding import Finding
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from ..terminal import Terminal
-from . import cluster
-from .cluster import Cluster, Workload, claims_of, describing
-from .findings import is_live, of_pod
+from . import reading
 
 INTERVAL = 2.0  # seconds
+# A program that fails right after its start is reported as running for a few seconds.
+MUST_RUN_FOR = 5.0  # seconds
+# Waiting cannot cure a problem in these steps. In the earlier ones, a controller may become free.
+_FINAL = (Step.CONTAINER, Step.DEVICE_FILES, Step.RUNNING)
 
 
 def follow(
-    kubectl: Kubectl, terminal: Terminal, item: Object, template: str, container: str, timeout: int
-) -> int:
-    """Wait for a pod with this template in this container. Returns the exit status."""
-    workload, spec = Workload.of(item), item["spec"]
-    if spec.get("paused") or spec.get("replicas") == 0 or not timeout:
-        terminal.say(f"The next pod of {workload} gets the controllers.")
-        return OK
-    end, said = time.monotonic() + timeout, set()
+    kubectl: Kubectl,
+    terminal: Terminal,
+    workload: Workload,
+    is_new: Callable[[Object], bool],
+    timeout: int,
+) -> bool:
+    """Wait for the pods that `is_new` accepts, print the result, and return whether they run."""
+    end, running_since, said = time.monotonic() + timeout, None, set()
     while True:
-        now = cluster.read(kubectl, workload.namespace)
-        is_running, found = progress(now, workload, template, container)
-        if is_running:
-            _say(terminal, found)
-            return OK
-        if time.monotonic() >= end:
-            _say(terminal, found)
-            raise Problem(
-                f"It has not started within {timeout} s. The change stays; --undo takes it back.",
-                UNFINISHED,
-            )
-        for finding in (it for it in found if it.text not in said):
+        asked_at = time.monotonic()
+        diagnosis = progress(reading.read(kubectl, workload.namespace), workload, is_new)
+        finding = diagnosis.finding
+        if diagnosis.can_play:
+            running_since = running_since or time.monotonic()
+            is_decided = asked_at - running_since >= MUST_RUN_FOR
+        else:
+            running_since = None
+            has_failed = finding.status == "problem" and diagnosis.step in _FINAL
+            is_decided = has_failed or time.monotonic() >= end
+        if is_decided:
+            terminal.finding(finding)
+            return diagnosis.can_play
+        if not diagnosis.can_play and finding.text not in said:
             terminal.say(finding.text)
             said.add(finding.text)
-        time.sleep(INTERVAL)
+        time.sleep(MUST_RUN_FOR if diagnosis.can_play else INTERVAL)
 
 
-def _say(terminal: Terminal, found: list[Finding]) -> None:
-    for finding in found:
-        terminal.result(finding.text)
-        if finding.command:
-            terminal.result(f"    {finding.command}")
-
-
-def progress(
-    now: Cluster, workload: Workload, template: str, container: str
-) -> tuple[bool, list[Finding]]:
-    """Whether a new pod runs with its claim, and what there is to say about it."""
-    pods = [pod for pod in now.pods.values() if Workload.of(pod) == workload]
-    new = [pod for pod in pods if is_live(pod) and _is_new(pod, template, container)]
+def progress(now: Cluster, workload: Workload, is_new: Callable[[Object], bool]) -> Diagnosis:
+    """Return the diagnosis of a workload, as if it had only its new pods."""
+    program = program_of(now, workload)
+    new = [pod for pod in program.pods if is_new(pod)]
     describe = f"kubectl describe {workload.arguments}"
-    if not new:
-        text = "Its old pod is ending." if pods else "It has not created a pod yet."
-        return False, [Finding("warning", f"{workload}: {text}", describe)]
-    pod = min(new, key=lambda it: it["status"].get("phase") != "Running")
-    found = of_pod(now, pod)
-    if pod["status"].get("phase") == "Running" and OWN_CLAIM in (
-        it["name"] for it, _ in claims_of(pod)
-    ):
-        return True, found
-    statuses = (
-        *pod["status"].get("initContainerStatuses", ()),
-        *pod["status"].get("containerStatuses", ()),
-    )
-    reasons = {
-        it["state"]["waiting"].get("reason", "") for it in statuses if "waiting" in it["state"]
-    }
-    text = f"{workload}: Its pod is starting{''.join(f': {it}' for it in sorted(reasons))}."
-    starting = Finding("warning", text, describing(pod))
-    return False, [it for it in found if it.status == "problem"] or [starting]
+    if not new and any(Workload.of(pod) == workload for pod in now.pods.values()):
+        ending = Finding("warning", "Its old pod is ending.", describe)
+        return Diagnosis(Step.RUNNING, about(workload, ending))
+    deleted = Finding("problem", "It was deleted, or has lost its claim.", describe)
+    diagnosis = diagnose(now, replace(program, pods=new))
+    return diagnosis or Diagnosis(Step.RUNNING, about(workload, deleted))
 
 
-def _is_new(pod: Object, template: str, container: str) -> bool:
+def has_template(template: str, container: str, removed: list[str], pod: Object) -> bool:
+    """Return whether a pod has this template in this container, without the `removed` mounts."""
     own = [entry for entry, _ in claims_of(pod) if entry["name"] == OWN_CLAIM]
     if not own:  # the policy has not changed it
-        return bool(pod["metadata"].get("annotations", {}).get(CLAIM_ANNOTATION) == template)
-    containers = (it for it in pod["spec"]["containers"] if it["name"] == container)
-    has_it = any(
-        {"name": OWN_CLAIM} in it.get("resources", {}).get("claims", ()) for it in containers
-    )
-    return has_it and own[0].get("resourceClaimTemplateName") == template
+        return annotations_of(pod).get(CLAIM_ANNOTATION) == template
+    holders = [it for it in containers_with(pod, OWN_CLAIM) if it["name"] == container]
+    mounted = {mount["mountPath"] for it in holders for mount in it.get("volumeMounts", ())}
+    is_same = own[0].get("resourceClaimTemplateName") == template
+    return bool(holders) and is_same and mounted.isdisjoint(removed)
 
 
 def left_behind(now: Cluster, item: Object) -> Iterator[str]:

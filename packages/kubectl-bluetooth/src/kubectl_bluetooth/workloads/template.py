@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
 import re
 from collections.abc import Iterator, Sequence
@@ -10,21 +9,17 @@ from dataclasses import dataclass
 
 from ..devices.claims import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, request_name
 from ..kubectl import Object
+from ..shared.diagnosis.cluster import MAX_NAME, Cluster, Workload, digest
+from ..shared.diagnosis.wants import ATTRIBUTES, GAMEPAD, REMOTE
 from ..shared.objects import GROUP, Peripheral
 from ..shared.workloads import LABEL
-from .cluster import Workload
 
-_HAS = f'device.attributes["{GROUP}"]'
-_ICON = f'{_HAS}.?icon.orValue("")'
-# Like those of the classes game and kiosk in deploy/samples, which say why.
-GAMEPAD = f'has({_HAS}.joystick) && {_ICON} != "input-keyboard"'
-REMOTE = (
-    f'has({_HAS}.key) && !has({_HAS}.audioSink) && {_ICON} != "input-mouse" && '
-    f'(!has({_HAS}.joystick) || {_ICON} == "input-keyboard")'
-)
 PRESETS: dict[str, Object] = {
     "game": {
-        "inputs": ["joystick"],
+        # Some gamepads send buttons as keys, on a second input node. Such a node would get the
+        # wake press that is meant for remotes.
+        "inputs": ["joystick", "key", "keyboard"],
+        "wakePress": False,
         "discovery": ["udev", "names", "joydev"],
         "feedback": ["rumble"],
     },
@@ -32,12 +27,14 @@ PRESETS: dict[str, Object] = {
     "reader": {"discovery": ["names"]},
 }
 _LIGHTS = 4  # the most that a gamepad shows
-_MAX_NAME = 64  # bytes of an attribute
 
 
 @dataclass(frozen=True)
 class Wishes:
-    """`named` are controllers, each with whether the user gave its name and not its address."""
+    """`named` are controllers, each with whether the user gave its name and not its address.
+
+    With `by_pairing`, several gamepads are numbered by their first pairing.
+    """
 
     named: Sequence[tuple[Peripheral, bool]] = ()
     players: int = 0
@@ -45,10 +42,21 @@ class Wishes:
     device_class: str = DEVICE_CLASS
     host_users: bool = True
     wake_press: bool = True
+    by_pairing: bool = False
 
 
-def template(workload: Workload, wishes: Wishes) -> Object:
-    """Return the template. It cannot be changed, so its name has a hash of its content."""
+def knows_order_paired(cluster: Cluster) -> bool:
+    """Return whether every operator accepts `order: paired`, which came together with inputKind."""
+    known = [
+        "inputKind" in controller.attributes
+        for controller in cluster.controllers
+        if controller.attributes.keys() & {"joystick", "key", "inputKind"}
+    ]
+    return bool(known) and all(known)
+
+
+def devices_for(wishes: Wishes) -> Object:
+    """Return the member `devices` of the claim."""
     parts = list(_parts(wishes))
     switches = {"hostUsers": wishes.host_users, "wakePress": wishes.wake_press}
     more = {name: False for name, is_on in switches.items() if not is_on}
@@ -56,9 +64,14 @@ def template(workload: Workload, wishes: Wishes) -> Object:
         {"requests": [request["name"]], "opaque": {"driver": GROUP, "parameters": given | more}}
         for request, given in parts
     ]
-    spec = {"spec": {"devices": {"requests": [request for request, _ in parts], "config": config}}}
-    name = _prefix(workload) + _digest([workload.kind, workload.name, spec])
-    metadata = {"name": name, "namespace": workload.namespace, "labels": {LABEL: label(workload)}}
+    return {"requests": [request for request, _ in parts], "config": config}
+
+
+def template(workload: Workload, wishes: Wishes) -> Object:
+    """Return the template. It cannot be changed, so its name has a hash of its content."""
+    spec = {"spec": {"devices": devices_for(wishes)}}
+    name = _prefix(workload) + digest([workload.kind, workload.name, spec])
+    metadata = {"name": name, "namespace": workload.namespace, "labels": {LABEL: workload.label}}
     kind = {"apiVersion": API_VERSION, "kind": "ResourceClaimTemplate"}
     return {**kind, "metadata": metadata, "spec": spec}
 
@@ -72,16 +85,6 @@ def _prefix(workload: Workload) -> str:
     return f"{workload.name[:200].rstrip('.-')}-"
 
 
-def label(workload: Workload) -> str:
-    """Return the value by which `use --undo` finds the templates of a workload."""
-    whole = f"{workload.kind}.{workload.name}"
-    return whole if len(whole) <= 63 else f"{whole[:54]}.{_digest(whole)}"
-
-
-def _digest(value: object) -> str:
-    return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:8]
-
-
 def _parts(wishes: Wishes) -> Iterator[tuple[Object, Object]]:
     """Yield each request with its parameters."""
     player, taken = 0, {"pad", *(f"pad-{n}" for n in range(1, 9))} if wishes.players else set()
@@ -89,10 +92,11 @@ def _parts(wishes: Wishes) -> Iterator[tuple[Object, Object]]:
         name = request_name(known)
         name = f"controller-{known.name}" if name in taken else name
         taken.add(name)
-        is_player = "joystick" in known.inputs and wishes.preset in ("", "game")
+        is_player = known.is_gamepad and wishes.preset in ("", "game")
         preset = "game" if is_player else "reader" if wishes.preset == "reader" else "kiosk"
         parameters = _parameters(preset, player)
-        if "keyboard" in known.inputs:  # it can be a keyboard with axes, which needs its keys
+        if "keyboard" in known.inputs and not known.input_kind:
+            # With an operator of 0.3.0 it can be a keyboard with axes, which needs all its events.
             parameters.pop("inputs", None)
         yield _one(wishes, name, _selector(known, by_name)), parameters
         player += is_player
@@ -100,7 +104,8 @@ def _parts(wishes: Wishes) -> Iterator[tuple[Object, Object]]:
         yield _one(wishes, "remote", REMOTE), PRESETS["kiosk"]
     if wishes.players or not (wishes.named or wishes.preset in ("kiosk", "reader")):
         preset = "reader" if wishes.preset == "reader" else "game"
-        yield _gamepads(wishes), _parameters(preset, player) | {"order": "connected"}
+        order = "paired" if wishes.by_pairing and wishes.players > 1 else "connected"
+        yield _gamepads(wishes), _parameters(preset, player) | {"order": order}
     elif not wishes.named and wishes.preset == "reader":
         yield _one(wishes, "controller"), PRESETS["reader"]
 
@@ -112,9 +117,10 @@ def _parameters(preset: str, earlier_players: int) -> Object:
 
 def _selector(known: Peripheral, by_name: bool) -> str:
     """By a name that the user has given, a new controller can take the place of a broken one."""
-    if by_name and known.alias and len(known.alias.encode()) <= _MAX_NAME:
-        return f"has({_HAS}.name) && {_HAS}.name == {json.dumps(known.alias, ensure_ascii=False)}"
-    return f'{_HAS}.address == "{known.address}"'
+    if by_name and known.alias and len(known.alias.encode()) <= MAX_NAME:
+        name = json.dumps(known.alias, ensure_ascii=False)
+        return f"has({ATTRIBUTES}.name) && {ATTRIBUTES}.name == {name}"
+    return f'{ATTRIBUTES}.address == "{known.address}"'
 
 
 def _option(wishes: Wishes, *expressions: str) -> Object:
@@ -130,7 +136,7 @@ def _one(wishes: Wishes, name: str, *expressions: str) -> Object:
 def _gamepads(wishes: Wishes) -> Object:
     """The scheduler prefers the node that has an earlier alternative, since Kubernetes 1.35."""
     if wishes.players <= 1:
-        connected = {"name": "connected", **_option(wishes, GAMEPAD, f"{_HAS}.connected")}
+        connected = {"name": "connected", **_option(wishes, GAMEPAD, f"{ATTRIBUTES}.connected")}
         return {
             "name": "pad",
             "firstAvailable": [connected, {"name": "any", **_option(wishes, GAMEPAD)}],

@@ -3,28 +3,49 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from ..devices import claims, speakers
-from ..devices.finding import address_in, find
+from ..devices import claims
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
-from ..shared.objects import GROUP, Peripheral
-from ..shared.workloads import CLAIM_ANNOTATION, LABEL, OWN_CLAIM
+from ..shared.diagnosis import mounts
+from ..shared.diagnosis.cluster import (
+    CONTAINER_ANNOTATION,
+    Cluster,
+    Workload,
+    claims_of,
+    devices_of,
+    key_of,
+)
+from ..shared.diagnosis.mounts import Collision
+from ..shared.diagnosis.programs import (
+    REVISION,
+    PodClaim,
+    Program,
+    is_of_gitops,
+    is_of_helm,
+    our_claims,
+    program_of,
+    revision_of,
+    source_of,
+)
+from ..shared.diagnosis.selection import Selection
+from ..shared.diagnosis.shortage import shortage
+from ..shared.objects import GROUP
+from ..shared.text import readable
+from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
-from . import cluster, grant, patch, rollout
-from .cluster import TEMPLATES, Cluster, Workload, claims_of, devices_of, key_of
+from . import conversion, grant, patch, reading, replacing, rollout
+from .findings import still_privileged
 from .grant import Step
-from .shortage import shortage
-from .template import Wishes, label, template
+from .reading import TEMPLATES
+from .target import named_controllers, workload_and_devices
+from .template import Wishes, knows_order_paired, template
 
-_KINDS = {
-    **dict.fromkeys(("deployment", "deployments", "deploy"), "deployment"),
-    **dict.fromkeys(("statefulset", "statefulsets", "sts"), "statefulset"),
-}
+_DRY_RUN = "Nothing was changed, because of --dry-run."
 
 
 @dataclass(frozen=True)
@@ -44,96 +65,137 @@ class Options:
     timeout: int = 120
     wake_press: bool = True
     page_only: bool = False
+    remove_mounts: bool = False
+
+
+@dataclass(frozen=True)
+class _Goal:
+    """The template that a workload is to get, and the container that is to get its claim."""
+
+    item: Object
+    template: Object
+    container: Object
+    by_annotation: bool
+    collisions: Sequence[Collision]
+
+    def patch_for(self, item: Object) -> Object:
+        """Return the patch that gives this state of the workload the template."""
+        names = self.template["metadata"]["name"], self.container["name"]
+        return patch.giving(item, *names, by_annotation=self.by_annotation)
 
 
 def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
-    """Returns the exit status."""
-    if options.undo and (options.devices or options.players or options.preset or options.output):
-        raise Problem("--undo takes all controllers away, so it needs only the workload.", USAGE)
-    if options.page_only and (
-        options.devices or options.players or options.preset or options.output
-    ):
-        raise Problem("--page-only changes no controllers, so it needs only the workload.", USAGE)
+    """Run the command, and return the exit status."""
     terminal.wait()
-    item = _workload(kubectl, options.workload)
+    item, devices = workload_and_devices(kubectl, options.workload, options.devices)
+    options = replace(options, devices=devices)
+    has_selection = options.devices or options.players or options.preset or options.output
+    if options.undo and has_selection:
+        raise Problem("--undo takes all controllers away, so it needs only the workload.", USAGE)
+    if options.page_only and has_selection:
+        raise Problem("--page-only changes no controllers, so it needs only the workload.", USAGE)
     workload = Workload.of(item)
     kubectl = kubectl.without_namespace().with_namespace(workload.namespace)
     if options.page_only:
         return _for_the_page(kubectl, terminal, item, options)
     if options.undo:
         return _undo(kubectl, terminal, item, options.dry_run)
-    host_users = item["spec"]["template"]["spec"].get("hostUsers") is not False
-    named = _named(kubectl, options.devices)
-    how = options.players, options.preset, options.device_class, host_users, options.wake_press
-    wanted = template(workload, Wishes(named, *how))
-    name, container = wanted["metadata"]["name"], patch.container_of(item, options.container)
-    giving = partial(patch.giving, by_annotation=_is_for_annotation(kubectl, item))
+    now = _read(kubectl, workload, may_fail=bool(options.output))
+    program = replace(program_of(now, workload), item=item)
+    goal = _goal(kubectl, now, program, item, options)
     if options.output:
-        _print_yaml(
-            kubectl, terminal, item, wanted, giving(patch.without_use(item), name, container)
-        )
+        _print_yaml(kubectl, terminal, goal)
         return OK
-    change = giving(item, name, container)
-    now = cluster.read(kubectl, workload.namespace)
-    steps = [
-        *_creations(kubectl, now, wanted, options.device_class),
-        *_changes(kubectl, now, item, change),
-    ]
-    restarts, steps = bool(steps), [*steps, *grant.granting(kubectl, workload)]
-    _show(terminal, steps, _notes(now, item))
-    if restarts and not options.force:
-        _refuse_in_vain(now, workload, wanted)
-    if options.dry_run:
-        terminal.say("Nothing was changed, because of --dry-run.")
-        return OK
-    for _, run in steps:
-        run()
-    return rollout.follow(kubectl, terminal, item, name, container, options.timeout)
+    return _give(kubectl, terminal, now, program, goal, options)
 
 
-def _workload(kubectl: Kubectl, text: str) -> Object:
-    kind, _, name = text.rpartition("/")
-    known = _KINDS.get(kind.lower().removesuffix(".apps") or "deployment")
-    if not known or not name or name.startswith("-"):
-        message = f"{text} is no deployment/NAME or statefulset/NAME. For other pods, run"
-        raise Problem(f'{message} "kubectl bluetooth claim DEVICE --template".', USAGE)
+def _read(kubectl: Kubectl, workload: Workload, *, may_fail: bool) -> Cluster:
+    """Read the cluster. With `may_fail`, a user who may not read it gets an empty one."""
     try:
-        return kubectl.get(f"{known}s.apps", name)
+        return reading.read(kubectl, workload.namespace)
     except KubectlError as error:
-        if error.reason != "NotFound":
+        if not may_fail or error.reason != "Forbidden":
             raise
-        others = (
-            ", ".join(it["metadata"]["name"] for it in kubectl.items(f"{known}s.apps")) or "none"
-        )
-        raise Problem(
-            f"This namespace has no {known} {name}. It has: {others}. For another one, add -n."
-        ) from None
+        return Cluster()
 
 
-def _named(kubectl: Kubectl, devices: Sequence[str]) -> list[tuple[Peripheral, bool]]:
-    found = {}
-    for text in devices:
-        known = find(kubectl, text)
-        if speakers.is_speaker(kubectl, known):
-            raise Problem(f"{known.label} is an audio device. See deploy/samples/speaker.", USAGE)
-        if not known.has_input:
-            raise Problem(f"{known.label}: {claims.NO_INPUT}", USAGE)
-        found[known.name] = known, not address_in(text)
-    if len({known.node for known, _ in found.values()} - {""}) > 1:
-        listed = ", ".join(f"{known.label} on {known.node}" for known, _ in found.values())
-        raise Problem(
-            f"A pod gets the controllers of one node, but these are on several: {listed}.", USAGE
-        )
-    return list(found.values())
+def _goal(
+    kubectl: Kubectl, now: Cluster, program: Program, item: Object, options: Options
+) -> _Goal:
+    spec = item["spec"]["template"]["spec"]
+    wishes = Wishes(
+        named=named_controllers(kubectl, options.devices),
+        players=options.players,
+        preset=options.preset,
+        device_class=options.device_class,
+        host_users=spec.get("hostUsers") is not False,
+        wake_press=options.wake_press,
+        by_pairing=knows_order_paired(now),
+    )
+    wanted = template(program.workload, wishes)
+    container = patch.container_of(item, options.container, program.stated_container)
+    wanted["metadata"]["annotations"] = _marks(program, wanted, container["name"], options)
+    with_udev = mounts.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
+    collisions = mounts.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)
+    return _Goal(item, wanted, container, _is_for_annotation(kubectl, item), collisions)
 
 
-def _is_of_helm(item: Object) -> bool:
-    return "meta.helm.sh/release-name" in item["metadata"].get("annotations", {})
+def _marks(program: Program, wanted: Object, container: str, options: Options) -> Object:
+    """Return the annotations that say which template was given last, and to which container."""
+    last = program.templates[0] if program.templates else None
+    revision = revision_of(last) if last else 0
+    is_same = last is not None and key_of(last) == key_of(wanted)
+    marks = {REVISION: str(revision if is_same else revision + 1)}
+    if container in (options.container, program.stated_container):
+        marks[CONTAINER_ANNOTATION] = container
+    return marks
+
+
+def _give(
+    kubectl: Kubectl,
+    terminal: Terminal,
+    now: Cluster,
+    program: Program,
+    goal: _Goal,
+    options: Options,
+) -> int:
+    item, workload = goal.item, program.workload
+    removed = conversion.removable(item, goal.collisions, force=options.force)
+    paths = [collision.path for collision in removed]
+    change = patch.merged(goal.patch_for(item), conversion.removing(item, removed))
+    removal = f"remove {' and '.join(paths)} from its mounts" if paths else ""
+    own_steps = [
+        *_creations(kubectl, now, program, goal.template, options.device_class),
+        *_changes(kubectl, now, item, change, removal),
+    ]
+    steps = [*own_steps, *grant.granting(kubectl, workload)]
+    _show(terminal, steps, [*_notes(now, program, goal), *_notes_on_mounts(goal, removed)])
+    if own_steps and not options.force:
+        _refuse_in_vain(now, workload, goal.template)
+    if removed and not (options.dry_run or options.remove_mounts):
+        instead = f"To remove {' and '.join(paths)}, add --remove-mounts."
+        if not terminal.confirm(f"Remove {' and '.join(paths)} from its mounts?", instead):
+            raise Problem("Nothing was changed.", UNFINISHED)
+    for _, run in () if options.dry_run else steps:
+        run()
+    if options.dry_run:
+        terminal.say(_DRY_RUN)
+    elif item["spec"].get("paused") or item["spec"].get("replicas") == 0 or not options.timeout:
+        terminal.say(f"The next pod of {workload} gets the controllers.")
+    else:
+        names = goal.template["metadata"]["name"], goal.container["name"]
+        is_new = partial(rollout.has_template, *names, paths)
+        if not rollout.follow(kubectl, terminal, workload, is_new, options.timeout):
+            text = "It has not started with its controllers. The change stays; this takes it back:"
+            raise Problem(f"{text}\n    {workload.use} --undo", UNFINISHED)
+    for warning in still_privileged(program, goal.container):
+        terminal.finding(warning)
+    return OK
 
 
 def _is_for_annotation(kubectl: Kubectl, item: Object) -> bool:
     """Nearly every chart has a value for annotations. Without the policy they have no effect."""
-    if not _is_of_helm(item):
+    if not is_of_helm(item):
         return False
     try:
         kubectl.get("mutatingadmissionpolicybindings", f"claim.{GROUP}")
@@ -142,23 +204,39 @@ def _is_for_annotation(kubectl: Kubectl, item: Object) -> bool:
     return True
 
 
-def _creations(kubectl: Kubectl, now: Cluster, wanted: Object, device_class: str) -> Iterator[Step]:
+def _creations(
+    kubectl: Kubectl, now: Cluster, program: Program, wanted: Object, device_class: str
+) -> Iterator[Step]:
     if device_class == claims.DEVICE_CLASS and device_class not in now.classes:
         yield (
             f"Create the DeviceClass {device_class}",
             partial(kubectl.create, claims.device_class()),
         )
+    name, marks = wanted["metadata"]["name"], wanted["metadata"]["annotations"]
+    container = marks.get(CONTAINER_ANNOTATION)
     if key_of(wanted) not in now.templates:
-        text = f"Create the ResourceClaimTemplate {wanted['metadata']['name']}"
-        yield text, partial(kubectl.create, wanted)
+        yield f"Create the ResourceClaimTemplate {name}", partial(kubectl.create, wanted)
+    elif (
+        program.templates[:1] != [now.templates[key_of(wanted)]]
+        or (container or "") != program.stated_container
+    ):
+        change = {"metadata": {"annotations": {**marks, CONTAINER_ANNOTATION: container}}}
+        arguments = ("patch", TEMPLATES, name, f"--patch={json.dumps(change)}")
+        text = f"Record this choice on the ResourceClaimTemplate {name}"
+        yield text, partial(kubectl.run, *arguments)
 
 
-def _changes(kubectl: Kubectl, now: Cluster, item: Object, change: Object) -> Iterator[Step]:
+def _changes(
+    kubectl: Kubectl, now: Cluster, item: Object, change: Object, of_mounts: str
+) -> Iterator[Step]:
+    """Yield the steps that apply a patch. `of_mounts` says what it does to the mounts."""
     workload, spec = Workload.of(item), change.get("spec", {})
     annotations = spec.get("template", {}).get("metadata", {}).get("annotations", {})
+    is_annotated = any(annotations.values())
     parts = {
-        f"give its pods the annotation {CLAIM_ANNOTATION}": any(annotations.values()),
-        "change the claims of its pods": "template" in spec and not any(annotations.values()),
+        f"give its pods the annotation {CLAIM_ANNOTATION}": is_annotated,
+        "change the claims of its pods": not is_annotated and patch.changes_claims(change),
+        of_mounts: bool(of_mounts),
         f"set its strategy to {spec.get('strategy', {}).get('type')}": "strategy" in spec,
         "restart it": "template" in spec,
     }
@@ -171,29 +249,42 @@ def _changes(kubectl: Kubectl, now: Cluster, item: Object, change: Object) -> It
         yield text, partial(kubectl.delete, "pod", pod)
 
 
-def _notes(now: Cluster, item: Object) -> Iterator[str]:
-    for entry in item["spec"]["template"]["spec"].get("resourceClaims", ()):
-        known = now.templates if "resourceClaimTemplateName" in entry else now.claims
-        name = entry.get("resourceClaimTemplateName") or entry["resourceClaimName"]
-        found = known.get(f"{item['metadata']['namespace']}/{name}")
-        if entry["name"] != OWN_CLAIM and found and now.is_ours(devices_of(found)):
-            yield f"It also keeps its claim {entry['name']}, which needs controllers of its own."
-    marks = {**item["metadata"].get("labels", {}), **item["metadata"].get("annotations", {})}
-    if _is_of_helm(item):
+def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
+    item, chosen = goal.item, goal.container["name"]
+    if before := now.templates.get(f"{program.workload.namespace}/{template_of(item)}"):
+        selections = Selection.of(before), Selection.of(goal.template)
+        yield from replacing.comparison(now, program, *selections)
+    containers = item["spec"]["template"]["spec"]["containers"]
+    if others := ", ".join(it["name"] for it in containers if it["name"] != chosen):
+        yield f"The container {chosen} gets the controllers. --container chooses another: {others}."
+    for claim in our_claims(now, program.next_pod or {}):
+        if claim.name != OWN_CLAIM:
+            yield f"It also keeps its claim {claim.name}, which needs controllers of its own."
+    yield from conversion.other_ways_to_input(goal.container)
+    if is_of_helm(item):
         yield "helm upgrade keeps this, unless the chart sets the same fields itself."
-    if any(
-        key.startswith(("argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/")) for key in marks
-    ):
+    if is_of_gitops(item):
         yield "Argo CD or Flux can undo this. With -o yaml you get it for your repository instead."
     if item["spec"].get("replicas", 1) > 1:
         yield "It has several replicas, and each of them needs controllers of its own."
 
 
-def _show(terminal: Terminal, steps: Sequence[Step], notes: Iterator[str]) -> None:
+def _notes_on_mounts(goal: _Goal, removed: Sequence[Collision]) -> Iterator[str]:
+    yield from map(str, goal.collisions)
+    if any(collision.covers_device_files for collision in removed):
+        yield mounts.LOSS
+    if removed:
+        yield (
+            "--undo puts the mounts back. Remove them from your manifest too, or kubectl apply"
+            " adds them again."
+        )
+
+
+def _show(terminal: Terminal, steps: Sequence[Step], notes: Iterable[str] = ()) -> None:
     for number, (text, _) in enumerate(steps, 1):
         terminal.result(f"{number:2}. {text}.")
     for note in notes if steps else ["Nothing has to be changed."]:
-        terminal.result(note)
+        terminal.result(note if note.startswith(" ") else readable(note))
 
 
 def _refuse_in_vain(now: Cluster, workload: Workload, wanted: Object) -> None:
@@ -204,7 +295,7 @@ def _refuse_in_vain(now: Cluster, workload: Workload, wanted: Object) -> None:
     found = shortage(then, workload, devices_of(wanted), ending)
     if found is not None and found.status == "problem":
         lines = (
-            found.text,
+            readable(found.text),
             found.command and f"    {found.command}",
             "Nothing was changed. To let its pod wait, add --force.",
         )
@@ -213,25 +304,20 @@ def _refuse_in_vain(now: Cluster, workload: Workload, wanted: Object) -> None:
 
 def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> int:
     workload = Workload.of(item)
-    now = cluster.read(kubectl, workload.namespace)
-    steps = [*grant.revoking(kubectl, workload), *_changes(kubectl, now, item, patch.taking(item))]
-    for found in now.templates.values():
-        metadata = found["metadata"]
-        if (metadata["namespace"], metadata.get("labels", {}).get(LABEL)) == (
-            workload.namespace,
-            label(workload),
-        ):
-            text = f"Delete the ResourceClaimTemplate {metadata['name']}"
-            steps.append((text, partial(kubectl.delete, TEMPLATES, metadata["name"])))
-    _show(terminal, steps, iter(()))
+    now = reading.read(kubectl, workload.namespace)
+    change = patch.merged(patch.taking(item), conversion.restoring(item))
+    paths = conversion.restored_paths(item)
+    of_mounts = f"mount {' and '.join(paths)} again" if paths else ""
+    steps = [*grant.revoking(kubectl, workload), *_changes(kubectl, now, item, change, of_mounts)]
+    for name in (found["metadata"]["name"] for found in program_of(now, workload).templates):
+        text = f"Delete the ResourceClaimTemplate {name}"
+        steps.append((text, partial(kubectl.delete, TEMPLATES, name)))
+    _show(terminal, steps, conversion.notes_for_undo(item))
     for _, run in () if dry_run else steps:
         run()
     if steps:
-        terminal.say(
-            "Nothing was changed, because of --dry-run."
-            if dry_run
-            else f"The controllers of {workload} are free when its pod has ended."
-        )
+        done = f"The controllers of {workload} are free when its pod has ended."
+        terminal.say(_DRY_RUN if dry_run else done)
     return OK
 
 
@@ -242,24 +328,23 @@ def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: O
     if not options.undo and (problem := grant.obstacle(kubectl, grant.guards(kubectl))):
         raise Problem(problem)
     steps = list((grant.revoking if options.undo else grant.granting)(kubectl, workload))
-    _show(terminal, steps, iter(()))
+    _show(terminal, steps)
     for _, run in () if options.dry_run else steps:
         run()
     if steps and options.dry_run:
-        terminal.say("Nothing was changed, because of --dry-run.")
+        terminal.say(_DRY_RUN)
     return OK
 
 
-def _print_yaml(
-    kubectl: Kubectl, terminal: Terminal, item: Object, wanted: Object, change: Object
-) -> None:
+def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: _Goal) -> None:
     """The patch is a comment, because `kubectl apply` would take it for the whole workload."""
+    item, change = goal.item, goal.patch_for(patch.without_use(goal.item))
     terminal.ready()
-    if claims.DEVICE_CLASS in json.dumps(wanted["spec"]) and claims.is_missing(
+    if claims.DEVICE_CLASS in json.dumps(goal.template["spec"]) and claims.is_missing(
         kubectl, claims.DEVICE_CLASS
     ):
         print(f"{to_yaml(claims.device_class())}\n---")
-    print(to_yaml(wanted))
+    print(to_yaml(goal.template))
     named = {name: item[name] for name in ("apiVersion", "kind")}
     named["metadata"] = {"name": item["metadata"]["name"]}
     print(f"# Add this to the {item['kind']}, or use it as a patch for kustomize:")
@@ -267,3 +352,6 @@ def _print_yaml(
         *(f"#   {line}" for line in to_yaml(named | {"spec": change["spec"]}).splitlines()),
         sep="\n",
     )
+    if goal.collisions:
+        for line in (*goal.collisions, mounts.what_to_edit(goal.collisions, source_of(item))):
+            print(f"# {readable(str(line))}")

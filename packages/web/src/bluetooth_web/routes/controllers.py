@@ -9,7 +9,8 @@ from aiohttp import web
 from kubectl_bluetooth.shared.objects import DISCONNECT, Peripheral
 
 from ..cluster import PERIPHERALS
-from ..pages import CLUSTER, Refusal
+from ..pages import CLUSTER, Refusal, page
+from ..programs import PROGRAMS
 from .common import field, go, named, require, routes, show, visible
 
 _ALIAS_BYTES = 248
@@ -34,14 +35,22 @@ async def _controller(request: web.Request) -> web.StreamResponse:
 
 @routes.post("/controllers/{name}/name")
 async def _rename(request: web.Request) -> web.Response:
-    name, alias = named(request, "controllers").name, await field(request, "alias")
+    controller, alias = named(request, "controllers"), await field(request, "alias")
+    name = controller.name
     if len(alias.encode(errors="replace")) > _ALIAS_BYTES or re.search("[\x00-\x1f\x7f]", alias):
         raise Refusal(400, "This name is not possible", "Choose a shorter one, in one line.")
+    programs = (await request.app[PROGRAMS].read()).values()
+    affected = [
+        it.name for it in programs if it.needs_name(controller, alias or controller.own_name)
+    ]
+    if affected and not await field(request, "confirmed"):
+        question = {"it": controller, "alias": alias, "affected": affected}
+        return page(request, "rename", visible(request) | question)
     await _change(request, name, {"spec": {"alias": alias or None}})
-    # Its own page warns of a name that is taken, and offers the programs.
+    # Its own page warns of a name that is taken, and says how a program gets the controller.
     known, is_new = visible(request), await field(request, "new")
     is_taken = name in known["controllers"] and known["controllers"][name].is_name_taken
-    has_more = is_taken or (is_new and "restart" in known["allowed"])
+    has_more = is_taken or is_new or affected
     return go(f"/controllers/{name}" if has_more else "/")
 
 

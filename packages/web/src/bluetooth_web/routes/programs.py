@@ -5,8 +5,13 @@ from __future__ import annotations
 from aiohttp import web
 
 from ..pages import Refusal
-from ..programs import PROGRAMS
+from ..programs import PROGRAMS, Program
+from ..views import Controller
 from .common import go, named, require, routes, show
+
+
+def _is_offered(program: Program, controller: Controller) -> bool:
+    return program.may_restart and (program.wants(controller) or program.has(controller))
 
 
 @routes.get("/controllers/{name}/programs/{program}")
@@ -22,7 +27,7 @@ async def _restart(request: web.Request) -> web.Response:
     async with programs.restarting:
         program = (await programs.read(is_fresh=True)).get(request.match_info["program"])
         controller = named(request, "controllers")
-        if program is None or not (program.wants(controller) or program.has(controller)):
+        if program is None or not _is_offered(program, controller):
             raise Refusal(404, "This program cannot take it", "Go back, and look again.")
         # A second tap must not end the game again.
         if not (controller.users or program.has_just_restarted):

@@ -6,10 +6,18 @@ from collections.abc import Iterator
 from difflib import SequenceMatcher
 
 from ..finding import Finding
-from ..kubectl import Object
-from ..shared.objects import GROUP
-from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
+from ..objects import GROUP, Object
+from ..workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .cluster import CONTAINER_ANNOTATION, Workload, annotations_of, claims_of
+
+
+def misplaced(item: Object) -> Iterator[Finding]:
+    """Yield a finding if a workload has the annotation that belongs on its pods."""
+    template = annotations_of(item).get(CLAIM_ANNOTATION)
+    if template is not None and CLAIM_ANNOTATION not in annotations_of(item["spec"]["template"]):
+        text = f"The annotation {CLAIM_ANNOTATION} belongs on its pods, in spec.template.metadata."
+        patch = {"metadata": {"annotations": {CLAIM_ANNOTATION: template}}}
+        yield Finding("problem", text, Workload.of(item).patching(patch))
 
 
 def mistakes(pod: Object) -> Iterator[Finding]:

@@ -3,26 +3,52 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from ..finding import Finding
-from ..kubectl import Object
-from ..shared.objects import GROUP, address_of
-from ..shared.selectors import may_match
+from ..objects import GROUP, Object
 from .cluster import Cluster, Controller, Workload, options, requests
+from .selection import DEVICE_CLASS
+from .wants import expressions, fits, mismatch
 
 RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
 
 
 def matching(cluster: Cluster, option: Object) -> list[Controller]:
     """Return the controllers that the class and the selectors of a request take."""
-    of_class = cluster.classes.get(option["deviceClassName"], {}).get("spec", {})
-    selectors = (*of_class.get("selectors", ()), *option.get("selectors", ()))
-    return [
-        controller
-        for controller in cluster.controllers
-        if all(may_match(it["cel"]["expression"], controller.attributes) for it in selectors)
-    ]
+    selectors = expressions(cluster, option)
+    return [it for it in cluster.controllers if fits(selectors, it.attributes)]
+
+
+def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
+    """Return whether a controller matches any request of a claim when it is switched on."""
+    return any(
+        fits(expressions(cluster, option), controller.attributes, connected=True)
+        for request in requests(devices)
+        for option in options(request)
+    )
+
+
+def unmatched(
+    cluster: Cluster, devices: Object, suspects: Sequence[Controller] = ()
+) -> Finding | None:
+    """Return why a request of a claim matches no device at all, whether free or not.
+
+    `suspects` are the controllers that the workload has now.
+    """
+    for request in filter(lambda it: _may_be_ours(cluster, it), requests(devices)):
+        last = options(request)[-1]  # it asks for the least
+        if (name := last["deviceClassName"]) not in cluster.classes and not cluster.is_partial:
+            return _without_class(name)
+        if not any(matching(cluster, option) for option in options(request)):
+            return mismatch(cluster, last, suspects)
+    return None
+
+
+def _without_class(name: str) -> Finding:
+    sample = f"kubectl apply -f deploy/samples/{name}"
+    command = sample if name == DEVICE_CLASS else "kubectl get deviceclasses"
+    return Finding("problem", f"There is no DeviceClass {name}.", command)
 
 
 def untolerated(controller: Controller, option: Object) -> list[Object]:
@@ -62,22 +88,20 @@ def _shortage(
     cluster: Cluster, workload: Workload, option: Object, ending: Collection[str]
 ) -> Finding | None:
     if (name := option["deviceClassName"]) not in cluster.classes:
-        return Finding("problem", f"There is no DeviceClass {name}.", "kubectl get deviceclasses")
-    candidates = matching(cluster, option)
+        return _without_class(name)
+    if not (candidates := matching(cluster, option)):
+        return mismatch(cluster, option)
     obstacles = {it.name: _obstacle(cluster, workload, it, option, ending) for it in candidates}
     free = Counter(it.node for it in candidates if not obstacles[it.name])
     most, first = max(free.values(), default=0), next(filter(None, obstacles.values()), None)
-    if option.get("allocationMode") == "All" and candidates:
+    if option.get("allocationMode") == "All":
         return first
     if most >= (needed := option.get("count", 1)):
         return None
     too_few = f"It needs {needed} controllers on one node, and can get {most}. " * (needed > 1)
     if first is not None:
         return Finding("problem", too_few + first.text, first.command)
-    text = (
-        f"{too_few}Pair another one:" if candidates else "No paired controller matches. Pair one:"
-    )
-    return Finding("problem", text, "kubectl bluetooth pair")
+    return Finding("problem", f"{too_few}Pair another one:", "kubectl bluetooth pair")
 
 
 def _obstacle(
@@ -85,15 +109,10 @@ def _obstacle(
 ) -> Finding | None:
     if it.claim and it.claim not in ending and not option.get("adminAccess"):
         return _in_use(cluster, workload, it)
-    taints, known = untolerated(it, option), cluster.paired(it.name)
-    if not taints:
+    if not (taints := untolerated(it, option)):
         return None
-    if known.is_blocked:
-        text, command = "is blocked.", f"kubectl bluetooth unblock {address_of(it.name)}"
-        return Finding("problem", f"{it} {text}", command)
-    if known.ready.status == "False":
-        text, command = f"{it}: {known.ready.message}", f"kubectl describe peripheral {it.name}"
-        return Finding("problem", text, command)
+    if fault := cluster.fault_of(it):
+        return fault
     is_expired = any(taint.get("value") == "toleration-expired" for taint in taints)
     why = f"the claim does not tolerate {taints[0]['key']}"
     why = "a claim's tolerationSeconds have run out" if is_expired else why
@@ -110,8 +129,9 @@ def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Fin
     holder, pod = Workload.of(pods[0]), pods[0]["metadata"]
     if "deletionTimestamp" in pod:
         return Finding("warning", f"{controller} is in use until pod {pod['name']} has ended.")
-    spec = cluster.deployments.get(f"{holder.namespace}/{holder.name}", {}).get("spec", {})
-    if holder == workload and spec.get("replicas") == 1 and is_rolling(spec):
+    spec = cluster.workloads.get(holder, {}).get("spec", {})
+    is_deployment = holder.kind == "deployment"
+    if holder == workload and is_deployment and spec.get("replicas") == 1 and is_rolling(spec):
         text = f"Its old pod has {controller}, and a rolling update waits for the new one."
         return Finding("problem", text, f"kubectl patch {workload.arguments} {RECREATE}")
     if holder == workload:

@@ -1,4 +1,4 @@
-"""One result of `kubectl bluetooth doctor`."""
+"""One result of a check, as `kubectl bluetooth doctor` prints it."""
 
 from __future__ import annotations
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ..finding import Finding
-from ..kubectl import Object
+from ..objects import Object
 from .cluster import Cluster, Controller, Workload, devices_of, key_of, options, requests, results
 from .shortage import matching, untolerated
 

@@ -1,0 +1,111 @@
+"""What `pair` says on a terminal once an input device is paired: how a program gets it."""
+
+from __future__ import annotations
+
+import shlex
+import time
+from dataclasses import replace
+from itertools import chain
+
+from ..devices.finding import find
+from ..kubectl import Kubectl, KubectlError
+from ..problem import OK, UNFINISHED
+from ..shared.diagnosis.changes import can_restart, controller_of, wants, with_room_for
+from ..shared.diagnosis.cluster import Cluster, Controller
+from ..shared.diagnosis.programs import Program, held_by, program_of, programs
+from ..shared.diagnosis.selection import Selection
+from ..shared.objects import Peripheral
+from ..terminal import Terminal
+from ..workloads import reading, replacing, rollout
+
+# The operator learns the kind of a device when its input nodes appear, just after the pairing.
+_KIND_KNOWN_WITHIN, _INTERVAL = 10.0, 1.0  # seconds
+_RESTART_TIMEOUT = 120  # seconds
+
+
+def when_known(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
+    """Return a connected device once the operator reports its input classes, or after a while."""
+    end = time.monotonic() + _KIND_KNOWN_WITHIN
+    while not paired.inputs and paired.connected.status == "True" and time.monotonic() < end:
+        time.sleep(_INTERVAL)
+        paired = find(kubectl, paired.name)
+    return paired
+
+
+def lead_on(kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask: bool) -> int:
+    """Print the next step, or offer to restart a program. Returns the exit status."""
+    cluster = reading.read_if_used(kubectl)
+    controller = controller_of(cluster, paired.name)
+    if controller is not None and controller.claim:
+        users = [it for it in programs(cluster) if controller in held_by(cluster, it)]
+        terminal.say(f"It belongs to {users[0].workload if users else controller.claim}.")
+        return OK
+    roomy = list(with_room_for(cluster, controller)) if controller else []
+    for program in filter(can_restart, roomy):
+        question = f"{program.workload} has room for it. Restart it now? What is not saved is lost."
+        if may_ask and terminal.confirm(question, ""):
+            return _restart(kubectl, terminal, program, paired)
+        terminal.say(f"{program.workload} takes it at its next start. This restarts it:")
+        terminal.say(f"    kubectl rollout restart {program.workload.arguments}")
+    if not any(map(can_restart, roomy)):
+        _suggest_use(kubectl, terminal, cluster, paired, controller)
+    return OK
+
+
+def commands_for(paired: Peripheral, namespace: str) -> tuple[list[str], list[str]]:
+    """Return the lines that tell how to give a device to a Deployment, and to a single pod."""
+    place = f" -n {shlex.quote(namespace)}" if namespace else ""
+    wish = "--players 4" if paired.is_gamepad else paired.address
+    return [
+        "To give it to a Deployment, run this with its name:",
+        f"kubectl bluetooth use deployment/NAME {wish}{place}",
+    ], [
+        "To create the claim for a single pod, run:",
+        f"kubectl bluetooth claim {paired.address}{place} | kubectl apply -f -",
+    ]
+
+
+def _suggest_use(
+    kubectl: Kubectl,
+    terminal: Terminal,
+    cluster: Cluster,
+    paired: Peripheral,
+    controller: Controller | None,
+) -> None:
+    """Print the commands that add the device to a program, and keep what that program has."""
+    for program in programs(cluster) if controller else ():
+        if not (program.templates and program.item and controller):
+            continue
+        before = Selection.of(program.templates[0])
+        if wants(cluster, program, controller) and not held_by(cluster, program):
+            terminal.say(f"{program.workload} takes it when its pod starts.")
+            continue
+        after = replace(before, named=(paired.address,), players=0, any_other="")
+        if paired.is_gamepad and before.players:
+            after = replace(after, named=(), players=min(before.players + 1, 8))
+        if both := replacing.combined(cluster, program, before, after):
+            terminal.say(f"To add it to {program.workload}, run:")
+            terminal.say(both.command(program.workload))
+    for line in chain(*commands_for(paired, kubectl.namespace)):
+        terminal.say(line)
+
+
+def _restart(kubectl: Kubectl, terminal: Terminal, program: Program, paired: Peripheral) -> int:
+    workload, old = program.workload, {pod["metadata"]["uid"] for pod in program.pods}
+    place = kubectl.without_namespace().with_namespace(workload.namespace)
+    try:
+        place.run("rollout", "restart", f"{workload.kind}/{workload.name}")
+    except KubectlError as error:
+        terminal.say(f"The device is paired, but {workload} was not restarted: {error}")
+        return UNFINISHED
+    if not rollout.follow(
+        place, terminal, workload, lambda pod: pod["metadata"]["uid"] not in old, _RESTART_TIMEOUT
+    ):
+        return UNFINISHED
+    now = reading.read(place, workload.namespace)
+    if all(it.name != paired.name for it in held_by(now, program_of(now, workload))):
+        terminal.say(
+            f"It has not taken {paired.label}. Keep that switched on, and restart it again."
+        )
+        return UNFINISHED
+    return OK

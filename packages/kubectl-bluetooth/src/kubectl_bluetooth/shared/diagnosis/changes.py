@@ -1,0 +1,70 @@
+"""What a new name or a newly paired controller would mean for the programs of the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ..text import readable
+from .cluster import Cluster, Controller, as_attribute, options, requests
+from .programs import Program, held_by, our_claims, programs
+from .shortage import can_get
+from .wants import expressions, fits
+
+
+def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
+    """Return the programs that can get a device now, but not once it is called `name`.
+
+    `device` is the name of the Peripheral. `name` is its new alias, or else its own name.
+    """
+    renamed = cluster.with_attribute("name", as_attribute(readable(name)), device)
+    before, after = controller_of(cluster, device), controller_of(renamed, device)
+    if before is None or after is None:
+        return []
+    return [
+        program
+        for program in programs(cluster)
+        if wants(cluster, program, before) and not wants(renamed, program, after)
+    ]
+
+
+def controller_of(cluster: Cluster, device: str) -> Controller | None:
+    """Return the controller whose Peripheral has this name, if it is published."""
+    return next((it for it in cluster.controllers if it.name == device), None)
+
+
+def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
+    """Return whether the claim of a program's next pod may match a controller."""
+    pods = [program.next_pod] if program.next_pod else program.pods
+    claims = (claim for pod in pods for claim in our_claims(cluster, pod))
+    return any(can_get(cluster, claim.devices, controller) for claim in claims)
+
+
+def with_room_for(cluster: Cluster, controller: Controller) -> Iterator[Program]:
+    """Yield the running programs that would get a free controller if they were restarted.
+
+    Such a program has fewer controllers than it can take, or has one that is off.
+    """
+    for program in programs(cluster):
+        held = held_by(cluster, program)
+        if program.next_pod is None or not any(it.node == controller.node for it in held):
+            continue
+        claims = our_claims(cluster, program.next_pod)
+        largest = (options(request)[0] for claim in claims for request in requests(claim.devices))
+        for option in largest:
+            selectors = expressions(cluster, option)
+            rivals = [it for it in held if it.is_on and fits(selectors, it.attributes)]
+            takes_all = option.get("allocationMode") == "All"
+            has_room = takes_all or len(rivals) < option.get("count", 1)
+            if has_room and fits(selectors, controller.attributes, connected=True):
+                yield program
+                break
+
+
+def can_restart(program: Program) -> bool:
+    """Return whether `kubectl rollout restart` ends the old pod before it starts a new one."""
+    if program.item is None or not program.workload.use:
+        return False
+    spec = program.item["spec"]
+    is_rolling = spec.get("strategy", {}).get("type") == "RollingUpdate"
+    is_manual = spec.get("updateStrategy", {}).get("type") == "OnDelete"
+    return bool(spec["replicas"]) and not (spec.get("paused") or is_rolling or is_manual)

@@ -1,0 +1,71 @@
+"""Reads from the status of a pod whether the container with the claim is running."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from ..finding import Finding
+from ..objects import Object
+from .cluster import describing
+
+# The reasons with which the kubelet reports a container that it has not tried to start yet.
+_STARTING = ("", "ContainerCreating", "PodInitializing")
+# A container in a crash loop runs for a moment after each back-off.
+_RECENT = 30.0  # seconds
+_LONGEST_MESSAGE = 400  # characters
+
+
+def not_running(pod: Object, name: str, now: float) -> Finding | None:
+    """Return why this container of a pod does not run, or None if it does.
+
+    `now` is in seconds since the epoch.
+    """
+    status = pod.get("status", {})
+    before = status.get("initContainerStatuses", ())
+    everything = (*before, *status.get("containerStatuses", ()))
+    own: Object = next((it for it in everything if it["name"] == name), {"name": name})
+    if "running" in own.get("state", {}):
+        return _just_restarted(pod, own, now)
+    for container in (own, *(it for it in before if not _has_succeeded(it))):
+        if failure := _failure(pod, container):
+            return failure
+    return Finding("warning", "Its pod is starting.", describing(pod))
+
+
+def _has_succeeded(container: Object) -> bool:
+    return bool(container.get("state", {}).get("terminated", {}).get("exitCode") == 0)
+
+
+def _failure(pod: Object, container: Object) -> Finding | None:
+    state, name = container.get("state", {}), container["name"]
+    waiting = state.get("waiting", {})
+    if "terminated" not in state and waiting.get("reason", "") in _STARTING:
+        return None
+    ended = state.get("terminated") or container.get("lastState", {}).get("terminated")
+    is_crash = "terminated" in state or waiting["reason"] == "CrashLoopBackOff"
+    if ended and is_crash and ended.get("reason") not in ("StartError", "ContainerCannotRun"):
+        text = f"Its container {name} {_how_it_ended(ended)}, so it does not run. Its log says why:"
+        return Finding("problem", text, _logs(pod, name, previous="terminated" not in state))
+    cause = ended if ended and is_crash else waiting
+    message = cause.get("message", "")[:_LONGEST_MESSAGE]
+    text = f"Its container {name} cannot start ({cause.get('reason')}). {message}"
+    return Finding("problem", text, describing(pod))
+
+
+def _just_restarted(pod: Object, container: Object, now: float) -> Finding | None:
+    ended = container.get("lastState", {}).get("terminated")
+    started = container["state"]["running"].get("startedAt")
+    if not ended or not started or now - datetime.fromisoformat(started).timestamp() > _RECENT:
+        return None
+    name = container["name"]
+    text = f"Its container {name} {_how_it_ended(ended)}, and has only just started again."
+    return Finding("warning", text, _logs(pod, name, previous=True))
+
+
+def _how_it_ended(ended: Object) -> str:
+    return f"has ended with the status {ended.get('exitCode')} ({ended.get('reason', 'Error')})"
+
+
+def _logs(pod: Object, container: str, *, previous: bool) -> str:
+    place = f"{pod['metadata']['name']} -n {pod['metadata']['namespace']}"
+    return f"kubectl logs {place} -c {container}{' --previous' if previous else ''}"

@@ -1,0 +1,180 @@
+"""Finds the mounts of a container that collide with what a claim for a controller delivers.
+
+The container runtime creates a claim's device files after it has made the mounts, and keeps a file
+that exists (runc, libcontainer/rootfs_linux.go). So under a read-only mount of /dev/input the
+container cannot start. Under a writable one the files end up on the node with the mode 0666, and
+the next pod opens the device numbers of its predecessor. With a mount of /dev, runc creates none.
+"""
+
+from __future__ import annotations
+
+import json
+import posixpath
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from ..objects import Object
+from .cluster import Cluster
+from .programs import PodClaim, class_specs
+
+LOSS = (
+    "Without the node's /dev/input, the program loses USB keyboards, wired gamepads and infrared"
+    " receivers."
+)
+_INPUT, _UDEV = "/dev/input", "/run/udev"
+# The paths below /dev/input that a claim can deliver. A mount of /dev/input/by-id is harmless.
+_DELIVERED = re.compile(f"{_INPUT}/(event[0-9]+|js[0-9]+|by-request(/.*)?)")
+_ENTRIES = f"{_UDEV}/data"
+_READ_ONLY_VOLUMES = {"configMap", "secret", "projected", "downwardAPI", "image"}
+
+
+@dataclass(frozen=True)
+class Collision:
+    """A mount of a container, and its volume.
+
+    `covers_device_files` is false for a mount of udev's database, with which a pod usually starts.
+    `other_use` says what else the pod may need the mount for. It is empty if the mount served only
+    to reach input devices.
+    """
+
+    container: str
+    mount: Object
+    volume: Object
+    covers_device_files: bool
+    other_use: str
+
+    @property
+    def path(self) -> str:
+        """The path of the mount in the container."""
+        return str(self.mount["mountPath"])
+
+    def __str__(self) -> str:
+        start = f"Its container {self.container} mounts {self.path}"
+        if not self.covers_device_files:
+            return f"{start}, so the node's udev can hide the entries that the claim puts there."
+        if _normal(self.path) != _INPUT:
+            return f"{start}, which hides device files of the claim."
+        if _is_read_only(self.mount, self.volume):
+            return f"{start} read-only, so it cannot start with the device files of the claim."
+        return (
+            f"{start}, so the device files of the claim are left behind in that volume, and the"
+            " next container opens the wrong devices."
+        )
+
+
+def has_udev_entries(cluster: Cluster, claim: PodClaim) -> bool:
+    """Return whether the parameters of a claim or of its classes ask for the discovery `udev`."""
+    owners = (claim.devices, *class_specs(cluster, claim.devices))
+    blocks = (block.get("opaque", {}) for owner in owners for block in owner.get("config", ()))
+    return any("udev" in json.dumps(it.get("parameters", {}).get("discovery")) for it in blocks)
+
+
+def collisions(spec: Object, container: Object, claim: str, *, with_udev: bool) -> list[Collision]:
+    """Return the mounts of a container that collide with its claim. `spec` is the pod's."""
+    found = []
+    for mount, volume in _mounts(spec, container):
+        path = _normal(mount["mountPath"])
+        if _contains(path, _INPUT) or _DELIVERED.fullmatch(path):
+            other_use = _other_use_of_input(mount, volume)
+            found.append(Collision(container["name"], mount, volume, True, other_use))
+        elif with_udev and _contains(path, _ENTRIES) and _hides_entries(mount, volume):
+            other_use = _other_use_of_udev(spec, container, claim, _host_path(mount, volume))
+            found.append(Collision(container["name"], mount, volume, False, other_use))
+    return found
+
+
+def unused_volumes(spec: Object, removed: Sequence[Collision]) -> list[Object]:
+    """Return the volumes that no container mounts once these mounts are gone."""
+    gone = {(collision.container, collision.path) for collision in removed}
+    mounted = {
+        mount["name"]
+        for container in (*spec.get("initContainers", ()), *spec["containers"])
+        for mount in container.get("volumeMounts", ())
+        if (container["name"], mount["mountPath"]) not in gone
+    }
+    names = {collision.mount["name"] for collision in removed} - mounted
+    return [volume for volume in spec.get("volumes", ()) if volume["name"] in names]
+
+
+def removal(spec: Object, removed: Sequence[Collision]) -> Object:
+    """Return the strategic merge patch that removes these mounts from the spec of a pod."""
+    patch: Object = {}
+    for name in dict.fromkeys(collision.container for collision in removed):
+        mounts = [
+            {"mountPath": it.path, "$patch": "delete"} for it in removed if it.container == name
+        ]
+        is_regular = any(container["name"] == name for container in spec["containers"])
+        field = "containers" if is_regular else "initContainers"
+        patch.setdefault(field, []).append({"name": name, "volumeMounts": mounts})
+    if volumes := unused_volumes(spec, removed):
+        patch["volumes"] = [{"name": volume["name"], "$patch": "delete"} for volume in volumes]
+    return patch
+
+
+def what_to_edit(found: Sequence[Collision], source: str) -> str:
+    """Tell the user which mounts to remove by hand. `source` is the result of `source_of`."""
+    paths = " and ".join(collision.path for collision in found)
+    uses = [collision.other_use for collision in found if collision.other_use]
+    place = f" in {source}, because a change in the cluster would be undone" if source else ""
+    remove = f"Remove {paths} from the volumeMounts of the container {found[0].container}{place}."
+    return " ".join((*dict.fromkeys(uses), remove))
+
+
+def _mounts(spec: Object, container: Object) -> Iterator[tuple[Object, Object]]:
+    volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
+    for mount in container.get("volumeMounts", ()):
+        yield mount, volumes.get(mount["name"], {"name": mount["name"]})
+
+
+def _normal(path: str) -> str:
+    """Return a path in one spelling. In nearly every image, /var/run is a link to /run."""
+    return re.sub("^/var/run(?=/|$)", "/run", posixpath.normpath(f"/{path.lstrip('/')}"))
+
+
+def _contains(folder: str, path: str) -> bool:
+    return f"{path}/".startswith(f"{folder.rstrip('/')}/")
+
+
+def _host_path(mount: Object, volume: Object) -> str:
+    """Return the path on the node that a mount shows, or an empty text for other volumes."""
+    root = volume.get("hostPath", {}).get("path")
+    return _normal(f"{root}/{mount.get('subPath', '')}") if root else ""
+
+
+def _is_read_only(mount: Object, volume: Object) -> bool:
+    return bool(mount.get("readOnly")) or not _READ_ONLY_VOLUMES.isdisjoint(volume)
+
+
+def _hides_entries(mount: Object, volume: Object) -> bool:
+    """Return false for a writable emptyDir, in which the runtime can mount the claim's entries."""
+    return "hostPath" in volume or _is_read_only(mount, volume)
+
+
+def _other_use_of_input(mount: Object, volume: Object) -> str:
+    source = _host_path(mount, volume)
+    if _contains(_INPUT, source):
+        return ""
+    if source:
+        return (
+            f"The program may need other files of the node's {source}. Mount only those, such as"
+            " /dev/dri for a GPU and /dev/snd for sound."
+        )
+    return f"The volume {volume['name']} is not the node's {_INPUT}, so it may have another use."
+
+
+def _other_use_of_udev(spec: Object, container: Object, claim: str, source: str) -> str:
+    """Programs also find GPUs, sound cards and serial ports through udev's database."""
+    sources = [_host_path(mount, volume) for mount, volume in _mounts(spec, container)]
+    devices = [path for path in sources if _contains("/dev", path) and not path.endswith("/shm")]
+    resources = container.get("resources", {})
+    others = [
+        *(path for path in devices if not _contains(_INPUT, path)),
+        *(name for name in resources.get("limits", {}) if "/" in name),
+    ]
+    others += (
+        f"the devices of {it['name']}" for it in resources.get("claims", ()) if it["name"] != claim
+    )
+    if not _contains(_UDEV, source):
+        return f"The mount has more than the node's {_UDEV}, so it may have another use."
+    return f"The program may need udev to find {', '.join(others)}." if others else ""

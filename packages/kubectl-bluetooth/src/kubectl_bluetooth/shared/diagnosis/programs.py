@@ -1,0 +1,233 @@
+"""A program is a workload with its pods, and with the templates that `use` has made for it."""
+
+from __future__ import annotations
+
+import json
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from ..objects import GROUP, Object
+from ..workloads import CLAIM_ANNOTATION, LABEL, OWN_CLAIM
+from .cluster import (
+    CONTAINER_ANNOTATION,
+    Cluster,
+    Controller,
+    Workload,
+    annotations_of,
+    claims_of,
+    devices_of,
+    is_live,
+    options,
+    requests,
+    results,
+)
+
+DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
+# On a template of `use`. The template with the highest number is the one that was given last.
+REVISION = f"{GROUP}/revision"
+# The prefixes of labels and annotations with which Argo CD, Flux, and Fleet or the folder of
+# manifests of k3s mark what they apply again and again.
+_GITOPS = ("argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/", "objectset.rio.cattle.io/")
+
+
+@dataclass(frozen=True)
+class PodClaim:
+    """An entry of a pod's resourceClaims that asks for devices of this driver.
+
+    `devices` is that member of its claim or template. `claim` is None until the claim exists.
+    `held` are the controllers that are allocated to it.
+    """
+
+    entry: Object
+    devices: Object
+    claim: Object | None = None
+    held: Sequence[Controller] = ()
+
+    @property
+    def name(self) -> str:
+        """The name by which the containers refer to the claim."""
+        return str(self.entry["name"])
+
+    @property
+    def is_allocated(self) -> bool:
+        """Whether the scheduler has given devices to the claim."""
+        return bool(results(self.claim or {}))
+
+
+@dataclass(frozen=True)
+class Program:
+    """`item` is the object of the workload, or None for a single pod, a Job, or a hidden object.
+
+    `pods` are its pods that run or are about to. `templates` are sorted from the one given last.
+    """
+
+    workload: Workload
+    item: Object | None = None
+    pods: Sequence[Object] = ()
+    templates: Sequence[Object] = ()
+
+    @property
+    def next_pod(self) -> Object | None:
+        """The pod that the workload would create now, as far as it is known. It has no status."""
+        if self.item is not None:
+            pod = self.item["spec"]["template"]
+        elif self.templates and not self.pods:
+            annotations = {CLAIM_ANNOTATION: self.templates[0]["metadata"]["name"]}
+            pod = {"metadata": {"annotations": annotations}, "spec": {"containers": [{"name": ""}]}}
+        else:
+            return None
+        metadata = {**pod.get("metadata", {}), "namespace": self.workload.namespace}
+        return {"metadata": metadata, "spec": _with_annotated_claim(pod)}
+
+    @property
+    def all_pods(self) -> list[Object]:
+        """The existing pods, followed by the next one."""
+        return [*self.pods, *filter(None, [self.next_pod])]
+
+    @property
+    def stated_container(self) -> str:
+        """The container that the user has named with `use --container`, or an empty text."""
+        marks = annotations_of(self.templates[0]) if self.templates else {}
+        return marks.get(CONTAINER_ANNOTATION, "")
+
+
+def programs(cluster: Cluster) -> list[Program]:
+    """Return a program for each workload of the cluster, even if it uses no controller."""
+    pods: dict[Workload, list[Object]] = defaultdict(list)
+    for pod in filter(is_live, cluster.pods.values()):
+        pods[Workload.of(pod)].append(pod)
+    templates: dict[tuple[str, str], list[Object]] = defaultdict(list)
+    for template in sorted(cluster.templates.values(), key=_age, reverse=True):
+        metadata = template["metadata"]
+        if label := metadata.get("labels", {}).get(LABEL):
+            templates[metadata["namespace"], label].append(template)
+    workloads = {*cluster.workloads, *pods}
+    if cluster.is_partial:
+        workloads |= {Workload.of_template(own[0]) for own in templates.values()}
+    return [
+        Program(
+            workload,
+            cluster.workloads.get(workload),
+            pods[workload],
+            templates[workload.namespace, workload.label],
+        )
+        for workload in sorted(workloads)
+    ]
+
+
+def program_of(cluster: Cluster, workload: Workload) -> Program:
+    """Return the program of one workload. It is empty if the workload has been deleted."""
+    found = (program for program in programs(cluster) if program.workload == workload)
+    return next(found, Program(workload))
+
+
+def revision_of(template: Object) -> int:
+    """Return the revision of a template. The templates of 0.3.0 have none, which counts as 0."""
+    text = annotations_of(template).get(REVISION, "")
+    return int(text) if text.isdecimal() and len(text) < 10 else 0
+
+
+def _age(template: Object) -> tuple[int, str]:
+    return revision_of(template), template["metadata"].get("creationTimestamp", "")
+
+
+def _with_annotated_claim(pod: Object) -> Object:
+    """Return the spec of a pod as deploy/components/claim-by-annotation changes it."""
+    spec: Object = pod["spec"]
+    annotations, entries = annotations_of(pod), spec.get("resourceClaims", [])
+    template = annotations.get(CLAIM_ANNOTATION)
+    if not template or any(entry["name"] == OWN_CLAIM for entry in entries):
+        return spec
+    names = [container["name"] for container in spec["containers"]]
+    stated = (annotations.get(CONTAINER_ANNOTATION), annotations.get(DEFAULT_CONTAINER))
+    chosen = next((name for name in stated if name in names), names[0])
+    containers = []
+    for container in spec["containers"]:
+        claims = [*container.get("resources", {}).get("claims", ()), {"name": OWN_CLAIM}]
+        resources = {**container.get("resources", {}), "claims": claims}
+        is_chosen = container["name"] == chosen
+        containers.append({**container, "resources": resources} if is_chosen else container)
+    entry = {"name": OWN_CLAIM, "resourceClaimTemplateName": template}
+    return {**spec, "containers": containers, "resourceClaims": [*entries, entry]}
+
+
+def our_claims(cluster: Cluster, pod: Object) -> Iterator[PodClaim]:
+    """Yield the claims of a pod that ask for devices of this driver."""
+    for entry, key in claims_of(pod):
+        claim = cluster.claims.get(key)
+        template = f"{pod['metadata']['namespace']}/{entry.get('resourceClaimTemplateName')}"
+        source = claim or cluster.templates.get(template)
+        if claim is not None and "allocation" in claim.get("status", {}):
+            if names := {result["device"] for result in results(claim)}:
+                held = [each for each in cluster.controllers if each.name in names]
+                yield PodClaim(entry, devices_of(claim), claim, held)
+        elif source is not None and cluster.is_ours(devices_of(source)):
+            yield PodClaim(entry, devices_of(source), claim)
+
+
+def held_by(cluster: Cluster, program: Program) -> list[Controller]:
+    """Return the controllers that the pods of a program have."""
+    if cluster.is_partial:
+        return [
+            controller
+            for controller in cluster.controllers
+            if any(map(program.workload.has_pod, cluster.paired(controller.name).pods))
+        ]
+    claims = (claim for pod in program.pods for claim in our_claims(cluster, pod))
+    return list({each.name: each for claim in claims for each in claim.held}.values())
+
+
+def containers_with(pod: Object, claim: str) -> list[Object]:
+    """Return the containers that have a claim. An init container counts if it keeps running."""
+    spec = pod["spec"]
+    sidecars = (it for it in spec.get("initContainers", ()) if it.get("restartPolicy") == "Always")
+    return [
+        container
+        for container in (*sidecars, *spec["containers"])
+        if any(it["name"] == claim for it in container.get("resources", {}).get("claims", ()))
+    ]
+
+
+def container_named_after(workload: Workload, names: Sequence[str]) -> str:
+    """Return the container with the name of the workload, or an empty text.
+
+    Helm puts the name of the release first, so the workload `home-kodi` finds `kodi` too.
+    """
+    ends = [name for name in names if f"-{workload.name}".endswith(f"-{name}")]
+    return max(ends, key=len, default="")
+
+
+def class_specs(cluster: Cluster, devices: Object) -> list[Object]:
+    """Return the specs of the DeviceClasses that the member `devices` of a claim names."""
+    names = (option["deviceClassName"] for it in requests(devices) for option in options(it))
+    return [cluster.classes.get(name, {}).get("spec", {}) for name in dict.fromkeys(names)]
+
+
+def is_for_media_bus(cluster: Cluster, claim: PodClaim) -> bool:
+    """Return whether a claim asks only for a media bus, which has no device files."""
+    if claim.held:
+        return all(controller.is_media_bus for controller in claim.held)
+    return "mediaBus" in json.dumps([claim.devices, class_specs(cluster, claim.devices)])
+
+
+def is_of_helm(item: Object) -> bool:
+    """Return whether Helm has installed an object."""
+    return "meta.helm.sh/release-name" in annotations_of(item)
+
+
+def is_of_gitops(item: Object) -> bool:
+    """Return whether a GitOps tool applies an object, and so undoes changes in the cluster."""
+    marks = {**item["metadata"].get("labels", {}), **annotations_of(item)}
+    return any(key.startswith(_GITOPS) for key in marks)
+
+
+def source_of(item: Object) -> str:
+    """Return where a workload has to be edited because a tool would undo a patch; else empty."""
+    if is_of_helm(item):
+        release = annotations_of(item)["meta.helm.sh/release-name"]
+        return f"the values or the chart of the Helm release {release}"
+    if is_of_gitops(item):
+        return "the manifest that your GitOps tool applies"
+    owners = [it for it in item["metadata"].get("ownerReferences", ()) if it.get("controller")]
+    return f"the {owners[0]['kind']} {owners[0]['name']}, which owns it" if owners else ""

@@ -1,0 +1,75 @@
+"""Reads back from a template of `kubectl bluetooth use` which controllers the user has selected.
+
+Nothing stores the arguments of the command, so this also works for the templates of 0.3.0.
+"""
+
+from __future__ import annotations
+
+import shlex
+from dataclasses import dataclass
+
+from ..objects import Object, parse_address
+from .cluster import Workload, devices_of, options, requests
+from .wants import compared_with
+
+DEVICE_CLASS = "bluetooth-input"
+
+
+@dataclass(frozen=True)
+class Selection:
+    """`named` has names and addresses of controllers. `players` is the number of further gamepads.
+
+    `any_other` is the preset that takes one more controller: "kiosk" for a remote or a keyboard,
+    and "reader" for any. `is_reader` is true if the parameters are those of the preset reader.
+    """
+
+    named: tuple[str, ...] = ()
+    players: int = 0
+    any_other: str = ""
+    is_reader: bool = False
+    device_class: str = DEVICE_CLASS
+    wake_press: bool = True
+
+    @classmethod
+    def of(cls, template: Object) -> Selection:
+        """Return the selection for which `use` has made a template."""
+        devices = devices_of(template)
+        named: list[str] = []
+        players, any_other, device_class = 0, "", DEVICE_CLASS
+        for request in requests(devices):
+            option = options(request)[0]
+            selectors = [selector["cel"]["expression"] for selector in option.get("selectors", ())]
+            device_class = option["deviceClassName"]
+            if "firstAvailable" in request:
+                players = option.get("count", 1)
+            elif name := compared_with("name", selectors) or compared_with("address", selectors):
+                named.append(name)
+            else:
+                any_other = "kiosk" if selectors else "reader"
+        blocks = [it.get("opaque", {}).get("parameters", {}) for it in devices.get("config", ())]
+        is_reader = any(block.get("discovery") == ["names"] for block in blocks)
+        # The preset for games switches the wake press off by itself.
+        wake_press = all(it.get("wakePress", True) for it in blocks if "feedback" not in it)
+        return cls(tuple(named), players, any_other, is_reader, device_class, wake_press)
+
+    def __str__(self) -> str:
+        gamepads = {0: "", 1: "any one gamepad"}.get(self.players, f"up to {self.players} gamepads")
+        others = {"kiosk": "any one remote or keyboard", "reader": "any one controller"}
+        named = (text if parse_address(text) == text else f'"{text}"' for text in self.named)
+        return " and ".join(filter(None, (*named, gamepads, others.get(self.any_other))))
+
+    def command(self, workload: Workload, *more: str) -> str:
+        """Return the command that gives a workload this selection, with further options."""
+        words = []
+        if self.players:
+            words += ["--players", str(self.players)]
+        if preset := "reader" if self.is_reader else self.any_other:
+            words += ["--preset", preset]
+        if self.device_class != DEVICE_CLASS:
+            words += ["--class", self.device_class]
+        if not self.wake_press:
+            words.append("--no-wake-press")
+        words += more
+        if any(text.startswith("-") for text in self.named):
+            words.append("--")
+        return f"{workload.use} {shlex.join([*words, *self.named])}".rstrip()

@@ -1,0 +1,148 @@
+"""What a request asks for, and why no paired device fits it."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from typing import Any
+
+from ..finding import Finding
+from ..objects import GROUP, Object, address_of, parse_address
+from ..selectors import may_match
+from .cluster import Cluster, Controller
+
+ATTRIBUTES = f'device.attributes["{GROUP}"]'
+_KIND, _ICON = f'{ATTRIBUTES}.?inputKind.orValue("")', f'{ATTRIBUTES}.?icon.orValue("")'
+# The selectors of 0.3.0, whose operator does not publish the attribute inputKind.
+_EARLIER_GAMEPAD = f'has({ATTRIBUTES}.joystick) && {_ICON} != "input-keyboard"'
+_EARLIER_REMOTE = (
+    f'has({ATTRIBUTES}.key) && !has({ATTRIBUTES}.audioSink) && {_ICON} != "input-mouse" && '
+    f'(!has({ATTRIBUTES}.joystick) || {_ICON} == "input-keyboard")'
+)
+GAMEPAD = f'{_KIND} == "gamepad" || ({_KIND} == "" && {_EARLIER_GAMEPAD})'
+REMOTE = f'{_KIND} in ["keyboard", "remote"] || ({_KIND} == "" && {_EARLIER_REMOTE})'
+
+_CLASSES = ("joystick", "key", "keyboard", "mouse", "touchpad", "accelerometer")
+# The attributes that some new controller would have. None stands for any value.
+_OF_ANY_DEVICE = dict.fromkeys((*_CLASSES, "input", "connected", "icon", "rumble", "lights"))
+_KINDS = ("gamepad", "keyboard", "remote", "mouse")
+_COMPARISON = r"""\.{}\s*==\s*("(?:\\.|[^"\\])*"|'[^'\\]*')"""
+_MOST_LISTED = 8
+_PAIR = "kubectl bluetooth pair"
+
+
+def expressions(cluster: Cluster, option: Object) -> list[str]:
+    """Return the selectors of a request, after those of its DeviceClass."""
+    of_class = cluster.classes.get(option["deviceClassName"], {}).get("spec", {})
+    selectors = (*of_class.get("selectors", ()), *option.get("selectors", ()))
+    return [selector["cel"]["expression"] for selector in selectors]
+
+
+def fits(selectors: Sequence[str], attributes: Mapping[str, Any], **changes: object) -> bool:
+    """Return whether all selectors may match a device, after these changes to its attributes."""
+    return all(may_match(selector, {**attributes, **changes}) for selector in selectors)
+
+
+def compared_with(attribute: str, selectors: Sequence[str]) -> str:
+    """Return the text that the selectors require of an attribute, or an empty text."""
+    if found := re.search(_COMPARISON.format(attribute), "\n".join(selectors)):
+        with suppress(ValueError):
+            return str(json.loads(found[1]))
+        return found[1][1:-1]
+    return ""
+
+
+def wanted_kinds(selectors: Sequence[str]) -> list[str]:
+    """Return the kinds of input device that the selectors can match."""
+    return [kind for kind in _KINDS if fits(selectors, _OF_ANY_DEVICE, inputKind=kind)]
+
+
+def describe(selectors: Sequence[str]) -> str:
+    """Return what the selectors ask for, such as "a gamepad"."""
+    if name := compared_with("name", selectors):
+        return f'the controller with the name "{name}"'
+    if address := compared_with("address", selectors):
+        return f"the controller with the address {address}"
+    if _EARLIER_GAMEPAD in selectors or wanted_kinds(selectors) == ["gamepad"]:
+        return "a gamepad"
+    if _EARLIER_REMOTE in selectors or wanted_kinds(selectors) == ["keyboard", "remote"]:
+        return "a remote or a keyboard"
+    conditions = " && ".join(selectors).replace(f"{ATTRIBUTES}.", "")
+    conditions = conditions.replace(f'device.driver == "{GROUP}" &&', "").strip()
+    return f"a device for which this holds: {conditions}" if conditions else "a controller"
+
+
+def mismatch(cluster: Cluster, option: Object, suspects: Sequence[Controller] = ()) -> Finding:
+    """Explain why no device matches a request. `suspects` may have matched before."""
+    selectors = expressions(cluster, option)
+    paired = [controller for controller in cluster.controllers if not controller.is_media_bus]
+    reasons = [f"{it} {_why_not(selectors, it)}" for it in paired[:_MOST_LISTED]]
+    if len(paired) > _MOST_LISTED:
+        reasons.append(f"{len(paired) - _MOST_LISTED} more do not fit either")
+    why = f"No paired controller matches: {'; '.join(reasons)}." if paired else "None is paired."
+    advice, command = _advice(selectors, [*suspects, *(it for it in paired if not it.claim)])
+    return Finding("problem", f"It asks for {describe(selectors)}. {why} {advice}", command)
+
+
+def _why_not(selectors: Sequence[str], controller: Controller) -> str:
+    attributes = controller.attributes
+    failed = [selector for selector in selectors if not may_match(selector, attributes)]
+    read = list(dict.fromkeys(re.findall(r"\]\.\??(\w+)", " ".join(failed))))
+    if "input" not in attributes:
+        return "is not an input device"
+    if fits(selectors, attributes, connected=True):
+        return "is off"
+    for attribute in ("name", "address"):
+        if compared_with(attribute, failed):
+            return f"has another {attribute}"
+    if _has_never_connected(controller):
+        return "has not connected since it was paired"
+    kind, wanted = attributes.get("inputKind"), wanted_kinds(selectors)
+    if wanted and kind in _KINDS and kind not in wanted:
+        return f"is a {kind}"
+    facts = [
+        f"{it} {json.dumps(attributes[it])}" if it in attributes else f"no {it}" for it in read
+    ]
+    return f"has {', '.join(facts)}" if facts else "does not fit"
+
+
+def _has_never_connected(controller: Controller) -> bool:
+    attributes = controller.attributes
+    return "input" in attributes and attributes.keys().isdisjoint((*_CLASSES, "inputKind"))
+
+
+def _advice(selectors: Sequence[str], free: Sequence[Controller]) -> tuple[str, str]:
+    """Return a sentence and a command. A pairing is only advised if it can help."""
+    for controller in free:
+        is_unknown = _has_never_connected(controller) and wanted_kinds(selectors)
+        if is_unknown or fits(selectors, controller.attributes, connected=True):
+            return f"Press a button on {controller}.", ""
+    if name := compared_with("name", selectors):
+        for controller in free:
+            if fits(selectors, controller.attributes, name=name, connected=True):
+                text = f"If {controller} is the one that is meant, give it that name:"
+                return text, _renaming(controller, name)
+        return "Pair the controller, and give it that name:", _PAIR
+    if written := compared_with("address", selectors):
+        if written == parse_address(written):
+            return "Pair that controller:", f"{_PAIR} {written}"
+        return "Write the address in upper case with colons.", ""
+    if wanted_kinds(selectors) == ["gamepad"] and any(map(_could_be_a_gamepad, free)):
+        hint = "If one of them is a gamepad, set spec.inputKind of its Peripheral to gamepad."
+        return f"{hint} Otherwise pair one:", _PAIR
+    if wanted_kinds(selectors):
+        return "Pair one:", _PAIR
+    return "Compare the selector with their attributes:", "kubectl get resourceslices -o yaml"
+
+
+def _could_be_a_gamepad(controller: Controller) -> bool:
+    return controller.attributes.get("inputKind") in ("keyboard", "remote")
+
+
+def _renaming(controller: Controller, name: str) -> str:
+    end_of_options = ["--"] if name.startswith("-") else []
+    words = ["kubectl", "bluetooth", "rename", *end_of_options, address_of(controller.name), name]
+    return shlex.join(words)

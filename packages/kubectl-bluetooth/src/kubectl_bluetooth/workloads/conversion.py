@@ -1,0 +1,169 @@
+"""Removes the mounts through which a workload reached input devices before it had a claim.
+
+An annotation of the workload keeps them, so that `use --undo` can put them back.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from ..kubectl import Object
+from ..problem import UNFINISHED, Problem
+from ..shared.diagnosis import mounts
+from ..shared.diagnosis.cluster import Workload, annotations_of
+from ..shared.diagnosis.mounts import Collision
+from ..shared.diagnosis.programs import source_of
+from ..shared.objects import GROUP
+from ..shared.text import readable
+
+# A JSON list with one `_Removed` for each mount.
+REMOVED = f"{GROUP}/removed-mounts"
+# Device plugins name their resources freely, such as squat.ai/input or smarter-devices/input_js0.
+_INPUT_RESOURCE = re.compile("/.*(input|joystick|gamepad)", re.IGNORECASE)
+
+
+class _Removed(NamedTuple):
+    """A mount and its volume, each with the index that it had in its list."""
+
+    container: str
+    mount: Object
+    mount_index: int
+    volume: Object
+    volume_index: int
+
+
+def removable(item: Object, found: Sequence[Collision], *, force: bool) -> list[Collision]:
+    """Return the mounts to remove. Raises Problem if one cannot be removed safely and for good.
+
+    With `force`, a mount that collides only with the entries for udev may stay.
+    """
+    source = source_of(item)
+    stuck = [collision for collision in found if source or collision.other_use]
+    is_harmless = not any(collision.covers_device_files for collision in stuck)
+    if stuck and not (force and is_harmless):
+        lines = [
+            *(f"{Workload.of(item)}: {collision}" for collision in stuck),
+            mounts.what_to_edit(stuck, source),
+            *(["If it needs the node's udev, add --force to keep the mount."] * is_harmless),
+            "Nothing was changed.",
+        ]
+        raise Problem("\n".join(map(readable, lines)), UNFINISHED)
+    return [collision for collision in found if collision not in stuck]
+
+
+def removing(item: Object, removed: Sequence[Collision]) -> Object:
+    """Return the patch that removes these mounts from a workload, and records them."""
+    if not removed:
+        return {}
+    spec = item["spec"]["template"]["spec"]
+    mounts_of = {it["name"]: it.get("volumeMounts", []) for it in spec["containers"]}
+    records = {(it.container, it.mount["mountPath"]): it for it in _recorded(item)}
+    for it in removed:
+        mount_index = mounts_of[it.container].index(it.mount)
+        volume_index = spec["volumes"].index(it.volume)
+        record = _Removed(it.container, it.mount, mount_index, it.volume, volume_index)
+        records[it.container, it.path] = record
+    text = json.dumps([record._asdict() for record in records.values()])
+    return {
+        "metadata": {"annotations": {REMOVED: text}},
+        "spec": {"template": {"spec": mounts.removal(spec, removed)}},
+    }
+
+
+def restoring(item: Object) -> Object:
+    """Return the patch that puts the recorded mounts back; an empty one if none was removed."""
+    if REMOVED not in annotations_of(item):
+        return {}
+    spec, missing = item["spec"]["template"]["spec"], _missing(item)
+    volumes = list(spec.get("volumes", ()))
+    for record in sorted(missing, key=lambda record: record.volume_index):
+        if record.volume not in volumes:
+            volumes.insert(record.volume_index, record.volume)
+    containers = []
+    for container in spec["containers"]:
+        own = [record for record in missing if record.container == container["name"]]
+        restored = list(container.get("volumeMounts", ()))
+        for record in sorted(own, key=lambda record: record.mount_index):
+            restored.insert(record.mount_index, record.mount)
+        if own:
+            containers.append({"name": container["name"], "volumeMounts": _whole(restored)})
+    patch: Object = {"metadata": {"annotations": {REMOVED: None}}}
+    if missing:
+        changes = {"containers": containers, "volumes": _whole(volumes)}
+        patch["spec"] = {"template": {"spec": changes}}
+    return patch
+
+
+def restored_paths(item: Object) -> list[str]:
+    """Return the paths of the mounts that `restoring` puts back."""
+    return [record.mount["mountPath"] for record in _missing(item)]
+
+
+def notes_for_undo(item: Object) -> Iterator[str]:
+    """Yield a note for each container that gets a mount back, but is not privileged any more."""
+    names = {record.container for record in _missing(item)}
+    for container in item["spec"]["template"]["spec"]["containers"]:
+        is_privileged = container.get("securityContext", {}).get("privileged")
+        if container["name"] in names and not is_privileged:
+            yield (
+                f"Its container {container['name']} is not privileged, so it cannot open the"
+                " devices in the node's /dev/input."
+            )
+
+
+def other_ways_to_input(container: Object) -> Iterator[str]:
+    """Yield a note for each other setting of a container that was meant for its input devices."""
+    for name in container.get("resources", {}).get("limits", {}):
+        if _INPUT_RESOURCE.search(name):
+            yield (
+                f"It also keeps the resource {name}. Remove that if it was for a Bluetooth"
+                " controller, because the pod waits while the device plugin finds no device."
+            )
+    if any(variable["name"] == "SDL_JOYSTICK_DEVICE" for variable in container.get("env", ())):
+        yield "A claim for gamepads replaces its variable SDL_JOYSTICK_DEVICE."
+
+
+def _whole(entries: list[Object]) -> list[Object]:
+    """Return a list for a strategic merge patch that keeps the order of its entries."""
+    return [*entries, {"$patch": "replace"}]
+
+
+def _missing(item: Object) -> list[_Removed]:
+    """Return the recorded mounts, except those whose path or volume name is in use again."""
+    spec = item["spec"]["template"]["spec"]
+    volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
+    paths = {
+        container["name"]: {mount["mountPath"] for mount in container.get("volumeMounts", ())}
+        for container in spec["containers"]
+    }
+    return [
+        record
+        for record in _recorded(item)
+        if record.container in paths
+        and record.mount["mountPath"] not in paths[record.container]
+        and volumes.get(record.volume["name"], record.volume) == record.volume
+    ]
+
+
+def _recorded(item: Object) -> list[_Removed]:
+    try:
+        entries = json.loads(annotations_of(item).get(REMOVED, "[]"))
+        records = [_Removed(*(entry[name] for name in _Removed._fields)) for entry in entries]
+        if all(map(_is_valid, records)):
+            return records
+    except (ValueError, TypeError, KeyError, RecursionError):
+        pass
+    command = f"kubectl annotate {Workload.of(item).arguments} {REMOVED}-"
+    raise Problem(
+        f"The annotation {REMOVED} cannot be read, so nothing was changed. Put the mounts that it"
+        f" lists back by hand, and remove it:\n    {command}"
+    )
+
+
+def _is_valid(record: _Removed) -> bool:
+    texts = (record.container, record.mount["mountPath"], record.volume["name"])
+    indexes = (record.mount_index, record.volume_index)
+    return all(isinstance(it, str) for it in texts) and all(type(it) is int for it in indexes)

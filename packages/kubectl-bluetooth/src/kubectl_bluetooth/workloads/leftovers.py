@@ -1,0 +1,42 @@
+"""Finds the device files that a pod with a writable mount of /dev/input has left on a node.
+
+Only the relay's pod has the node's /dev, so the check and the repair run there.
+"""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+
+from ..kubectl import Kubectl, KubectlError, Object
+from ..shared.finding import Finding
+
+_FOLDER = "/dev/input/by-request"
+_RELAYS = ("--selector=app.kubernetes.io/name=uinputrelay", "--field-selector=status.phase=Running")
+
+
+def findings(kubectl: Kubectl) -> list[Finding]:
+    """Return a finding for each node that has such files, or that cannot be examined."""
+    try:
+        pods = kubectl.items("pods", "--all-namespaces", *_RELAYS)
+    except KubectlError as error:
+        return [Finding("not visible here", f"Device files that pods have left on nodes: {error}")]
+    with ThreadPoolExecutor() as pool:
+        return [it for found in pool.map(partial(_on_node, kubectl), pods) for it in found]
+
+
+def _on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
+    node, metadata = pod["spec"]["nodeName"], pod["metadata"]
+    place = (metadata["name"], f"--namespace={metadata['namespace']}", "--container=relay")
+    try:
+        answer = kubectl.run("exec", *place, "--", "sh", "-c", f"[ ! -e {_FOLDER} ] || echo found")
+    except KubectlError as error:
+        return [Finding("not visible here", f"node {node}: Device files of pods: {error}")]
+    if answer.strip() != "found":
+        return []
+    text = (
+        f"node {node}: A pod that mounts /dev/input has left device files in {_FOLDER}. Every user"
+        " of the node can open them, and their numbers may belong to a keyboard by now. Remove that"
+        " mount, and then the files:"
+    )
+    return [Finding("problem", text, f"kubectl exec {' '.join(place)} -- rm -r {_FOLDER}")]

@@ -1,0 +1,53 @@
+"""`kubectl bluetooth claim --preset`: the claim of `use`, for Jobs, DaemonSets and single pods."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+
+from ..devices import claims
+from ..kubectl import Kubectl, KubectlError
+from ..problem import OK
+from ..shared.diagnosis.cluster import Cluster, key_of
+from ..terminal import Terminal
+from ..terminal.output import write
+from .reading import OUR_SLICES
+from .target import named_controllers
+from .template import Wishes, devices_for, knows_order_paired
+
+
+@dataclass(frozen=True)
+class Options:
+    """The options of the command. `device` is empty for any controller that the preset takes."""
+
+    device: str = ""
+    preset: str = ""
+    players: int = 0
+    name: str = ""
+    template: bool = False
+    output: str = ""
+
+
+def print_claim(
+    kubectl: Kubectl, terminal: Terminal, options: Options, more: Mapping[str, object]
+) -> int:
+    """Print the claim, with `more` parameters than the preset has. Returns the exit status."""
+    terminal.wait()
+    named = named_controllers(kubectl, [options.device] if options.device else [])
+    cluster = Cluster()
+    with suppress(KubectlError):  # the claim then works with every operator
+        cluster = Cluster(slices={key_of(item): item for item in kubectl.items(*OUR_SLICES)})
+    wishes = Wishes(named, options.players, options.preset, by_pairing=knows_order_paired(cluster))
+    devices = devices_for(wishes)
+    given = {key: value for key, value in more.items() if value or value is False}
+    for block in devices["config"]:
+        block["opaque"]["parameters"] |= given
+    name = options.name or devices["requests"][0]["name"]
+    manifest = claims.with_devices(devices, name, options.template, kubectl.namespace)
+    if options.output in ("", "yaml"):
+        claims.print_yaml(kubectl, terminal, manifest)
+    else:
+        terminal.ready()
+        write(manifest, options.output)
+    return OK

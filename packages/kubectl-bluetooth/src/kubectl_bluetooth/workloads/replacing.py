@@ -1,0 +1,60 @@
+"""Tells the user what a second `use` takes away, and how to keep both selections."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from ..shared.diagnosis.cluster import Cluster
+from ..shared.diagnosis.programs import Program, held_by
+from ..shared.diagnosis.selection import Selection
+from ..shared.diagnosis.wants import REMOTE, fits
+from ..shared.objects import address_of
+
+
+def comparison(
+    now: Cluster, program: Program, before: Selection, after: Selection
+) -> Iterator[str]:
+    """Yield the lines of the plan that compare two selections."""
+    if str(before) == str(after):
+        return
+    yield f"Until now it gets: {before}. Afterwards it gets: {after}."
+    both = combined(now, program, before, after)
+    if both is not None and str(both) != str(after):
+        yield "To keep both, run:"
+        yield f"    {both.command(program.workload)}"
+
+
+def combined(
+    now: Cluster, program: Program, before: Selection, after: Selection
+) -> Selection | None:
+    """Return a selection with the controllers of both, or None if the command cannot express it."""
+    named = [*before.named]
+    known = {_device(now, text) for text in named}
+    named += (text for text in after.named if _device(now, text) not in known)
+    any_other = after.any_other or before.any_other
+    players = after.players or before.players
+    # The command takes "any remote" only without names, and "any controller" only alone.
+    if any_other and (named or (any_other == "reader" and players)):
+        taken = {_device(now, text) for text in named}
+        candidates = (
+            controller
+            for controller in (*held_by(now, program), *now.controllers)
+            if controller.name not in taken and "input" in controller.attributes
+            if fits([REMOTE] if any_other == "kiosk" else [], controller.attributes)
+        )
+        if (stand_in := next(candidates, None)) is None:
+            return None
+        named.append(address_of(stand_in.name))
+        any_other = ""
+    return replace(after, named=tuple(named), players=players, any_other=any_other)
+
+
+def _device(now: Cluster, text: str) -> str:
+    """Return the name of the device that has this address or name, or else the text itself."""
+    found = (
+        controller.name
+        for controller in now.controllers
+        if text in (address_of(controller.name), controller.attributes.get("name"))
+    )
+    return next(found, text)

@@ -1,0 +1,82 @@
+"""Finds the workload and the controllers that the arguments of `use` name."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+
+from ..devices import claims, speakers
+from ..devices.finding import address_in, find
+from ..kubectl import Kubectl, KubectlError, Object
+from ..problem import USAGE, Problem
+from ..shared.objects import Peripheral
+
+_KINDS = {
+    **dict.fromkeys(("deployment", "deployments", "deploy"), "deployment"),
+    **dict.fromkeys(("statefulset", "statefulsets", "sts"), "statefulset"),
+}
+_OTHER_KINDS = ("daemonset", "daemonsets", "ds", "job", "jobs", "cronjob", "pod", "pods", "po")
+
+
+def workload_and_devices(
+    kubectl: Kubectl, first: str, others: Sequence[str]
+) -> tuple[Object, Sequence[str]]:
+    """Return the object of the workload, and the arguments that name controllers.
+
+    As in kubectl, the workload is KIND/NAME, or KIND and NAME as two words. NAME alone is a
+    Deployment. Raises Problem if there is no such workload.
+    """
+    is_kind = _kind(first) in (*_KINDS, *_OTHER_KINDS) and "/" not in first
+    # A Deployment can itself be called "deploy" or "job".
+    if is_kind and others and not _exists(kubectl, first):
+        return _workload(kubectl, f"{first}/{others[0]}"), others[1:]
+    return _workload(kubectl, first), others
+
+
+def _kind(word: str) -> str:
+    return word.lower().removesuffix(".apps").removesuffix(".v1")
+
+
+def _exists(kubectl: Kubectl, name: str) -> bool:
+    return bool(kubectl.items("deployments.apps", f"--field-selector=metadata.name={name}"))
+
+
+def _workload(kubectl: Kubectl, text: str) -> Object:
+    kind, _, name = text.rpartition("/")
+    known = _KINDS.get(_kind(kind) or "deployment")
+    if not known or not name or name.startswith("-"):
+        namespace = f" -n {shlex.quote(kubectl.namespace)}" if kubectl.namespace else ""
+        raise Problem(
+            f'"{text}" is not a Deployment or a StatefulSet. For a Job, a DaemonSet or a single'
+            " pod, this prints a claim for a gamepad, or with --preset kiosk for a remote:\n"
+            f"    kubectl bluetooth claim --preset game --template{namespace}",
+            USAGE,
+        )
+    try:
+        return kubectl.get(f"{known}s.apps", name)
+    except KubectlError as error:
+        if error.reason != "NotFound":
+            raise
+        names = [item["metadata"]["name"] for item in kubectl.items(f"{known}s.apps")]
+        raise Problem(
+            f"This namespace has no {known} {name}. It has: {', '.join(names) or 'none'}. For"
+            " another one, add -n."
+        ) from None
+
+
+def named_controllers(kubectl: Kubectl, devices: Sequence[str]) -> list[tuple[Peripheral, bool]]:
+    """Return each controller, with whether the user gave its name. Raises Problem."""
+    found = {}
+    for text in devices:
+        known = find(kubectl, text)
+        if speakers.is_speaker(kubectl, known):
+            raise Problem(f"{known.label} is an audio device. See deploy/samples/speaker.", USAGE)
+        if not known.has_input:
+            raise Problem(f"{known.label}: {claims.NO_INPUT}", USAGE)
+        found[known.name] = known, address_in(text) != known.address
+    if len({known.node for known, _ in found.values()} - {""}) > 1:
+        listed = ", ".join(f"{known.label} on {known.node}" for known, _ in found.values())
+        raise Problem(
+            f"A pod gets the controllers of one node, but these are on several: {listed}.", USAGE
+        )
+    return list(found.values())

@@ -1,0 +1,357 @@
+"""The rules of the diagnosis. tests/deploy/test_mishaps.py runs it against real Kubernetes."""
+
+import re
+import shlex
+from dataclasses import replace
+
+import pytest
+from kubectl_bluetooth import __main__
+from kubectl_bluetooth.devices.claims import device_class
+from kubectl_bluetooth.problem import Problem
+from kubectl_bluetooth.shared.diagnosis import changes, mounts
+from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload
+from kubectl_bluetooth.shared.diagnosis.containers import not_running
+from kubectl_bluetooth.shared.diagnosis.programs import Program
+from kubectl_bluetooth.shared.diagnosis.selection import Selection
+from kubectl_bluetooth.shared.diagnosis.wants import ATTRIBUTES, GAMEPAD, REMOTE, mismatch
+from kubectl_bluetooth.shared.objects import Condition, Peripheral
+from kubectl_bluetooth.shared.selectors import may_match
+from kubectl_bluetooth.workloads import conversion, patch
+from kubectl_bluetooth.workloads.replacing import combined
+from kubectl_bluetooth.workloads.template import Wishes, knows_order_paired, template
+
+GAME = Workload("games", "deployment", "game")
+PAD = {"input": True, "joystick": True, "inputKind": "gamepad", "name": "Ben"}
+TV = {"input": True, "key": True, "inputKind": "remote", "name": "TV"}
+
+
+def cluster_with(*devices):
+    listed = [
+        {
+            "name": f"a0-00-00-00-00-0{number}",
+            "attributes": {
+                name: {"value": value}
+                for name, value in {
+                    "address": f"A0:00:00:00:00:0{number}", "connected": True, **attributes
+                }.items()
+            },
+        }
+        for number, attributes in enumerate(devices)
+    ]  # fmt: skip
+    slices = {"den": {"spec": {"nodeName": "den", "devices": listed}}}
+    return Cluster(classes={"bluetooth-input": device_class()}, slices=slices)
+
+
+# -- mounts
+
+
+def node_path(path):
+    return {"hostPath": {"path": path}}
+
+
+def workload_with(*volumes, metadata=None, **fields):
+    """Each of `volumes` is the source of a volume, and the members of its mount."""
+    mounted = [{"name": f"v{n}", **mount} for n, (_, mount) in enumerate(volumes)]
+    spec = {
+        "containers": [{"name": "game", "volumeMounts": mounted, **fields}],
+        "volumes": [{"name": f"v{n}", **source} for n, (source, _) in enumerate(volumes)],
+    }
+    metadata = {"name": "game", "namespace": "games", **(metadata or {})}
+    return {"kind": "Deployment", "metadata": metadata, "spec": {"template": {"spec": spec}}}
+
+
+def collisions_of(item, with_udev=True):
+    spec = item["spec"]["template"]["spec"]
+    return mounts.collisions(spec, spec["containers"][0], "bluetooth", with_udev=with_udev)
+
+
+def same_path(path, **mount):
+    return node_path(path), {"mountPath": path, **mount}
+
+
+HARMLESS, REMOVABLE, STUCK = [], [""], ["in use"]
+MOUNTS = {
+    "/dev/input": (same_path("/dev/input"), REMOVABLE),
+    "the same, read-only": (same_path("/dev/input", readOnly=True), REMOVABLE),
+    "with a slash at the end": (same_path("/dev/input/"), REMOVABLE),
+    "as a subPath of /dev": ((node_path("/dev"), {"mountPath": "/dev/input", "subPath": "input"}), REMOVABLE),
+    "one event node": (same_path("/dev/input/event5"), REMOVABLE),
+    "one joystick": (same_path("/dev/input/js0"), REMOVABLE),
+    "all of /dev": (same_path("/dev"), STUCK),
+    "an emptyDir that a sidecar fills": (({"emptyDir": {}}, {"mountPath": "/dev/input"}), STUCK),
+    "/run/udev": (same_path("/run/udev", readOnly=True), REMOVABLE),
+    "/run/udev through /var/run": ((node_path("/run/udev"), {"mountPath": "/var/run/udev"}), REMOVABLE),
+    "all of the node's /run": (same_path("/run"), STUCK),
+    "an emptyDir for /run": (({"emptyDir": {}}, {"mountPath": "/run"}), HARMLESS),
+    "the links in by-id": (same_path("/dev/input/by-id"), HARMLESS),
+    "/dev/input under another name": ((node_path("/dev/input"), {"mountPath": "/host/input"}), HARMLESS),
+    "a GPU": (same_path("/dev/dri"), HARMLESS),
+    "/dev/inputs": (same_path("/dev/inputs"), HARMLESS),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("volume", "expected"), MOUNTS.values(), ids=MOUNTS)
+def test_which_mounts_collide_and_which_served_only_for_input(volume, expected):
+    found = collisions_of(workload_with(volume))
+    assert [it.other_use and "in use" for it in found] == expected
+
+
+def test_without_the_discovery_udev_the_node_s_udev_does_not_collide():
+    assert collisions_of(workload_with(same_path("/run/udev")), with_udev=False) == []
+
+
+INPUT, UDEV = same_path("/dev/input"), same_path("/run/udev")
+OWNER = {"kind": "Game", "name": "doom", "controller": True}
+REFUSALS = {
+    "Helm": (workload_with(INPUT, metadata={"annotations": {"meta.helm.sh/release-name": "r"}}), "Helm release r"),
+    "Flux": (workload_with(INPUT, metadata={"labels": {"kustomize.toolkit.fluxcd.io/name": "a"}}), "GitOps"),
+    "k3s": (workload_with(INPUT, metadata={"labels": {"objectset.rio.cattle.io/hash": "a"}}), "GitOps"),
+    "an operator": (workload_with(INPUT, metadata={"ownerReferences": [OWNER]}), "the Game doom"),
+    "/dev": (workload_with(same_path("/dev")), "/dev/dri for a GPU"),
+    "udev for sound": (workload_with(INPUT, UDEV, same_path("/dev/snd")), "udev to find /dev/snd"),
+    "udev for a GPU": (workload_with(UDEV, resources={"limits": {"gpu.intel.com/i915": 1}}), "i915"),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("item", "words"), REFUSALS.values(), ids=REFUSALS)
+def test_a_mount_that_cannot_be_removed_safely_and_for_good_stops_use(item, words):
+    with pytest.raises(Problem, match=f"(?s){words}.*Nothing was changed"):
+        conversion.removable(item, collisions_of(item), force=False)
+
+
+def test_force_keeps_the_node_s_udev_but_never_a_mount_over_the_device_files():
+    item = REFUSALS["udev for sound"][0]
+    removed = conversion.removable(item, collisions_of(item), force=True)
+    assert [it.path for it in removed] == ["/dev/input"]
+    for name in ("Helm", "/dev"):
+        item = REFUSALS[name][0]
+        with pytest.raises(Problem):
+            conversion.removable(item, collisions_of(item), force=True)
+
+
+def test_a_volume_stays_while_a_sidecar_mounts_it():
+    item = workload_with(INPUT)
+    spec = item["spec"]["template"]["spec"]
+    spec["containers"].append({**spec["containers"][0], "name": "sidecar"})
+    assert list(mounts.removal(spec, collisions_of(item))) == ["containers"]
+
+
+@pytest.mark.parametrize("text", ["", "{}", "[1]", '[{"container": "game"}]', "[" * 5000])
+def test_a_damaged_record_of_mounts_is_reported_and_not_dropped(text):
+    item = workload_with(metadata={"annotations": {conversion.REMOVED: text}})
+    if text == "{}":  # it lists no mount
+        assert conversion.restoring(item) == {
+            "metadata": {"annotations": {conversion.REMOVED: None}}
+        }
+        return
+    with pytest.raises(Problem, match="cannot be read, so nothing was changed"):
+        conversion.restoring(item)
+
+
+def test_undo_leaves_a_mount_alone_that_the_manifest_has_brought_back():
+    before = workload_with(INPUT)
+    marked = workload_with(
+        INPUT, metadata=conversion.removing(before, collisions_of(before))["metadata"]
+    )
+    assert "spec" not in conversion.restoring(marked)
+
+
+# -- containers
+
+ENDED = {"terminated": {"exitCode": 139, "reason": "Error"}}
+START_ERROR = {"terminated": {"exitCode": 128, "reason": "StartError", "message": "read-only"}}
+BACK_OFF = {"waiting": {"reason": "CrashLoopBackOff"}}
+RUNNING = {"running": {"startedAt": "1970-01-01T00:01:40Z"}}
+# The state and the last state, at the second 110 or 200 -> the status and words of the finding.
+STATES = {
+    "running": (RUNNING, {}, 110, None),
+    "being created": ({"waiting": {"reason": "ContainerCreating"}}, {}, 110, ("warning", "starting")),
+    "in a crash loop": (BACK_OFF, ENDED, 110, ("problem", "status 139.*--previous")),
+    "just ended": (ENDED, {}, 110, ("problem", "status 139.* -c game$")),
+    "between two crashes": (RUNNING, ENDED, 110, ("warning", "only just started again")),
+    "running since an old crash": (RUNNING, ENDED, 200, None),
+    "refused by the runtime": (BACK_OFF, START_ERROR, 110, ("problem", "cannot start.*read-only")),
+    "without its image": ({"waiting": {"reason": "ErrImagePull"}}, {}, 110, ("problem", "ErrImagePull")),
+}  # fmt: skip
+
+
+def pod_with(**status):
+    return {"metadata": {"name": "p", "namespace": "n"}, "status": status}
+
+
+@pytest.mark.parametrize(("state", "last", "now", "expected"), STATES.values(), ids=STATES)
+def test_the_state_of_the_container_counts_and_not_the_phase(state, last, now, expected):
+    own, other = (
+        {"name": "game", "state": state, "lastState": last},
+        {"name": "vpn", "state": ENDED},
+    )
+    found = not_running(pod_with(phase="Running", containerStatuses=[other, own]), "game", now)
+    assert (found is None) == (expected is None)
+    if expected:
+        assert found.status == expected[0]
+        assert re.search(expected[1], f"{found.text} {found.command}")
+
+
+def test_an_init_container_that_fails_is_the_cause():
+    pod = pod_with(
+        initContainerStatuses=[{"name": "setup", "state": BACK_OFF, "lastState": ENDED}],
+        containerStatuses=[{"name": "game", "state": {"waiting": {"reason": "PodInitializing"}}}],
+    )
+    assert "container setup has ended" in not_running(pod, "game", 0).text
+
+
+@pytest.mark.parametrize(
+    ("workload", "annotations", "stated", "chosen"),
+    [
+        ("kodi", {}, "", "kodi"),
+        ("home-kodi", {}, "", "kodi"),
+        ("nokodi", {}, "", "vpn"),
+        ("kodi", {"kubectl.kubernetes.io/default-container": "vpn"}, "", "vpn"),
+        ("kodi", {}, "vpn", "vpn"),
+    ],
+)
+def test_which_container_gets_the_claim(workload, annotations, stated, chosen):
+    containers = [{"name": "vpn"}, {"name": "kodi"}]
+    pod = {"metadata": {"annotations": annotations}, "spec": {"containers": containers}}
+    metadata = {"name": workload, "namespace": "n"}
+    item = {"kind": "Deployment", "metadata": metadata, "spec": {"template": pod}}
+    assert patch.container_of(item, "", stated)["name"] == chosen
+
+
+# -- selectors
+
+NAMED, ADDRESSED = (
+    f'has({ATTRIBUTES}.name) && {ATTRIBUTES}.name == "Benny"',
+    f"{ATTRIBUTES}.address == ",
+)
+PAIR = "kubectl bluetooth pair"
+# A selector and the paired devices -> words of the finding, and its command.
+MISMATCHES = {
+    "nothing is paired": (GAMEPAD, [], "a gamepad. None is paired", PAIR),
+    "only a remote": (GAMEPAD, [TV], "TV (A0:00:00:00:00:00) is a remote. If one of them", PAIR),
+    "only a gamepad": (REMOTE, [PAD], "a remote or a keyboard. No paired controller matches: Ben", PAIR),
+    "a new pad": (GAMEPAD, [{"input": True}], "has not connected since it was paired. Press", ""),
+    "a speaker": (GAMEPAD, [{"audioSink": True}], "is not an input device", PAIR),
+    "a pad that is off": (f"{ATTRIBUTES}.connected", [PAD | {"connected": False}], "is off. Press", ""),
+    "a renamed pad": (NAMED, [PAD], 'name "Benny"', "kubectl bluetooth rename A0:00:00:00:00:00 Benny"),
+    "an unpaired pad": (f'{ADDRESSED}"B0:00:00:00:00:01"', [PAD], "another address", f"{PAIR} B0:00:00:00:00:01"),
+    "an address in lower case": (f'{ADDRESSED}"a0:00:00:00:00:00"', [PAD], "in upper case", ""),
+    "a misspelt attribute": (f"has({ATTRIBUTES}.joistick)", [PAD], "has no joistick", "kubectl get resourceslices -o yaml"),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("selector", "devices", "words", "command"), MISMATCHES.values(), ids=MISMATCHES
+)
+def test_a_pairing_is_advised_only_if_it_can_help(selector, devices, words, command):
+    option = {
+        "deviceClassName": "bluetooth-input",
+        "selectors": [{"cel": {"expression": selector}}],
+    }
+    found = mismatch(cluster_with(*devices), option)
+    assert words in found.text
+    assert found.command == command
+
+
+@pytest.mark.parametrize(
+    ("attributes", "preset"),
+    [
+        (
+            {"joystick": True, "key": True, "icon": "input-keyboard", "inputKind": "gamepad"},
+            GAMEPAD,
+        ),
+        ({"joystick": True, "key": True, "inputKind": "keyboard"}, REMOTE),
+        ({"key": True, "inputKind": "other"}, None),
+        # An operator of 0.3.0 publishes no kind.
+        ({"joystick": True, "key": True}, GAMEPAD),
+        ({"joystick": True, "key": True, "icon": "input-keyboard"}, REMOTE),
+        ({"key": True, "icon": "input-mouse"}, None),
+    ],
+)
+def test_a_device_matches_at_most_one_preset(attributes, preset):
+    assert [it for it in (GAMEPAD, REMOTE) if may_match(it, attributes)] == [preset] * bool(preset)
+
+
+@pytest.mark.parametrize(
+    ("devices", "order"),
+    [([PAD, TV], "paired"), ([PAD, {"input": True}], "paired"), ([PAD, {"key": True}], "connected"), ([], "connected")],
+)  # fmt: skip
+def test_the_new_order_is_set_only_if_every_operator_knows_it(devices, order):
+    wishes = Wishes(players=2, by_pairing=knows_order_paired(cluster_with(*devices)))
+    (block,) = template(GAME, wishes)["spec"]["spec"]["devices"]["config"]
+    assert block["opaque"]["parameters"]["order"] == order
+
+
+def test_a_game_gets_the_keys_of_its_pad_but_no_wake_press():
+    (block,) = template(GAME, Wishes())["spec"]["spec"]["devices"]["config"]
+    parameters = block["opaque"]["parameters"]
+    assert (parameters["inputs"], parameters["wakePress"]) == (
+        ["joystick", "key", "keyboard"],
+        False,
+    )
+
+
+# -- selections
+
+
+def controller(alias, number=0):
+    name, address = f"a0-00-00-00-00-0{number}", f"A0:00:00:00:00:0{number}"
+    return Peripheral(name, address, alias, Condition(), Condition(), alias=alias, inputs=("key",))
+
+
+WISHES = [
+    Wishes(players=1),
+    Wishes(players=4, device_class="den"),
+    Wishes(preset="kiosk", players=2, wake_press=False),
+    Wishes(preset="reader"),
+    Wishes(preset="reader", players=3),
+    *(Wishes([(controller(alias), True)], players=2) for alias in ('Ann\'s "pad" $HOME', "-x")),
+    Wishes([(controller("TV"), False)]),
+]
+
+
+@pytest.mark.parametrize("wishes", WISHES, ids=range(len(WISHES)))
+def test_the_command_that_is_read_from_a_template_makes_the_same_template(wishes):
+    made = template(GAME, wishes)
+    _, _, *words = shlex.split(Selection.of(made).command(GAME))
+    options = __main__.parser().parse_args(words)
+    named = [
+        (known, text != known.address)
+        for (known, _), text in zip(wishes.named, options.devices, strict=True)
+    ]
+    assert options.devices == [it.alias if by_name else it.address for it, by_name in wishes.named]
+    again = Wishes(
+        named, options.players, options.preset, options.device_class, wake_press=options.wake_press
+    )
+    assert template(GAME, again) == made
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "both"),
+    [
+        (Selection(players=4), Selection(("TV",)), Selection(("TV",), 4)),
+        (Selection(("Ben",)), Selection(("A0:00:00:00:00:00",)), Selection(("Ben",))),
+        (Selection(any_other="kiosk"), Selection(players=2), Selection((), 2, "kiosk")),
+        (
+            Selection(any_other="kiosk"),
+            Selection(("Ben",)),
+            Selection(("Ben", "A0:00:00:00:00:01")),
+        ),
+        (Selection(any_other="kiosk"), Selection(("TV",)), None),
+    ],
+)
+def test_the_selection_that_keeps_both(before, after, both):
+    assert combined(cluster_with(PAD, TV), Program(GAME), before, after) == both
+
+
+@pytest.mark.parametrize(
+    ("by_name", "new_name", "is_broken"),
+    [(True, "Bob", True), (True, "Ben", False), (False, "Bob", False)],
+)
+def test_a_rename_breaks_only_a_workload_that_selects_by_the_name(by_name, new_name, is_broken):
+    made = template(GAME, Wishes([(controller("Ben"), by_name)]))
+    now = replace(
+        cluster_with(PAD), templates={f"games/{made['metadata']['name']}": made}, is_partial=True
+    )
+    broken = changes.broken_by_rename(now, "a0-00-00-00-00-00", new_name)
+    assert [it.workload for it in broken] == [GAME] * is_broken

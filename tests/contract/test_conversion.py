@@ -1,0 +1,188 @@
+"""A privileged game is converted with `kubectl bluetooth use`, and gets every button of its pads."""
+
+import asyncio
+import json
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+import pytest_asyncio
+from draplugin.kube import PODS
+
+from harness.bluetooth.controllers import DualSense
+from harness.bluetooth.controllers.models import MODELS
+from harness.scenario.models import compare_every_control, on_stage
+from harness.scenario.plugin import expect, succeed
+from harness.scenario.scenario import DUALSENSE
+from harness.scenario.steps import READER
+from harness.scenario.waiting import until
+
+from .test_evening import DEPLOYMENTS, Game, deploy, pair
+
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.long("conversion"),
+    pytest.mark.asyncio(loop_scope="module"),
+    pytest.mark.timeout(1200),
+]
+LEFTOVERS = Path("/dev/input/by-request")
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def game(stage, client, room, node_in_guest, plugin):
+    game = Game(stage, client, room, node_in_guest, plugin)
+    yield game
+    await game.kubectl("delete", "deployments,resourceclaimtemplates", "--all")
+    await stage.without_pods()
+
+
+async def deploy_reader(game, pad, **changes):
+    """Deploy an unprivileged program that prints all events, and has no claim."""
+    (container,) = pad.pod_manifest()["spec"]["containers"]
+    waiting = ["sh", "-c", f"{shlex.join(READER)}; exec sleep 9999"]
+    container |= {"resources": {}, "command": waiting, **changes.pop("container", {})}
+    await deploy(game, pad, containers=[container], resourceClaims=[], **changes)
+
+
+async def deploy_the_old_way(game, pad, *, read_only):
+    paths = {"input": "/dev/input", "udev": "/run/udev"}
+    mounts = [
+        {"name": name, "mountPath": path, "readOnly": read_only} for name, path in paths.items()
+    ]
+    volumes = [{"name": name, "hostPath": {"path": path}} for name, path in paths.items()]
+    container = {"securityContext": {"privileged": True}, "volumeMounts": mounts}
+    await deploy_reader(game, pad, container=container, volumes=volumes)
+    await game.has_one_pod("Running")
+
+
+async def reads(game, pad):
+    """Wait for the next pod of the game, and let the scenario of the pad read its output."""
+    await game.has_one_pod("Running")
+    await pad.wait_until_running(game.pod["metadata"]["name"])
+
+
+async def pod_spec(game):
+    return (await game.client.get(DEPLOYMENTS, "game", game.room))["spec"]["template"]["spec"]
+
+
+async def doctor(plugin, tmp_path, words):
+    """Return the findings of doctor that contain these words."""
+    with plugin.start("doctor", "-o=json", output=tmp_path / "doctor") as terminal:
+        await asyncio.to_thread(terminal.finish)
+    return [
+        it
+        for it in json.loads((tmp_path / "doctor").read_text())["findings"]
+        if words in it["text"]
+    ]
+
+
+async def run_as_printed(game, command):
+    _, *words = shlex.split(command)
+    await asyncio.to_thread(game.node.kubectl, *words)
+
+
+@pytest.mark.parametrize("read_only", [True, False], ids=["read-only", "writable"])
+async def test_a_privileged_deployment_is_converted_and_undo_restores_its_mounts(
+    game, gamepad, plugin, tmp_path, read_only
+):
+    await deploy_the_old_way(game, gamepad, read_only=read_only)
+    before = await pod_spec(game)
+    with plugin.start("use", "deployment", "game", "-n", game.room, "--players", "2") as terminal:
+        await expect(terminal, r"loses USB keyboards.*Remove /dev/input and /run/udev.*\[y/N\]")
+        terminal.press("y\n")
+        await expect(terminal, f"It has .*{gamepad.address}.*can still read every device")
+        await succeed(terminal)
+    await game.has_one_pod("Running")
+    await run_as_printed(game, re.search("kubectl patch [^\r\n]*", terminal.text)[0])
+
+    await reads(game, gamepad)
+    assert not game.pod["spec"]["containers"][0]["securityContext"].get("privileged")
+    await gamepad.press()
+    assert not LEFTOVERS.exists()
+    assert [it["status"] for it in await doctor(plugin, tmp_path, "/game: ")] == ["ok"]
+
+    assert "is not privileged" in await game.plugin("use", "game", "--undo")
+    before["containers"][0]["securityContext"] = {}
+    assert await pod_spec(game) == before
+
+
+async def test_doctor_finds_the_files_that_a_writable_mount_has_left_on_the_node(
+    game, gamepad, plugin, tmp_path
+):
+    """The manifest brings the mount back after the conversion."""
+    await deploy_the_old_way(game, gamepad, read_only=False)
+    await game.plugin("use", "game", "--remove-mounts")
+    await game.has_one_pod("Running")
+    await deploy_the_old_way(game, gamepad, read_only=False)
+    assert LEFTOVERS.exists()
+
+    (mount,) = await doctor(plugin, tmp_path, "mounts /dev/input, so")
+    await game.plugin(*shlex.split(mount["command"])[2:])
+    (files,) = await doctor(plugin, tmp_path, "has left device files")
+    await run_as_printed(game, files["command"])
+    assert not LEFTOVERS.exists()
+    await reads(game, gamepad)
+    await gamepad.press()
+
+
+@pytest.mark.parametrize(
+    ("command", "words"),
+    [(["sh", "-c", "sleep 1; exit 7"], "has ended with the status 7"), (["/none"], "cannot start")],
+)
+async def test_use_does_not_report_success_for_a_program_that_fails(
+    game, gamepad, plugin, command, words
+):
+    await deploy_reader(game, gamepad, container={"command": command})
+    with plugin.start("use", "game", "-n", game.room) as terminal:
+        await expect(terminal, f"{words}.*--undo")
+        assert await asyncio.to_thread(terminal.finish) == 3
+    assert "It has DualSense" not in terminal.plain
+
+
+async def test_pair_offers_the_restart_and_the_friend_with_the_lower_address_is_player_2(
+    game, stage, plugin
+):
+    await stage.empty()
+    pads = [await stage.controller(f"pad-{n}", DualSense, DUALSENSE) for n in range(2)]
+    friend, owner = sorted(pads, key=lambda pad: pad.address)
+    await pair(owner)
+    await deploy_reader(game, owner)
+    await game.plugin("use", "game", "--players=4")
+    await game.has_one_pod("Running")
+
+    with plugin.start("pair", "-n", game.room) as terminal:
+        await expect(terminal, "The window closes in")
+        await friend.controller.advertise()
+        terminal.press((await expect(terminal, rf"(?:HEARD|ago) (\w) [^:]*{friend.address}"))[1])
+        await expect(terminal, "Give it a name")
+        terminal.press("\n")
+        await expect(terminal, r"has room for it. Restart it now\?")
+        assert [it["metadata"]["uid"] for it in await game.client.list(PODS, game.room)] == [
+            game.pod["metadata"]["uid"]
+        ]
+        terminal.press("y\n")
+        await expect(terminal, f"It has .*{friend.address}")
+        await succeed(terminal)
+    assert "apiVersion" not in terminal.plain
+
+    async def players():
+        return re.findall(r"(\S{17}) connected.*?\(player (\d)\)", await game.plugin("list"))
+
+    expected = [(friend.address, "2"), (owner.address, "1")]
+    await until("the player numbers", players, expected.__eq__, logs=game.logs)
+
+
+@pytest.mark.parametrize("name", ["ipega", "8bitdo-zero", "luna"])
+async def test_every_button_of_a_pad_with_keys_reaches_a_game(game, stage, name):
+    async with on_stage(stage, name) as pad:
+        await pair(pad)
+        await deploy_reader(game, pad)
+        await game.has_one_pod("Running")
+        assert MODELS[name].name in await game.plugin("use", "game", "--players", "2")
+        await reads(game, pad)
+        for_sdl = "ls /dev/input/by-request/pad-1; cat /run/udev/data/*"
+        seen = await game.kubectl("exec", "deployment/game", "--", "sh", "-c", for_sdl)
+        assert {"joystick", "E:ID_INPUT_JOYSTICK=1"} <= set(seen.split())
+        await compare_every_control(pad)
+        await game.kubectl("delete", "deployments", "--all")

@@ -1,0 +1,411 @@
+"""For each mishap doctor names the cause, and following its advice gives the game its controller.
+
+The API server, the controllers and the scheduler are real. The test stands in for the operator and
+the kubelets; tests/contract/test_conversion.py has the cases that need a container runtime.
+"""
+
+import json
+import re
+from collections.abc import Callable
+from functools import partial
+from typing import NamedTuple
+
+import pytest
+import yaml
+
+from harness.waiting import wait_until
+
+from .test_workloads import (  # noqa: F401 - home and nodes are fixtures
+    DRIVER,
+    NAMES,
+    home,
+    nodes,
+    pod_with,
+    readme_claim,
+    sample,
+    with_claim,
+    workload,
+)
+
+pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
+
+HAND = NAMES["hand"]
+RECREATE = {"type": "Recreate"}
+
+
+def container(name="game", image="x", mounts=(), **more):
+    mounted = [{"name": f"v{n}", "mountPath": path} for n, path in enumerate(mounts)]
+    return {"name": name, "image": image, "volumeMounts": mounted, **more}
+
+
+def game(*mounts, name="game", **more):
+    """A Deployment whose only container mounts these paths of the node."""
+    volumes = [{"name": f"v{n}", "hostPath": {"path": path}} for n, path in enumerate(mounts)]
+    return workload(name, containers=[container(mounts=mounts, **more)], volumes=volumes)
+
+
+def recreated(item):
+    item["spec"]["strategy"] = RECREATE
+    return item
+
+
+def use(den, *arguments, item=None):
+    den.apply(item or game())
+    den.plugin("use", "game", *arguments, "--timeout=0", "--force")
+
+
+def running(den, *arguments, item=None):
+    use(den, *arguments, item=item)
+    den.wait_for("hand")
+
+
+def patch_pods(den, **spec):
+    change = {"spec": {"template": {"spec": spec}}}
+    den.kubectl("patch", "deployment/game", f"--patch={json.dumps(change)}")
+
+
+def template_of_readme():
+    claim = readme_claim()
+    return claim | {"kind": "ResourceClaimTemplate", "spec": {"spec": claim["spec"]}}
+
+
+def set_alias(den, alias):
+    """Give the pad a name, and publish it as its operator would."""
+    metadata = {"name": HAND}
+    den.apply({"apiVersion": f"{DRIVER}/v1alpha1", "kind": "Peripheral", "metadata": metadata})
+    den.kubectl(
+        "patch", "peripheral", HAND, "--type=merge", "-p", json.dumps({"spec": {"alias": alias}})
+    )
+    publish_alias(den)
+
+
+def publish_alias(den):
+    den.publish(
+        on="hand", alias=den.kubectl("get", "peripheral", HAND, "-o=jsonpath={.spec.alias}")
+    )
+
+
+# -- the mishaps
+
+
+def crashes(den):
+    use(den, item=game(image="crashes"))
+
+
+def lacks_its_image(den):
+    use(den, item=game(image="missing"))
+
+
+def went_to_the_sidecar(den):
+    """This is the state that `use` of 0.3.0 has left."""
+    running(den, item=workload(containers=[container("vpn")]))
+    containers = [
+        *den.items("deployments")[0]["spec"]["template"]["spec"]["containers"],
+        container(),
+    ]
+    patch_pods(den, containers=[*containers, {"$patch": "replace"}])
+
+
+def annotation_went_to_the_sidecar(den):
+    containers = [container("vpn"), container()]
+    item = workload(annotations={f"{DRIVER}/claim": "pad"}, containers=containers)
+    den.apply(template_of_readme(), recreated(item))
+
+
+def renamed_while_it_runs(den):
+    set_alias(den, "Benny the king")
+    running(den, "Benny the king")
+    set_alias(den, "Ben")
+
+
+def renamed_and_restarted(den):
+    renamed_while_it_runs(den)
+    den.kubectl("rollout", "restart", "deployment/game")
+
+
+def replaced_with_its_manifest(den):
+    running(den, "--players=2", "--container=game")
+    den.kubectl("replace", "-f", "-", stdin=json.dumps(game()))
+
+
+def rolled_back(den):
+    running(den)
+    den.kubectl("rollout", "undo", "deployment/game")
+
+
+def container_lost_the_claim(den):
+    running(den)
+    patch_pods(den, containers=[{"name": "game", "resources": {"claims": None}}])
+
+
+def manifest_brings_the_mount_back(den):
+    running(den, "--remove-mounts", item=game("/dev/input"))
+    assert "mounts /dev/input" in den.warning(game("/dev/input"))
+    den.apply(game("/dev/input"))
+
+
+def own_claim_with_a_mount(den):
+    item = game("/dev/input", resources={"claims": [{"name": "own"}]})
+    item["spec"]["template"]["spec"]["resourceClaims"] = with_claim("pad")["resourceClaims"]
+    den.apply(template_of_readme(), recreated(item))
+
+
+def annotation_with_a_mount(den):
+    item = game("/dev/input/js0")
+    item["spec"]["template"]["metadata"]["annotations"] = {f"{DRIVER}/claim": "pad"}
+    den.apply(template_of_readme(), recreated(item))
+
+
+def all_of_dev(den):
+    running(den)
+    patch_pods(
+        den, **{k: game("/dev")["spec"]["template"]["spec"][k] for k in ("containers", "volumes")}
+    )
+
+
+def only_a_remote_is_paired(den):
+    den.publish(on="remote")
+    use(den)
+
+
+def template_was_deleted(den):
+    running(den)
+    den.kubectl("delete", "resourceclaimtemplates", "--all")
+
+
+def class_was_deleted(den):
+    running(den)
+    den.kubectl("delete", "deviceclass", "bluetooth-input")
+
+
+def got_a_user_namespace(den):
+    running(den)
+    patch_pods(den, hostUsers=False)
+
+
+def another_program_has_the_pad(den):
+    den.apply(game(name="kodi"))
+    den.plugin("use", "kodi", "--timeout=0")
+    den.wait_for("hand")
+    use(den)
+
+
+def annotation_on_the_deployment(den):
+    item = recreated(game())
+    item["metadata"]["annotations"] = {f"{DRIVER}/claim": "pad"}
+    den.apply(template_of_readme(), item)
+
+
+def quota_refuses_the_pod(den):
+    den.kubectl("create", "quota", "none", "--hard=pods=0")
+    use(den)
+
+
+def was_blocked(den):
+    set_alias(den, "hand")
+    running(den)
+    den.kubectl("patch", "peripheral", HAND, "--type=merge", "-p", '{"spec":{"trusted":false}}')
+
+
+def fix_image(den, _):
+    den.kubectl("set", "image", "deployment/game", "game=x")
+
+
+def follow(den, finding):
+    den.follow(finding)
+
+
+def follow_and_publish(den, finding):
+    den.follow(finding)
+    publish_alias(den)
+
+
+def remove_the_mount(den, _):
+    patch_pods(den, containers=[{"name": "game", "volumeMounts": None}], volumes=None)
+
+
+def unblock(den, _):
+    """The command itself would wait for an operator."""
+    den.kubectl("patch", "peripheral", HAND, "--type=merge", "-p", '{"spec":{"trusted":true}}')
+
+
+def lift_the_quota(den, _):
+    den.kubectl("delete", "quota", "none")
+    den.kubectl("rollout", "restart", "deployment/game")
+
+
+class Mishap(NamedTuple):
+    """`cause` is a pattern for doctor's text and command. `repair` does what doctor advises."""
+
+    happen: Callable
+    cause: str
+    repair: Callable = follow
+
+
+MISHAPS = [
+    Mishap(crashes, r"container game has ended with the status 1.*kubectl logs .* --previous", fix_image),
+    Mishap(lacks_its_image, r"container game cannot start \(ErrImagePull\)", fix_image),
+    Mishap(went_to_the_sidecar, "container vpn has the controllers, and not the container game"),
+    Mishap(annotation_went_to_the_sidecar, "container vpn has the controllers.*kubectl patch"),
+    Mishap(renamed_while_it_runs, 'next pod will not start.*name "Benny the king"', follow_and_publish),
+    Mishap(renamed_and_restarted, 'Pending.*name "Benny the king".*Ben .* another name', follow_and_publish),
+    Mishap(replaced_with_its_manifest, "given up to 2 gamepads, but.*--players 2 --container game"),
+    Mishap(rolled_back, "something has removed the claim"),
+    Mishap(container_lost_the_claim, "No container has the claim bluetooth"),
+    Mishap(manifest_brings_the_mount_back, "mounts /dev/input.*--remove-mounts"),
+    Mishap(own_claim_with_a_mount, "mounts /dev/input.*loses USB keyboards.*kubectl patch"),
+    Mishap(annotation_with_a_mount, "mounts /dev/input/js0, which hides.*kubectl patch"),
+    Mishap(all_of_dev, "mounts /dev, which hides.*Remove /dev from the volumeMounts", remove_the_mount),
+    Mishap(only_a_remote_is_paired, "asks for a gamepad.*is a remote.*bluetooth pair", lambda den, _: den.publish(on="hand remote")),
+    Mishap(template_was_deleted, "next pod will not start, because game-.* was deleted"),
+    Mishap(class_was_deleted, "next pod will not start. There is no DeviceClass bluetooth-input"),
+    Mishap(got_a_user_namespace, "With hostUsers: false it cannot open"),
+    Mishap(another_program_has_the_pad, "is in use by deployment .*/kodi"),
+    Mishap(annotation_on_the_deployment, "belongs on its pods"),
+    Mishap(quota_refuses_the_pod, "cannot create its pod.*exceeded quota", lift_the_quota),
+    Mishap(was_blocked, "is blocked.*unblock", unblock),
+]  # fmt: skip
+
+
+@pytest.fixture
+def den(home):  # noqa: F811
+    """A home with one gamepad, which is on."""
+    home.publish(on="hand")
+    home.apply(sample("bluetooth-input/deviceclass.yaml"))
+    yield home
+    home.kubectl("delete", "peripherals", "--all")
+
+
+def diagnosis(den, status, pattern):
+    """Wait until doctor has such a finding about the game, and return it."""
+
+    def matching(findings):
+        return [
+            finding
+            for finding in findings
+            if finding["status"] == status and "/game: " in finding["text"]
+            if re.search(pattern, f"{finding['text']} {finding['command']}")
+        ]
+
+    return matching(wait_until(den.findings, pattern, accept=matching, seconds=90))[0]
+
+
+@pytest.mark.parametrize("mishap", MISHAPS, ids=lambda mishap: mishap.happen.__name__)
+def test_doctor_names_the_cause_and_its_advice_repairs_it(den, mishap):
+    mishap.happen(den)
+    mishap.repair(den, diagnosis(den, "problem", mishap.cause))
+    diagnosis(
+        den,
+        "ok",
+        rf"It has .*{HAND.upper().replace('-', ':')}\)\.(?! The claim is in its container vpn)",
+    )
+
+
+# -- the other commands
+
+
+def test_use_and_list_report_a_program_that_crashes(den):
+    den.apply(game(image="crashes"))
+    set_alias(den, "hand")
+    said = den.plugin("use", "deployment", "game", status=3)
+    assert re.search(
+        r"(?s)has ended with the status 1.*kubectl logs.*use deployment/game.*--undo", said
+    )
+    assert "It has hand" not in said
+    assert "container game has ended" in den.plugin("list")
+
+
+def test_use_asks_before_it_removes_mounts_and_undo_puts_them_back_in_their_order(den):
+    paths = ("/srv/games", "/dev/input", "/run/udev", "/srv/saves")
+    den.apply(game(*paths, securityContext={"privileged": True}))
+    before = den.items("deployments")[0]["spec"]
+    refusal = den.plugin("use", "game", status=3)
+    assert re.search("(?s)loses USB keyboards.*add --remove-mounts", refusal)
+    assert (den.items("deployments")[0]["spec"], den.items("resourceclaimtemplates")) == (
+        before,
+        [],
+    )
+
+    said = den.plugin("use", "game", "--remove-mounts")
+    assert re.search("(?s)It has hand.*can still read every device.*kubectl patch", said)
+    (pod,) = den.items("pods")
+    assert [it["hostPath"]["path"] for it in pod["spec"]["volumes"] if "hostPath" in it] == [
+        paths[0],
+        paths[3],
+    ]
+    assert pod["spec"]["containers"][0]["securityContext"]["privileged"]
+
+    den.plugin("use", "game", "--undo")
+    (after,) = den.items("deployments")
+    assert after["spec"] == before
+    assert DRIVER not in json.dumps(list(after["metadata"]["annotations"]))
+
+
+def test_a_second_use_shows_both_selections_and_the_command_that_keeps_both(den):
+    den.publish(on="hand remote")
+    running(den, "--players=4")
+    said = den.plugin("use", "game", "--preset=kiosk", "--dry-run")
+    assert "Until now it gets: up to 4 gamepads. Afterwards it gets: any one remote" in said
+    den.follow({"command": re.search(r"To keep both, run:\n(.*)", said)[1]})
+    den.wait_for("hand", "remote")
+
+
+def test_rename_names_the_workload_before_and_prints_the_command_for_the_new_name(den):
+    set_alias(den, "Ben")
+    running(den, "Ben")
+    said = den.plugin("rename", "Ben", "Ben's pad")
+    assert re.match(r"deployment \S+/game selects it by the name Ben", said)
+    publish_alias(den)
+    den.follow({"command": said.splitlines()[-1]})
+    diagnosis(den, "ok", "It has Ben's pad")
+
+
+def test_the_claim_of_a_preset_gives_a_daemonset_its_gamepad(den):
+    printed = den.plugin("claim", "--preset=game", "--template")
+    (template,) = yaml.safe_load_all(printed)
+    name = re.search(r"resourceClaimTemplateName: (\S+)}", printed)[1]
+    parameters = template["spec"]["spec"]["devices"]["config"][0]["opaque"]["parameters"]
+    assert "udev" in parameters["discovery"]
+    den.apply(template, workload(kind="DaemonSet", nodeSelector={"den": "yes"}, **with_claim(name)))
+    den.kubectl("label", "node", "den", "den=yes")
+    diagnosis(den, "ok", "daemonset .* It has hand")
+    den.kubectl("delete", "daemonset", "game")
+
+
+def mounting(item, path, holder=0):
+    spec = item["spec"]["template"]["spec"] if "template" in item["spec"] else item["spec"]
+    spec["volumes"] = [{"name": "v", "hostPath": {"path": path}}]
+    spec["containers"][holder]["volumeMounts"] = [{"name": "v", "mountPath": path}]
+    return item
+
+
+def test_kubectl_apply_warns_of_a_mount_only_in_the_container_with_our_claim(den):
+    request = {"name": "gpu", "exactly": {"deviceClassName": "gpu"}}
+    gpu = template_of_readme() | {
+        "metadata": {"name": "gpu"},
+        "spec": {"spec": {"devices": {"requests": [request]}}},
+    }
+    den.apply(template_of_readme(), readme_claim(), sample("kiosk/claim.yaml"), gpu)
+    annotated = partial(pod_with, {f"{DRIVER}/claim": "pad"})
+    warned = {
+        "/dev/input or /dev": [
+            mounting(pod_with({}, **with_claim("pad", "resourceClaimName")), "/dev/input"),
+            mounting(workload(kind="StatefulSet", **with_claim("pad")), "/dev"),
+            mounting(
+                workload(kind="DaemonSet", annotations={f"{DRIVER}/claim": "pad"}), "/dev/input/"
+            ),
+            mounting(annotated(), "/dev/input/event3"),
+        ],
+        "/run/udev": [mounting(pod_with({}, **with_claim("kiosk-remote")), "/run/udev")],
+    }
+    for words, items in warned.items():
+        for item in items:
+            assert f"mounts {words}" in den.warning(item)
+    for item in (
+        mounting(pod_with({}, **with_claim("gpu")), "/dev/input"),
+        mounting(pod_with({}), "/dev/input"),
+        mounting(annotated(), "/dev/input", holder=1),
+        mounting(annotated(), "/dev/dri"),
+        mounting(annotated(), "/run/udev"),  # its claim has no entries for udev
+    ):
+        assert den.apply(item, dry_run="server") == ""

@@ -52,6 +52,9 @@ def install(kubectl: Kubectl) -> None:
     kinds = ("adapters", "peripherals", "pairingrequests")
     crds = [f"crd/{kind}.bluetooth.liken.sh" for kind in kinds]
     kubectl("wait", "--for=condition=Established", "--timeout=60s", *crds, timeout=120)
+    # The first request for a kind starts its cache, and the server answers a list with a selector
+    # with 429 until that is filled (k8s.io/apiserver, pkg/storage/cacher). kubectl waits for it.
+    kubectl("get", ",".join(kinds), "--all-namespaces", "--field-selector=metadata.name=none")
 
 
 class SystemUnderTest:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from functools import partial
 from itertools import product
 from pathlib import Path
@@ -17,14 +17,14 @@ _QUOTED = re.compile(r'(?:[Rr]un \\?"|"(?=kubectl ))([^"\\]+)\\?"')
 _FINDINGS = {"_problem": 1, "Finding": 2}
 
 
-def suggested_commands(values: Mapping[str, str], without: str = "") -> set[str]:
+def suggested_commands(values: Mapping[str, str], without: Collection[str] = ()) -> set[str]:
     """Return each command. `values` replace the expressions in it; an unknown one stays in braces.
 
-    Folders with the name `without` are left out.
+    Folders with a name in `without` are left out.
     """
     commands = set(_QUOTED.findall(_SCRIPT.read_text()))
     for path in (path for folder in _SOURCES for path in (_ROOT / folder).rglob("*.py")):
-        if path.parent.name == without:
+        if path.parent.name in without:
             continue
         module = ast.parse(path.read_text())
         for scope in module.body:

@@ -62,8 +62,10 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
     environment = {**os.environ, "PATH": path, "KUBECONFIG": str(node_in_guest.kubeconfig)}
 
     failures = {}
-    # The commands for workloads need such workloads: tests/deploy/test_workloads.py runs them.
-    for command in sorted(suggested_commands(values, without="workloads"), key=disturbs):
+    # The commands for workloads need such workloads: tests/deploy/test_mishaps.py runs them.
+    for command in sorted(
+        suggested_commands(values, without=("workloads", "diagnosis")), key=disturbs
+    ):
         plain = command.removeprefix("sudo ")
         if reasons := [why for start, why in NOT_RUN.items() if plain.startswith(start)]:
             print(f"not run: {command}: {reasons[0]}")

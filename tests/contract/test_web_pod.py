@@ -135,4 +135,4 @@ async def test_a_friends_pad_reaches_the_game_without_kubectl(
     path = await phone.pair(friend, "Friend")
     offer = await phone.sees(path, r'href="([^"]+)">Restart game to use it')
     await phone.sees(await phone.post(offer[1]), "(?s)game has <bdi>Friend.*You can use it now")
-    await game.restarts_with(*sorted((the_gamepad, friend), key=lambda pad: pad.address))
+    await game.restarts_with(the_gamepad, friend)

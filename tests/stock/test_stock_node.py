@@ -86,7 +86,7 @@ def test_the_first_page_leads_from_the_pairing_to_a_program_a_backup_and_a_repai
     node.type(f"cd /tmp; {commands('Back it up')}")
     node.type("sudo kubectl delete deviceclass bluetooth-input")
     advice = node.run(commands("If something"))[1]
-    node.type("sudo " + re.search(r"kubectl apply .*", advice)[0])
+    node.type(re.search(r"sudo \S*kubectl apply .*", advice)[0])
     node.type(commands("If something"))
     node.type("sudo kubectl delete deployment retroarch --cascade=foreground")
 
@@ -148,6 +148,7 @@ def test_undo_refuses_while_the_pod_uses_its_claim(playing):
     status, output = playing.run("sudo ./install undo")
     assert status != 0
     assert "default/pad" in output
+    assert "bluetooth use WORKLOAD -n NAMESPACE --undo" in output
     readme.press(playing)
 
 

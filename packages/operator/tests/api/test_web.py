@@ -121,6 +121,7 @@ async def pair_the_gamepad(system, phone):
     await phone.page.get_by_label("Name").fill("Player 1")
     await phone.press("Done")
     await phone.sees("Player 1")
+    await phone.press("Controllers")
 
 
 async def pair_the_keyboard(system, phone):
@@ -135,6 +136,8 @@ async def pair_the_keyboard(system, phone):
     system.write_bond(KEYBOARD)
     await phone.sees("Keys is paired")
     await phone.press("Done")
+    await phone.sees("Used by")
+    await phone.press("Controllers")
     await phone.sees("Your controllers")
 
 

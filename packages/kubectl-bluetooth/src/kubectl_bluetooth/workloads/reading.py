@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 from ..kubectl import Kubectl, KubectlError, Object
@@ -14,16 +14,8 @@ CLAIMS, TEMPLATES, CLASSES, SLICES = (
     for plural in ("resourceclaims", "resourceclaimtemplates", "deviceclasses", "resourceslices")
 )
 OUR_SLICES = (SLICES, f"--field-selector=spec.driver={GROUP}")
-# A field of `Cluster` -> the arguments of `kubectl get` for its objects.
-_QUERIES = {
-    "pods": ("pods",),
-    "claims": (CLAIMS,),
-    "templates": (TEMPLATES,),
-    "classes": (CLASSES,),
-    "slices": OUR_SLICES,
-    "peripherals": (PERIPHERALS,),
-    "events": ("events", "--field-selector=reason=FailedPrepareDynamicResources"),
-}
+_EVENTS = ("events", "--field-selector=reason=FailedPrepareDynamicResources")
+_NEEDED = ("pods", CLAIMS, TEMPLATES, CLASSES, PERIPHERALS)
 _WORKLOADS = ("deployments.apps", "statefulsets.apps", "daemonsets.apps")
 
 
@@ -33,41 +25,52 @@ def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
     A kind of workload that the user may not list is left out. Its pods are still examined.
     """
     kubectl = kubectl.without_namespace()
+    with ThreadPoolExecutor() as pool:
+        slices = pool.submit(_items, kubectl, namespace, *OUR_SLICES)
+        events = pool.submit(_items, kubectl, namespace, *_EVENTS)
+        by_kind: dict[str, dict[str, Object]] = defaultdict(dict)
+        for item in _objects(kubectl, namespace):
+            by_kind[item["kind"]][key_of(item)] = item
+    kinds = ("Deployment", "StatefulSet", "DaemonSet")
+    return Cluster(
+        pods=by_kind["Pod"],
+        workloads={Workload.of(item): item for kind in kinds for item in by_kind[kind].values()},
+        claims=by_kind["ResourceClaim"],
+        templates=by_kind["ResourceClaimTemplate"],
+        classes=by_kind["DeviceClass"],
+        slices={key_of(item): item for item in slices.result()},
+        peripherals=by_kind["Peripheral"],
+        events={key_of(item): item for item in events.result()},
+    )
 
-    def items(arguments: Sequence[str]) -> list[Object]:
-        try:
-            return kubectl.items(*arguments, "--all-namespaces")
-        except KubectlError as error:
-            if not namespace or error.reason != "Forbidden":
-                raise
-            return kubectl.items(*arguments, f"--namespace={namespace}")
 
-    def workloads(kind: str) -> list[Object]:
+def _objects(kubectl: Kubectl, namespace: str) -> list[Object]:
+    """Return the objects that need no selector, with one kubectl if the user has all rights."""
+    try:
+        return kubectl.items(",".join((*_NEEDED, *_WORKLOADS)), "--all-namespaces")
+    except KubectlError as error:
+        if error.reason != "Forbidden":
+            raise
+
+    def of_kind(kind: str) -> list[Object]:
         try:
-            return items([kind])
+            return _items(kubectl, namespace, kind)
         except KubectlError as error:
-            if error.reason != "Forbidden":
+            if kind in _NEEDED or error.reason != "Forbidden":
                 raise
             return []
 
-    with ThreadPoolExecutor(len(_QUERIES) + len(_WORKLOADS)) as pool:
-        answers = pool.map(items, _QUERIES.values())
-        kinds = pool.map(workloads, _WORKLOADS)
-        objects = {
-            field: {key_of(item): item for item in found}
-            for field, found in zip(_QUERIES, answers, strict=True)
-        }
-        by_workload = {Workload.of(item): item for found in kinds for item in found}
-    return Cluster(
-        objects["pods"],
-        by_workload,
-        objects["claims"],
-        objects["templates"],
-        objects["classes"],
-        objects["slices"],
-        objects["peripherals"],
-        objects["events"],
-    )
+    with ThreadPoolExecutor() as pool:
+        return [item for found in pool.map(of_kind, (*_NEEDED, *_WORKLOADS)) for item in found]
+
+
+def _items(kubectl: Kubectl, namespace: str, *arguments: str) -> list[Object]:
+    try:
+        return kubectl.items(*arguments, "--all-namespaces")
+    except KubectlError as error:
+        if not namespace or error.reason != "Forbidden":
+            raise
+        return kubectl.items(*arguments, f"--namespace={namespace}")
 
 
 def read_if_used(kubectl: Kubectl) -> Cluster:

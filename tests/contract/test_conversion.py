@@ -37,10 +37,15 @@ async def game(stage, client, room, node_in_guest, plugin):
     await stage.without_pods()
 
 
+def python(program):
+    """Return a command for the reader's image, which has no shell."""
+    return [READER[0], "-S", "-c", f"import glob, subprocess, time; {program}"]
+
+
 async def deploy_reader(game, pad, **changes):
     """Deploy an unprivileged program that prints all events, and has no claim."""
     (container,) = pad.pod_manifest()["spec"]["containers"]
-    waiting = ["sh", "-c", f"{shlex.join(READER)}; exec sleep 9999"]
+    waiting = python(f"subprocess.call({READER}); time.sleep(9999)")
     container |= {"resources": {}, "command": waiting, **changes.pop("container", {})}
     await deploy(game, pad, containers=[container], resourceClaims=[], **changes)
 
@@ -128,7 +133,10 @@ async def test_doctor_finds_the_files_that_a_writable_mount_has_left_on_the_node
 
 @pytest.mark.parametrize(
     ("command", "words"),
-    [(["sh", "-c", "sleep 1; exit 7"], "has ended with the status 7"), (["/none"], "cannot start")],
+    [
+        (python("time.sleep(1); raise SystemExit(7)"), "has ended with the status 7"),
+        (["/none"], "cannot start"),
+    ],
 )
 async def test_use_does_not_report_success_for_a_program_that_fails(
     game, gamepad, plugin, command, words
@@ -181,8 +189,11 @@ async def test_every_button_of_a_pad_with_keys_reaches_a_game(game, stage, name)
         await game.has_one_pod("Running")
         assert MODELS[name].name in await game.plugin("use", "game", "--players", "2")
         await reads(game, pad)
-        for_sdl = "ls /dev/input/by-request/pad-1; cat /run/udev/data/*"
-        seen = await game.kubectl("exec", "deployment/game", "--", "sh", "-c", for_sdl)
-        assert {"joystick", "E:ID_INPUT_JOYSTICK=1"} <= set(seen.split())
+        for_sdl = python(
+            "print(*glob.glob('/dev/input/by-request/*/*'),"
+            " *(open(path).read() for path in glob.glob('/run/udev/data/*')))"
+        )
+        seen = await game.kubectl("exec", "deployment/game", "--", *for_sdl)
+        assert {f"{LEFTOVERS}/pad-1/joystick", "E:ID_INPUT_JOYSTICK=1"} <= set(seen.split())
         await compare_every_control(pad)
         await game.kubectl("delete", "deployments", "--all")

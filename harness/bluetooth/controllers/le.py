@@ -47,6 +47,11 @@ LE_LIMITED_NO_BREDR = bytes([0x05])
 # Time for the host to receive an advertisement and connect, even on an emulated machine.
 _ADVERTISING_SECONDS = 5.0
 _SUPERVISION_SECONDS = 2.0
+# The kernel gives bluetoothd's socket the identity address only 0.2 s after a pairing (Linux,
+# net/bluetooth/smp.c, ID_ADDR_TIMEOUT). An input device that is created earlier gets the private
+# address. Over a real radio the discovery of the services takes longer than that, but btvirt has no
+# connection interval.
+_DISCOVERY_SECONDS = 0.3
 # What is left of the 31 bytes of an advertisement. Linux 5.10 drops a longer one.
 _NAME_BYTES = 18
 
@@ -71,6 +76,7 @@ class LeHidPeer(Peer):
         )
         self.bonded = False
         self.lost_keys = False
+        self.described_on: Any = None  # the last link on which the report map was read
         self.advertising: asyncio.Task[None] | None = None
         self.advertised, self.battery_read = asyncio.Event(), asyncio.Event()
         self.reports = {report[0]: _report(report[0], report[1:]) for report in self.at_rest()}
@@ -241,7 +247,12 @@ class LeHidPeer(Peer):
                 [
                     _constant(GATT_PROTOCOL_MODE_CHARACTERISTIC, REPORT_PROTOCOL),
                     _constant(GATT_HID_INFORMATION_CHARACTERISTIC, HID_INFORMATION),
-                    _constant(GATT_REPORT_MAP_CHARACTERISTIC, self.descriptor()),
+                    Characteristic(
+                        GATT_REPORT_MAP_CHARACTERISTIC,
+                        _READ,
+                        _READABLE,
+                        CharacteristicValue(read=self._read_report_map),
+                    ),
                     Characteristic(
                         GATT_HID_CONTROL_POINT_CHARACTERISTIC, _BLIND_WRITE, _WRITABLE, bytes(1)
                     ),
@@ -251,6 +262,12 @@ class LeHidPeer(Peer):
             ),
             Service(GATT_BATTERY_SERVICE, [level]),
         ]
+
+    async def _read_report_map(self, link: Any) -> bytes:
+        if self.device.le_privacy_enabled and link is not self.described_on:
+            self.described_on = link
+            await asyncio.sleep(_DISCOVERY_SECONDS)
+        return self.descriptor()
 
     def _read_battery(self, _link: Any) -> bytes:
         self.battery_read.set()

@@ -337,6 +337,11 @@ class Scenario:
         )
         return running
 
+    async def follow_pod(self, name: str) -> None:
+        """Wait until a pod of a workload reads the controller, and treat it as the pod `player`."""
+        await self.wait_until_running(name)
+        self._started["player"] = self._started[name]
+
     async def wait_for_output(
         self, expected: str, accept: Callable[[list[str]], object], name: str = "player"
     ) -> list[str]:
@@ -353,9 +358,9 @@ class Scenario:
         The kubelet deletes them some time after the end of a pod, so an earlier pod with the same name
         may still have some.
         """
-        folder = Path("/var/log/pods", f"{self.namespace}_{name}_{self._started[name]}")
+        logs = Path("/var/log/pods").glob(f"{self.namespace}_*_{self._started[name]}/player/*.log")
         lines = []
-        for log in sorted(folder.glob("player/*.log")):
+        for log in sorted(logs):
             with suppress(FileNotFoundError):
                 *complete, _ = log.read_text().split("\n")
                 # CRI's log format: time, stream, F or P, and the line.

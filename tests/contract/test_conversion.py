@@ -64,7 +64,7 @@ async def deploy_the_old_way(game, pad, *, read_only):
 async def reads(game, pad):
     """Wait for the next pod of the game, and let the scenario of the pad read its output."""
     await game.has_one_pod("Running")
-    await pad.wait_until_running(game.pod["metadata"]["name"])
+    await pad.follow_pod(game.pod["metadata"]["name"])
 
 
 async def pod_spec(game):

@@ -7,11 +7,16 @@ the kubelets; tests/contract/test_conversion.py has the cases that need a contai
 import json
 import re
 from collections.abc import Callable
+from dataclasses import asdict
 from functools import partial
+from pathlib import Path
 from typing import NamedTuple
 
 import pytest
 import yaml
+from kubectl_bluetooth.kubectl import Kubectl
+from kubectl_bluetooth.workloads import reading
+from kubectl_bluetooth.workloads.findings import findings
 
 from harness.waiting import wait_until
 
@@ -268,32 +273,42 @@ MISHAPS = [
 
 
 @pytest.fixture
-def den(home):  # noqa: F811
+def den(home, kubectl, monkeypatch):  # noqa: F811
     """A home with one gamepad, which is on."""
+    monkeypatch.setenv("KUBECONFIG", str(kubectl.kubeconfig))
+    monkeypatch.setenv("PATH", str(Path(kubectl.program).parent), prepend=":")
     home.publish(on="hand")
     home.apply(sample("bluetooth-input/deviceclass.yaml"))
     yield home
     home.kubectl("delete", "peripherals", "--all")
 
 
+def about_the_game(found, status, pattern):
+    return [
+        finding
+        for finding in found
+        if finding["status"] == status and "/game: " in finding["text"]
+        if re.search(pattern, f"{finding['text']} {finding['command']}")
+    ]
+
+
 def diagnosis(den, status, pattern):
-    """Wait until doctor has such a finding about the game, and return it."""
+    """Wait for such a finding. This asks only doctor's check of the workloads, which is quicker."""
 
-    def matching(findings):
-        return [
-            finding
-            for finding in findings
-            if finding["status"] == status and "/game: " in finding["text"]
-            if re.search(pattern, f"{finding['text']} {finding['command']}")
-        ]
+    def look():
+        return [asdict(finding) for finding in findings(reading.read(Kubectl()))]
 
-    return matching(wait_until(den.findings, pattern, accept=matching, seconds=90))[0]
+    wait_until(
+        look, pattern, accept=partial(about_the_game, status=status, pattern=pattern), seconds=90
+    )
 
 
 @pytest.mark.parametrize("mishap", MISHAPS, ids=lambda mishap: mishap.happen.__name__)
 def test_doctor_names_the_cause_and_its_advice_repairs_it(den, mishap):
     mishap.happen(den)
-    mishap.repair(den, diagnosis(den, "problem", mishap.cause))
+    diagnosis(den, "problem", mishap.cause)
+    (finding,) = about_the_game(den.findings(), "problem", mishap.cause)
+    mishap.repair(den, finding)
     diagnosis(
         den,
         "ok",

@@ -23,8 +23,8 @@ NUMBERING = {
     "RetroArch": (range(103, 109), range(0x100, 0x2FF), range(103), range(109, 0x100)),
     "joydev": (range(0x120, 0x300), range(0x100, 0x120)),
 }
-# Its keys that type have a mirror of their own, so its other keys move up.
-OTHER_NUMBERS = {"xbox-elite": {"SDL", "RetroArch"}}
+# Their keys that type have a mirror of their own, so their other keys move up.
+OTHER_NUMBERS = {name: {"SDL", "RetroArch"} for name in ("xbox-elite", "ipega")}
 
 
 def facts(path):

@@ -52,7 +52,7 @@ web:
   port: 0
   # The namespace of its PairingRequests. It has to exist.
   household: default
-  # Names from "kubectl get adapters", or the word all.
+  # Names from "kubectl get adapters", addresses, or the word all.
   radios: []
   # Any of block, unpair and restart.
   allow: []

@@ -157,6 +157,13 @@ def test_a_value_arrives_in_the_pod(name):
     assert expected in json.dumps(comparable(rendered(values))["DaemonSet", "uinputrelay"])
 
 
+def test_radios_can_be_given_by_their_addresses(deployed):
+    radios = ["04:4A:69:66:92:27", "04_4a_69_66_92_28", "04-4a-69-66-92-29"]
+    objects = comparable(rendered({"web": {"enabled": True, "radios": radios}}))
+    names = ",".join(f"04-4a-69-66-92-{last}" for last in (27, 28, 29))
+    assert objects["ConfigMap", "bluetooth-web"]["data"]["RADIOS"] == names
+
+
 def test_the_values_of_the_page_arrive_and_restart_it(deployed):
     ingress = {"host": "pads.home", "className": "c", "tlsSecret": "s", "annotations": {"a": "b"}}
     web = {"enabled": True, "household": "den", "radios": ["*"], "allow": ["block", "unpair"]}

@@ -99,6 +99,11 @@ def test_one_command_gives_a_new_page_a_port_and_an_update_opens_none(node):
         assert exposure() == ("", "ClusterIP")
 
 
+def test_radios_can_be_given_by_their_addresses(node):
+    node.succeed("./install --with web --set web.radios=04:4A:69:66:92:27,044a69669228")
+    assert page(node)["RADIOS"] == "04-4a-69-66-92-27,04-4a-69-66-92-28"
+
+
 def test_a_list_with_spaces_in_the_pages_configmap_keeps_its_words(node):
     node.succeed("./install --with web")
     edit = '{"data": {"ALLOW": " block unpair, restart "}}'

@@ -64,6 +64,20 @@ def test_a_first_install_that_fails_says_why_and_gives_the_radio_back(node, word
     assert (node.bluetooth(), node.running()) == ({"active", "blocked"}, set())
 
 
+def test_if_only_the_page_fails_the_advice_is_to_switch_it_off_and_not_to_undo(node):
+    report(node, CRASH)
+    pod = json.loads((node.folder / "pod.json").read_text())
+    pod["spec"]["serviceAccountName"] = "bluetooth-web"
+    node.write("pod.json", json.dumps(pod))
+    kubectl = "kubectl --namespace=bluetooth-web"
+    script = f"{kubectl} create -f pod.json; {kubectl} patch pod it --subresource=status --patch-file=pod.json"
+    node.program("rollout", f'cd "$NODE"; case "$*" in *bluetooth-web*) {script}; exit 1 ;; esac')
+    error = node.fail("./install --with web")
+    assert re.search(r"(?s)log is not available.*operator works.*--without web", error)
+    assert "./install undo" not in error
+    assert node.bluetooth() == {"masked"}
+
+
 def test_a_failed_update_keeps_the_radio_and_does_not_fail_the_next_one(node):
     node.succeed("./install")
     report(node, CRASH)

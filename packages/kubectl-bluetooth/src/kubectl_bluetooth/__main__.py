@@ -10,7 +10,6 @@ import sys
 from collections.abc import Sequence
 from dataclasses import fields
 from functools import partial
-from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -65,7 +64,10 @@ class _CommandParser(argparse.ArgumentParser):
             if word == "--":
                 arguments += words
             elif word.startswith("-") and word != "-" and " " not in word.partition("=")[0]:
-                options += [word, *islice(words, self._takes_next_word(word))]
+                value = [next(words, None)] if self._takes_next_word(word) else []
+                if None in value:
+                    self.error(f"argument {word}: expected one argument")
+                options += [word, *value]
             else:
                 arguments.append(word)
         separator = ["--"] if any(word.startswith("-") for word in arguments) else []

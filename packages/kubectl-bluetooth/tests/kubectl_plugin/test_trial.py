@@ -6,7 +6,7 @@ import pytest
 from kubectl_bluetooth.kubectl import KubectlError
 from kubectl_bluetooth.shared.objects import Peripheral
 from kubectl_bluetooth.trial import pod
-from kubectl_bluetooth.trial.command import obstacle
+from kubectl_bluetooth.trial.command import _how_to_stop, obstacle
 from kubectl_bluetooth.trial.steps import PROMPTS, Trial
 
 PRESS, RELEASE, OFF = {"keys": [["BTN_SOUTH", 1]]}, {"keys": [["BTN_SOUTH", 0]]}, None
@@ -81,3 +81,17 @@ def test_a_tenants_pod_with_the_operators_label_does_not_choose_the_image():
         for image in ("theirs", "ours")
     ]
     assert pod.operator_image(kubectl, "den") == "ours"
+
+
+def test_the_refusal_for_a_pad_in_use_has_the_commands_that_stop_and_start_its_game():
+    owner = {"kind": "StatefulSet", "name": "kodi", "controller": True}
+    user = {
+        "kind": "Pod",
+        "metadata": {"name": "kodi-0", "namespace": "tv", "ownerReferences": [owner]},
+    }
+    kubectl = Mock()
+    kubectl.without_namespace().with_namespace().get.side_effect = [user, {"spec": {"replicas": 2}}]
+    lines = list(_how_to_stop(kubectl, Peripheral.parse(PAD | {"status": {"pods": ["tv/kodi-0"]}})))
+    assert [line.strip() for line in lines if "kubectl" in line] == [
+        f"kubectl scale statefulset/kodi -n tv --replicas={count}" for count in (0, 2)
+    ]

@@ -5,7 +5,7 @@ import argparse
 import pytest
 from kubectl_bluetooth import __main__, advice, values
 from kubectl_bluetooth.devices.finding import matching
-from kubectl_bluetooth.keys import importing
+from kubectl_bluetooth.keys import backup, importing
 from kubectl_bluetooth.shared.objects import Peripheral
 from kubectl_bluetooth.workloads.target import workload_and_devices
 
@@ -34,7 +34,7 @@ def test_options_and_arguments_come_in_any_order(words, expected):
 
 
 @pytest.mark.parametrize(
-    "words", ["use game --players", "use game --unknown Ann", "unpair Ann Ben"]
+    "words", ["use game Ann --container", "use game --unknown Ann", "unpair Ann Ben"]
 )
 def test_wrong_words_are_still_refused(words):
     with pytest.raises(SystemExit):
@@ -111,3 +111,16 @@ def test_import_says_that_a_folder_has_no_radio(tmp_path, terminal, capsys, monk
     monkeypatch.setattr(importing.import_plan, "offered", lambda *_: ([], []))
     importing.import_bonds(RecordedKubectl({}), terminal, importing.Options(tmp_path))
     assert "has no folder of a radio" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("is_in_a_clone", [True, False])
+def test_backup_warns_of_a_file_that_git_could_commit(
+    tmp_path, terminal, capsys, monkeypatch, is_in_a_clone
+):
+    (tmp_path / (".git" if is_in_a_clone else "other")).mkdir()
+    secret = {"kind": "Secret", "metadata": {"name": "bluetooth-bond-a0-ab-51-33-b7-12"}}
+    for name in ("operator_namespace", "served_kinds", "read"):
+        monkeypatch.setattr(backup.stored, name, lambda *_: "")
+    monkeypatch.setattr(backup, "contents", lambda _: [secret])
+    backup.backup(RecordedKubectl({}), terminal, str(tmp_path / "pads.json"), force=False)
+    assert ("inside a git repository" in capsys.readouterr().err) is is_in_a_clone

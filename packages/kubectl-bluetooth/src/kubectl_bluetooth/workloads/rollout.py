@@ -56,9 +56,10 @@ def progress(now: Cluster, workload: Workload, is_new: Callable[[Object], bool])
     program = program_of(now, workload)
     new = [pod for pod in program.pods if is_new(pod)]
     describe = f"kubectl describe {workload.arguments}"
-    if not new and any(Workload.of(pod) == workload for pod in now.pods.values()):
-        ending = Finding("warning", "Its old pod is ending.", describe)
-        return Diagnosis(Step.RUNNING, about(workload, ending))
+    ending = (pod for pod in now.pods.values() if "deletionTimestamp" in pod["metadata"])
+    if not new and (program.pods or workload in map(Workload.of, ending)):
+        waiting = Finding("warning", "Its old pod is ending.", describe)
+        return Diagnosis(Step.RUNNING, about(workload, waiting))
     deleted = Finding("problem", "It was deleted, or has lost its claim.", describe)
     diagnosis = diagnose(now, replace(program, pods=new))
     return diagnosis or Diagnosis(Step.RUNNING, about(workload, deleted))

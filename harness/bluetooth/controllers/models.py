@@ -29,6 +29,8 @@ class Model:
 
     name: the name on the air. ids: vendor, product and version. kind: the class of device, or the
     appearance. address: its type, for LE. waits: the host has to open HID after the pairing.
+    pairs_without_question: a classic device does not ask for protection against a man in the middle.
+    The others do, and the operator confirms the number for those that announce a gamepad.
     driver: the kernel's. input_nodes, mirrors: how many the kernel creates and a pod gets.
     input_class: one of its classes. input_kind: the attribute inputKind. button: what the tests
     press, with the index of its field in the first report and the value.
@@ -41,6 +43,7 @@ class Model:
     kind: int
     address: Literal["public", "static", "private"] | None = None
     waits: bool = False
+    pairs_without_question: bool = False
     sleep: Sleep = Sleep.POWERS_OFF
     driver: str = "hid-generic"
     reports: tuple[Report, ...]
@@ -232,12 +235,13 @@ MODELS = {
         name="ipega gamepad controller",
         ids=(0x05AC, 0x022C, 0x011B),
         kind=_KEYBOARD_CLASS,
+        pairs_without_question=True,
         driver="apple",
         reports=reports.IPEGA,
         mirrors=2,
         advice=(
             "Switch it on in its gamepad mode. It announces itself as a keyboard, and [counts as a"
-            " gamepad](devices.md#the-kind-of-an-input-device)."
+            " gamepad](devices.md#the-kind-of-an-input-device). If `pair` shows a number, confirm it."
         ),
     ),
     "8bitdo-zero": Model(

@@ -127,7 +127,11 @@ async def test_doctor_finds_the_files_that_a_writable_mount_has_left_on_the_node
     (files,) = await doctor(plugin, tmp_path, "has left device files")
     await run_as_printed(game, files["command"])
     assert not LEFTOVERS.exists()
+    await game.has_one_pod("Running")
+    (privileged,) = await doctor(plugin, tmp_path, "can still read every device")
+    await run_as_printed(game, privileged["command"])
     await reads(game, gamepad)
+    assert not LEFTOVERS.exists()
     await gamepad.press()
 
 

@@ -68,6 +68,12 @@ def test_if_only_the_page_fails_the_advice_is_to_switch_it_off_and_not_to_undo(n
     report(node, CRASH)
     pod = json.loads((node.folder / "pod.json").read_text())
     pod["spec"]["serviceAccountName"] = "bluetooth-web"
+    pod["spec"]["containers"][0]["securityContext"] = {  # the page's namespace demands this
+        "runAsNonRoot": True,
+        "allowPrivilegeEscalation": False,
+        "capabilities": {"drop": ["ALL"]},
+        "seccompProfile": {"type": "RuntimeDefault"},
+    }
     node.write("pod.json", json.dumps(pod))
     kubectl = "kubectl --namespace=bluetooth-web"
     script = f"{kubectl} create -f pod.json; {kubectl} patch pod it --subresource=status --patch-file=pod.json"

@@ -73,7 +73,7 @@ STADIA = (Report(3, _STADIA, _GAMEPAD),)
 # -- gamepads with keys
 
 _BYTE_STICKS = tuple(axis(DESKTOP, usage, 8, 0x80) for usage in (_X, _Y, _Z, _RZ))
-_PLAIN_PAD = (buttons(BUTTON, range(1, 17)), hat(0), padding(4), *_BYTE_STICKS)
+_PLAIN_PAD = (buttons(BUTTON, range(1, 16)), padding(1), hat(0), padding(4), *_BYTE_STICKS)
 # The gamepad's controls follow MissionControl, issue 119. That the descriptor also has the keyboard
 # of the other modes is an assumption, and the harder case: hid-apple makes one node of all reports.
 IPEGA = (Report(7, _PLAIN_PAD, _GAMEPAD), TYPING, MEDIA)

@@ -32,7 +32,9 @@ def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
     allocate(node.kubectl, "pad", "bluetooth.liken.sh", NAME)
     allocate(node.kubectl, "elsewhere", "bluetooth.liken.sh", "kitchen")
     allocate(node.kubectl, "gpu", "gpu.example.com", NAME)
-    assert node.run("./install undo").stderr.endswith("use these claims: default/pad\n")
+    refusal = node.run("./install undo").stderr
+    assert "these claims: default/pad. For each Deployment" in refusal
+    assert "bluetooth use WORKLOAD -n NAMESPACE --undo" in refusal
 
     node.kubectl("delete", "resourceclaim", "pad")
     node.succeed("./install undo")

@@ -32,7 +32,9 @@ async def on_stage(
     """
     model = MODELS[name]
     nodes = nodes or model.mirrors or model.input_nodes
-    facts = ControllerModel(model.title, model.button[0], model.input_class, nodes)
+    facts = ControllerModel(
+        model.title, model.button[0], model.input_class, nodes, model.announces_keyboard
+    )
     await stage.empty()
     async with Modelled(stage.logs, name, **settings) as controller:
         try:

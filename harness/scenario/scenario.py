@@ -49,12 +49,14 @@ class ControllerModel:
 
     description: for the output of the demo. button: the button that the tests press.
     input_class: the input class in ResourceSlices. input_nodes: the number of input nodes.
+    announces_keyboard: it calls itself a keyboard on the air, whatever its input class is.
     """
 
     description: str
     button: str
     input_class: str
     input_nodes: int
+    announces_keyboard: bool = False
 
 
 DUALSENSE = ControllerModel("DualSense gamepad", "BTN_SOUTH", "joystick", 3)
@@ -415,7 +417,8 @@ class Scenario:
     async def sleep(self) -> Mapping[str, Any]:
         """Let the controller turn itself off; wait until its device says so, and return that."""
         await self.controller.sleep()
-        if self.model.input_class == "joystick":  # bluetoothd keeps those of keyboards
+        # bluetoothd keeps the nodes of what announces a keyboard (bt_uhid_destroy in BlueZ).
+        if self.model.input_class == "joystick" and not self.model.announces_keyboard:
             await self._wait_for_input_nodes(False)
         return await self._wait_until_connected(False)
 

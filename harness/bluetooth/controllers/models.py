@@ -59,6 +59,11 @@ class Model:
         """Whether it uses Bluetooth Low Energy."""
         return self.address is not None
 
+    @property
+    def announces_keyboard(self) -> bool:
+        """Whether its class of device or its appearance is that of a keyboard."""
+        return self.kind in (_KEYBOARD_CLASS, _KEYBOARD)
+
 
 _XBOX_PAIRING = "Switch it on, and hold the button beside the USB port until the logo flashes fast."
 _SWITCH = (

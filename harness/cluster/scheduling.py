@@ -59,6 +59,7 @@ def pad(*taints: Object) -> Object:
         address="A0:AB:51:33:B7:12",
         connected=True,
         input=True,
+        inputKind="gamepad",
         joystick=True,
         accelerometer=True,
     )
@@ -66,7 +67,13 @@ def pad(*taints: Object) -> Object:
 
 def remote() -> Object:
     return device(
-        REMOTE, address="54:44:A3:00:11:22", connected=False, input=True, key=True, mouse=True
+        REMOTE,
+        address="54:44:A3:00:11:22",
+        connected=False,
+        input=True,
+        inputKind="remote",
+        key=True,
+        mouse=True,
     )
 
 

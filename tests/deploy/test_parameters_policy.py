@@ -29,7 +29,7 @@ UNKNOWN_FIELD = (
     "unknown field; accepted: apiVersion, axes, discovery, feedback, hostUsers, inputs, kind, lights,"
     " order, wakePress"
 )
-ORDER = "order must be address or connected"
+ORDER = "order must be address, connected or paired"
 HOST_USERS = "hostUsers must be true or false, without quotes"
 API_VERSION = "apiVersion must be bluetooth.liken.sh/v1alpha1"
 KIND = "kind must be ControllerParameters"

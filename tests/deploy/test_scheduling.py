@@ -122,7 +122,7 @@ def test_a_pod_of_a_deployment_gets_its_own_claim(scheduling: Scheduling) -> Non
 
 def test_one_pod_gets_two_gamepads(scheduling: Scheduling) -> None:
     address = "A0:AB:51:33:B7:13"
-    second = device("a0-ab-51-33-b7-13", address=address, input=True, joystick=True)
+    second = device("a0-ab-51-33-b7-13", address=address, input=True, inputKind="gamepad")
     scheduling.publish(remote(), pad())
     scheduling.apply_samples("game/deviceclass.yaml", "two-players")
     assert not scheduling.is_scheduled("two-players")

@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass, replace
 from functools import partial
 
+from . import reading
 from .devices.claims import CLASSES, DEVICE_CLASS
 from .keys.findings import elsewhere
 from .kubectl import Kubectl, KubectlError, Object
@@ -24,7 +25,7 @@ from .shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition
 from .shared.text import readable
 from .terminal import Terminal
 from .terminal.output import write
-from .workloads import leftovers, reading
+from .workloads import leftovers
 from .workloads.findings import findings as of_workloads
 
 _STYLES = {"ok": "green", "problem": "bold red", "warning": "yellow", "not visible here": "dim"}

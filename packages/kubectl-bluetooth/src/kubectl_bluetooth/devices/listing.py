@@ -58,9 +58,9 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
 def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal) -> None:
     """Say below the table why a program lacks its controllers, as far as the user may see."""
     # These imports and the calls take time, so they come after the table.
+    from ..reading import read_if_used
     from ..shared.diagnosis.programs import programs
     from ..shared.diagnosis.steps import diagnose
-    from ..workloads.reading import read_if_used
 
     cluster = read_if_used(kubectl)
     for program in programs(cluster):

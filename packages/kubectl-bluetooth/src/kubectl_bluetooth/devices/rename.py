@@ -6,12 +6,12 @@ from dataclasses import replace
 
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
+from ..reading import read_if_used
 from ..shared.diagnosis.changes import broken_by_rename
 from ..shared.diagnosis.selection import Selection
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..shared.text import folded, readable
 from ..terminal import Terminal
-from ..workloads.reading import read_if_used
 from .finding import find
 
 

@@ -7,6 +7,7 @@ import time
 from dataclasses import replace
 from itertools import chain
 
+from .. import reading
 from ..devices.finding import find
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED
@@ -16,7 +17,7 @@ from ..shared.diagnosis.programs import Program, held_by, program_of, programs
 from ..shared.diagnosis.selection import Selection
 from ..shared.objects import Peripheral
 from ..terminal import Terminal
-from ..workloads import reading, replacing, rollout
+from ..workloads import replacing, rollout
 
 # The operator learns the kind of a device when its input nodes appear, just after the pairing.
 _KIND_KNOWN_WITHIN, _INTERVAL = 10.0, 1.0  # seconds

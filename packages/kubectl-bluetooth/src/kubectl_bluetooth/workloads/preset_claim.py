@@ -9,10 +9,10 @@ from dataclasses import dataclass
 from ..devices import claims
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK
+from ..reading import OUR_SLICES
 from ..shared.diagnosis.cluster import Cluster, key_of
 from ..terminal import Terminal
 from ..terminal.output import write
-from .reading import OUR_SLICES
 from .target import named_controllers
 from .template import Wishes, devices_for, knows_order_paired
 

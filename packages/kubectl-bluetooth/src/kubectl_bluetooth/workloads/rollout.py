@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
+from .. import reading
 from ..kubectl import Kubectl, Object
 from ..shared.diagnosis.cluster import Cluster, Workload, annotations_of, claims_of
 from ..shared.diagnosis.programs import containers_with, program_of
@@ -13,7 +14,6 @@ from ..shared.diagnosis.steps import Diagnosis, Step, about, diagnose
 from ..shared.finding import Finding
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from ..terminal import Terminal
-from . import reading
 
 INTERVAL = 2.0  # seconds
 # A program that fails right after its start is reported as running for a few seconds.

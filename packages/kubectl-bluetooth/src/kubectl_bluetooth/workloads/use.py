@@ -7,9 +7,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
+from .. import reading
 from ..devices import claims
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
+from ..reading import TEMPLATES
 from ..shared.diagnosis import mounts
 from ..shared.diagnosis.cluster import (
     CONTAINER_ANNOTATION,
@@ -38,10 +40,9 @@ from ..shared.text import readable
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
-from . import conversion, grant, patch, reading, replacing, rollout
+from . import conversion, grant, patch, replacing, rollout
 from .findings import still_privileged
 from .grant import Step
-from .reading import TEMPLATES
 from .target import named_controllers, workload_and_devices
 from .template import Wishes, knows_order_paired, template
 

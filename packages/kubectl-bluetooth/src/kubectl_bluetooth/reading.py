@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
-from ..kubectl import Kubectl, KubectlError, Object
-from ..shared.diagnosis.cluster import Cluster, Workload, key_of
-from ..shared.objects import GROUP, PERIPHERALS
+from .kubectl import Kubectl, KubectlError, Object
+from .shared.diagnosis.cluster import Cluster, Workload, key_of
+from .shared.objects import GROUP, PERIPHERALS
 
 CLAIMS, TEMPLATES, CLASSES, SLICES = (
     f"{plural}.resource.k8s.io"

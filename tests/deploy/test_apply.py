@@ -70,7 +70,7 @@ def test_an_overlay_can_replace_all_images(deployed: ControlPlane, tmp_path: Pat
 
 def test_the_policies_compile_without_warnings(deployed: ControlPlane) -> None:
     policies = deployed.kubectl.get("validatingadmissionpolicies")["items"]
-    assert len(policies) == 7
+    assert len(policies) == 9
     for policy in policies:
         deployed.kubectl(
             "wait",
@@ -85,7 +85,8 @@ def test_the_policies_compile_without_warnings(deployed: ControlPlane) -> None:
 
 def test_a_second_apply_without_server_side_reports_no_change(deployed: ControlPlane) -> None:
     """Argo CD compares in the same way, and would show the policies as OutOfSync."""
-    files = (DEPLOY / f"base/{name}.yaml" for name in ("policy", "evictions", "warnings"))
+    names = ("policy", "evictions", "warnings", "mounts")
+    files = (DEPLOY / f"base/{name}.yaml" for name in names)
     command = ("apply", *(f"--filename={path}" for path in files))
     deployed.kubectl(*command)
     assert {line.split()[-1] for line in deployed.kubectl(*command).splitlines()} == {"unchanged"}

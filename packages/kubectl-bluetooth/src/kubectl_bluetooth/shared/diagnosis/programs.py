@@ -57,7 +57,9 @@ class PodClaim:
 
 @dataclass(frozen=True)
 class Program:
-    """`item` is the object of the workload, or None for a single pod, a Job, or a hidden object.
+    """A workload together with its pods, which is what a diagnosis examines.
+
+    `item` is the object of the workload, or None for a single pod, a Job, or a hidden object.
 
     `pods` are its pods that run or are about to. `templates` are sorted from the one given last.
     """

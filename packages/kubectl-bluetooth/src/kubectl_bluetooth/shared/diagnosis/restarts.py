@@ -13,7 +13,7 @@ def better_controller(
 ) -> Finding | None:
     """Name a controller that is on and free, if the claim has too few or one that is off.
 
-    `entry` is that of the claim in the pod's resourceClaims.
+    `entry` is the item of the pod's resourceClaims that refers to this claim.
     """
     users = cluster.users(key_of(claim))
     pods = [it for it in users if Workload.of(it) == Workload.of(pod)] or [pod]

@@ -48,6 +48,9 @@ HIDDEN = (
     *("--request-timeout", "--cache-dir"),
 )
 FORMATS = ("json", "yaml", "name")
+# argparse accepts the beginning of an option. These options came after release 0.3.0, and must not
+# make such a beginning ambiguous: `claim --play 2` still means `--player 2`.
+_LATER_OPTIONS = {"claim": ("--players", "--preset"), "use": ("--remove-mounts",)}
 SHORTEST, LONGEST = 15, 900  # seconds for which a radio can listen
 
 
@@ -67,11 +70,21 @@ class _CommandParser(argparse.ArgumentParser):
                 value = [next(words, None)] if self._takes_next_word(word) else []
                 if None in value:
                     self.error(f"argument {word}: expected one argument")
-                options += [word, *value]
+                options += [self._spelled_out(word), *value]
             else:
                 arguments.append(word)
         separator = ["--"] if any(word.startswith("-") for word in arguments) else []
         return super().parse_known_args([*options, *separator, *arguments], namespace)
+
+    def _spelled_out(self, word: str) -> str:
+        """Replace the beginning of an option with the one older option that it can mean."""
+        start, sign, value = word.partition("=")
+        if start in self._option_string_actions:
+            return word
+        later = _LATER_OPTIONS.get(self.prog.rpartition(" ")[2], ())
+        names = [name for name in self._option_string_actions if name.startswith(start)]
+        older = [name for name in names if name not in later]
+        return f"{older[0]}{sign}{value}" if len(older) == 1 else word
 
     def _takes_next_word(self, word: str) -> bool:
         known = self._option_string_actions

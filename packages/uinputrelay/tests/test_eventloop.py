@@ -149,3 +149,23 @@ def test_the_loop_reconciles_after_an_unexpected_error(
     monkeypatch.setattr(owner.loop, "_on_wake", lambda: None)
     owner.loop.step()
     assert owner.reconciled == 1
+
+
+def test_repeated_exceptions_get_growing_pauses_and_one_traceback(monkeypatch, caplog) -> None:
+    outcomes = [*[KeyError("a")] * 7, None, KeyError("a")]
+    pauses = []
+
+    def apply() -> None:
+        loop.wake()  # as the engine does for a desired state that it could not apply
+        if not outcomes:
+            loop.stop()
+        elif error := outcomes.pop(0):
+            raise error
+
+    monkeypatch.setattr(_eventloop.time, "sleep", pauses.append)
+    loop = EventLoop(reconcile=lambda: None, on_wake=apply, on_look=print)
+    loop.wake()
+    loop.run()
+    loop.close()
+    assert pauses == [0.1, 0.2, 0.4, 0.8, 1.6, 2.0, 2.0, 0.1]
+    assert len(caplog.records) == 2

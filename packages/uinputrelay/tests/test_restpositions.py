@@ -11,7 +11,7 @@ from uinputrelay.kernel._restpositions import StillPeriods, rest_positions
 from uinputrelay.kernel._state import State
 
 X, Y, Z, RX, RY, RZ, RUDDER, GAS, BRAKE, HAT0X, PRESSURE = 0, 1, 2, 3, 4, 5, 7, 9, 10, 16, 24
-HAT0Y = 17
+THROTTLE, WHEEL, HAT0Y = 6, 8, 17
 U8, U10, U16, S16 = (0, 255), (0, 1023), (0, 65535), (-32768, 32767)
 
 
@@ -89,6 +89,22 @@ PADS = {
     "a rudder returns to its centre": (
         _pad(X=(0, U8), Y=(0, U8), RUDDER=(0, U8)),
         {X: 128, Y: 128, RUDDER: 128},
+    ),
+    "the dial of the Atari VCS Classic has no rest position": (
+        _pad(RUDDER=(900, U10), HAT0X=(0, (-1, 1))),
+        {HAT0X: 0},
+    ),
+    "rudder pedals without brakes or buttons return to their centre": (
+        replace(_pad(RUDDER=(900, U10)), types={0: (), 3: (RUDDER,)}),
+        {RUDDER: 512},
+    ),
+    "so does the rudder of a throttle": (
+        _pad(288, THROTTLE=(0, U8), RUDDER=(0, U8)),
+        {THROTTLE: 0, RUDDER: 128},
+    ),
+    "so do a wheel and its rudder": (
+        _pad(288, WHEEL=(0, U8), RUDDER=(0, U8)),
+        {WHEEL: 128, RUDDER: 128},
     ),
     "a hat returns to its centre, pressed or not": (
         _pad(X=(128, U8), Y=(128, U8), HAT0X=(1, (-1, 1))),

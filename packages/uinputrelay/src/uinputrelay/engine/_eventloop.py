@@ -13,6 +13,7 @@ _log = logging.getLogger(__name__)
 RESYNC = 60.0  # s, the longest time between two calls of ``reconcile``
 LOOK = 2.0  # s between two calls of ``on_look``; each takes as long as forwarding 90 events
 RETRY = 0.1  # s, the first delay after a failure
+LONGEST_PAUSE = 2.0  # s after repeated exceptions; forwarding threads go on meanwhile
 IMMEDIATELY = float("-inf")  # as a delay for ``schedule``: at the end of the current or next step
 NEVER = float("inf")
 
@@ -77,14 +78,25 @@ class EventLoop:
             self._reconcile()
 
     def run(self) -> None:
-        """Step until ``stop``. An exception is logged, and the loop continues."""
+        """Step until ``stop``. After an exception the loop continues, with a back-off.
+
+        An exception that repeats the one before it is not logged again.
+        """
+        pause = RETRY
+        logged = ""
         while self._running:
             try:
                 self.step(NEVER)
-            except Exception:
-                _log.exception("unexpected error; the relay continues")
-                time.sleep(RETRY)
+            except Exception as error:
+                if repr(error) != logged:
+                    _log.exception("unexpected error; the relay continues")
+                    logged = repr(error)
+                time.sleep(pause)
+                pause = min(2 * pause, LONGEST_PAUSE)
                 self._reconcile_due = IMMEDIATELY
+            else:
+                pause = RETRY
+                logged = ""
 
     def wake(self) -> None:
         """Make the loop call ``on_wake``."""

@@ -25,7 +25,8 @@ from ._store import HANDOFF, DescriptorStore, Kept, receive, send
 
 HANG = 180.0  # s without a packet, after which the relay is killed; as in deploy/base/probes.yaml
 STABLE = 10.0  # s; a relay that ended sooner is restarted after DELAY
-DELAY = 1.0  # s
+DELAY = 1.0  # s; it doubles while relays keep ending soon
+_LONGEST_DELAY = 4.0  # s; pods get no input meanwhile
 _TIMEOUT = 10.0  # s for another relay to receive a descriptor
 _ENDING = (signal.SIGTERM, signal.SIGINT)
 
@@ -39,6 +40,7 @@ class Supervisor:
         self._child = 0
         self._is_ending = False
         self._has_started = False
+        self._delay = DELAY
         # Python writes to it for each signal. Otherwise one that arrives just before a call of poll
         # would have no effect until poll returns.
         self._signals, self._signals_in = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
@@ -76,7 +78,15 @@ class Supervisor:
                 return 0 if self._is_ending else abs(status)
             else:
                 _log(f"WARNING the relay ended with status {status}; restarting it")
-                time.sleep(DELAY if time.monotonic() - started < STABLE else 0)
+                self._pause(time.monotonic() - started)
+
+    def _pause(self, lifetime: float) -> None:
+        """Wait before the next start, if the last relay has ended soon after its own start."""
+        if lifetime >= STABLE:
+            self._delay = DELAY
+            return
+        time.sleep(self._delay)
+        self._delay = min(2 * self._delay, _LONGEST_DELAY)
 
     def _run_relay(self, channel: socket.socket) -> int:
         signal.set_wakeup_fd(-1)

@@ -29,6 +29,8 @@ _PEDALS = frozenset({codes.ABS_GAS, codes.ABS_BRAKE})
 _PRESSED = _PEDALS | {codes.ABS_PRESSURE}
 # Axes that stay where they were turned or set.
 _KEPT = frozenset({codes.ABS_VOLUME, codes.ABS_PROFILE, codes.ABS_DISTANCE, codes.ABS_TOOL_WIDTH})
+# Axes that show that a device is a stick, a wheel, pedals or a throttle.
+_OF_VEHICLES = _RX_RY | _Z_RZ | _PEDALS | (_STICKS - {codes.ABS_RUDDER}) | {codes.ABS_THROTTLE}
 _POINTERS = frozenset({"touchpad", "touchscreen", "tablet", "tablet_pad", "mouse"})
 
 SHORTEST_STILL_PERIOD = 10.0  # s
@@ -89,6 +91,8 @@ def rest_positions(snapshot: Snapshot) -> dict[int, int]:
     classes = set(inputid.classes(snapshot.capabilities))
     is_pointer = bool(classes & _POINTERS) and not snapshot.has_gamepad_controls
     axes = {c: axis for c, axis in snapshot.absinfo.items() if _springs_back(c, pointer=is_pointer)}
+    if _is_rudder_a_dial(snapshot):
+        axes.pop(codes.ABS_RUDDER, None)
     if "accelerometer" in classes:  # each reading shows how the device is held or turned
         return {code: centre(axis) for code, axis in axes.items()}
     first = {code: axis.value for code, axis in axes.items()}
@@ -130,6 +134,15 @@ def _springs_back(code: int, *, pointer: bool) -> bool:
     if code in MULTITOUCH or code in _KEPT:
         return False
     return not pointer or code == codes.ABS_PRESSURE
+
+
+def _is_rudder_a_dial(snapshot: Snapshot) -> bool:
+    """Return whether ABS_RUDDER is a knob without a spring, as on the Atari VCS Classic.
+
+    The kernel gives this code to the HID usage Dial too (drivers/hid/hid-input.c). A real rudder
+    comes with a stick, a wheel, brakes or a throttle, or it has no buttons at all.
+    """
+    return _OF_VEHICLES.isdisjoint(snapshot.absinfo) and bool(snapshot.codes(codes.EV_KEY))
 
 
 def _right_stick(axes: Axes, readings: Iterable[Reading]) -> frozenset[int]:

@@ -225,6 +225,24 @@ async def test_a_device_that_only_another_clients_scan_has_heard_keeps_its_old_b
             assert (await window.pair(PAD)).bonded
 
 
+@pytest.mark.parametrize(
+    ("version", "other_client_scans", "expected"),
+    [("0557", True, False), ("0558", True, True), ("0558", False, False)],
+)
+async def test_a_newer_bluez_is_asked_for_each_signal_change_only_beside_another_scan(
+    client, fake_bluez, hci0, version, other_client_scans, expected
+):
+    fake_bluez.change(hci0, "org.bluez.Adapter1", Modalias=f"usb:v1D6Bp0246d{version}")
+    path = fake_bluez.add_device(hci0, PAD, **({"RSSI": -50} if other_client_scans else {}))
+    await client.until(lambda state: path in state.devices, 5)
+    async with AsyncExitStack() as stack:
+        if other_client_scans:
+            await stack.enter_async_context(client.discovering(ADAPTER))
+            await client.until(lambda state: state.adapters[hci0].discovering, 5)
+        window = await stack.enter_async_context(client.pairing_window(ADAPTER))
+        assert ("Pathloss" in window._discovery._more_filters) is expected
+
+
 async def test_a_connected_device_keeps_its_old_bond(
     client: Client, fake_bluez: FakeBluez, hci0: str
 ) -> None:

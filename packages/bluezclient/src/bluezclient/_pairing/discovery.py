@@ -17,6 +17,10 @@ from bluezclient._connection.bus import Connection
 from bluezclient.errors import Busy, CallFailed, DeviceGone
 from bluezclient.properties import ADAPTER
 
+# The largest value that bluetoothd accepts, in dB. Without an RSSI in the same filter it hides no
+# device (BlueZ `src/adapter.c`, `is_filter_match`).
+_ANY_PATH_LOSS = 137
+
 
 class Discovery:
     """The discovery session of one bus connection on one adapter."""
@@ -25,6 +29,14 @@ class Discovery:
         self._connection = connection
         self._path = adapter_path
         self._transport = transport
+        self._more_filters: dict[str, Variant] = {}
+
+    def _report_each_signal_change(self) -> None:
+        """Filter by distance, without which BlueZ after 5.87 reports only changes from 8 dB on.
+
+        That came with BlueZ's commit e004414a1.
+        """
+        self._more_filters = {"Pathloss": Variant("q", _ANY_PATH_LOSS)}
 
     async def start(self) -> bool:
         """Start the session if it is not running. Raises `AdapterUnpowered`.
@@ -35,6 +47,7 @@ class Discovery:
         discovery_filter = {
             "Transport": Variant("s", self._transport),
             "DuplicateData": Variant("b", False),
+            **self._more_filters,
         }
         await self._connection.call(
             self._path, ADAPTER, "SetDiscoveryFilter", "a{sv}", discovery_filter

@@ -51,6 +51,7 @@ PAUSE_AFTER_DISCOVERY = 0.5  # seconds
 # `Discovering` becomes true shortly after StartDiscovery. If it is still false after this time, the
 # discovery session has ended.
 RESTART_AFTER = 1.0  # seconds
+_LAST_WITH_ALL_SIGNALS = (5, 87)  # see `Discovery._report_each_signal_change`
 
 # Returns the identity key in the bond of an adapter and a device, if there is one.
 IdentityKey = Callable[[Address, Address], bytes | None]
@@ -188,6 +189,10 @@ class PairingWindow(Resumable[tuple[str, str]]):
             self._forget_connection()
             self._forget_connection = connection.on_end(self._lost)
             self._discovery = Discovery(connection, target[1], self._transport)
+            # A device with a stale signal counts as seen only when its RSSI changes.
+            version = self._current_adapter().bluez_version
+            if self._stale and version is not None and version > _LAST_WITH_ALL_SIGNALS:
+                self._discovery._report_each_signal_change()
         # An LE pairing stores no keys unless `Pairable` is true, and other clients and a timeout
         # can clear it.
         if self._pairable and not self._current_adapter().pairable:

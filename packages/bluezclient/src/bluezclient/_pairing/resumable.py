@@ -18,7 +18,8 @@ from bluezclient.model import State
 
 log = logging.getLogger("bluezclient.resumable")
 
-RETRY_AFTER = 1.0  # seconds
+RETRY_AFTER = 1.0  # seconds; the wait doubles with each failure in a row
+_LONGEST_WAIT = 8.0
 
 Target = TypeVar("Target")
 
@@ -34,6 +35,7 @@ class Resumable(Generic[Target]):
         self._name = name
         self._established: Target | None = None
         self._failure: BluezError | None = None
+        self._wait = RETRY_AFTER
         self._wake = asyncio.Event()
         self._ready = asyncio.Event()
 
@@ -86,12 +88,14 @@ class Resumable(Generic[Target]):
         try:
             await self._establish(target, fresh=target != self._established)
             self._established, self._failure = target, None
+            self._wait = RETRY_AFTER
             self._ready.set()
         except BluezError as error:
             log.warning("cannot establish %s: %s; retrying", self._name, error)
             self._failure = error
             self._established = None
-            await asyncio.sleep(RETRY_AFTER)
+            await asyncio.sleep(self._wait)
+            self._wait = min(2 * self._wait, _LONGEST_WAIT)
 
     async def until_ready(self, deadline: float) -> None:
         """Wait until the target is established.

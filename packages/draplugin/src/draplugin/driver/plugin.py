@@ -17,7 +17,7 @@ from dataclasses import asdict, dataclass
 from typing import Any, Literal
 
 from draplugin._deprecated import with_old_names
-from draplugin.kube import RESOURCECLAIMS
+from draplugin.kube import RESOURCECLAIMS, Backoff
 
 from . import cdi, wire
 from ._instance_lock import InstanceLock
@@ -155,9 +155,10 @@ class Plugin:
         return True
 
     async def _retry_sockets(self, dra: SocketServer, registration: SocketServer) -> None:
+        backoff = Backoff(RETRY_INTERVAL / 2, 3 * RETRY_INTERVAL)
         created = False
         while not created:
-            await asyncio.sleep(RETRY_INTERVAL)
+            await asyncio.sleep(backoff.next())
             created = await self._create_sockets(dra, registration)
 
     async def stop(self, grace: float = 10.0) -> None:

@@ -9,11 +9,14 @@ import select
 import socket
 import threading
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Self
 
 from harness.bluetooth import mgmt
+from harness.bluetooth.line import Line
 from harness.bluetooth.link_layer import LinkLayer
+from harness.bluetooth.old_radios import Generation, OldRadio
 from harness.vm.daemon import POLL_SECONDS, DaemonError
 from harness.waiting import StateTimeoutError, wait_until
 
@@ -34,15 +37,17 @@ class Dongle:
     """A virtual radio that can be unplugged and plugged in again, like a USB dongle.
 
     The kernel may give it another index each time, but its address stays the same. Its packets
-    pass through `link_layer` to one of btvirt's sockets, which stays connected while the radio is
-    unplugged.
+    pass through `line`, `old_radio` and `link_layer` to one of btvirt's sockets, which stays
+    connected while the radio is unplugged.
 
     Use it as a context manager. The radio is plugged in at the start. address: the address that the
     kernel reads, instead of that of btvirt; such a radio cannot connect to a controller. index: see
-    `plug`.
+    `plug`. generation: that of an older radio; without one, `old_radio` is None.
     """
 
-    def __init__(self, address: str = "", index: int | None = None) -> None:
+    def __init__(
+        self, address: str = "", index: int | None = None, generation: Generation | None = None
+    ) -> None:
         self._index = index
         self._address = bytes.fromhex(address.replace(":", ""))[::-1]
         self._btvirt = socket.socket(socket.AF_UNIX)
@@ -50,7 +55,11 @@ class Dongle:
         self._lock = threading.Lock()
         self._ended = False
         self._pending = b""
-        self.link_layer = LinkLayer(self._to_radio, self._to_host)
+        self.line = Line(self._from_line, self._to_host)
+        self.link_layer = LinkLayer(self._to_radio, self._from_link_layer)
+        self.old_radio = generation and OldRadio(
+            generation, self.link_layer.from_host, self.line.from_radio
+        )
         self._forwarder = threading.Thread(target=self._run, daemon=True)
 
     def __enter__(self) -> Self:
@@ -119,7 +128,8 @@ class Dongle:
                 if self._btvirt.fileno() in ready:
                     self._receive(self._btvirt.recv(65536))
                 if vhci is not None and vhci == self._vhci and vhci in ready:
-                    self.link_layer.from_host(os.read(vhci, 65536))
+                    self.line.from_host(os.read(vhci, 65536))
+                self.line.tick()
                 self.link_layer.tick()
 
     def _receive(self, data: bytes) -> None:
@@ -128,12 +138,29 @@ class Dongle:
             self._pending = self._pending[len(packet) :]
             self.link_layer.from_radio(packet)
 
+    def _from_line(self, packet: bytes) -> None:
+        (self.old_radio or self.link_layer).from_host(packet)
+
+    def _from_link_layer(self, packet: bytes) -> None:
+        (self.old_radio or self.line).from_radio(packet)
+
     def _to_radio(self, packet: bytes) -> None:
         self._btvirt.sendall(packet)
 
     def _to_host(self, packet: bytes) -> None:
         if self._vhci is not None:
             os.write(self._vhci, with_address(packet, self._address))
+
+
+@contextlib.contextmanager
+def without_firmware() -> Iterator[int]:
+    """Plug in a radio that answers no command, like one whose firmware is missing; yield its index."""
+    vhci = os.open("/dev/vhci", os.O_RDWR)
+    try:
+        os.write(vhci, bytes([_VENDOR, _CREATE_PRIMARY]))
+        yield int.from_bytes(os.read(vhci, 260)[2:4], "little")
+    finally:
+        os.close(vhci)
 
 
 def first_packet(stream: bytes) -> bytes:

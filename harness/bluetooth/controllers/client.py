@@ -341,6 +341,17 @@ class Remote(Controller):
         """
         await self._call("lose_keys")
 
+    async def hold_key(self) -> None:
+        """Wake, and return when the host asks for the key. The answer waits for `refuse_key`."""
+        await self._call("hold_key")
+
+    async def refuse_key(self) -> None:
+        """Answer that the key is missing, and advertise as soon as the host has disconnected.
+
+        The next connection uses the key again.
+        """
+        await self._call("refuse_key")
+
     async def set_battery(self, percentage: int) -> None:
         """Have this charge from now on, and tell a connected host."""
         await self._call("set_battery", percentage=percentage)

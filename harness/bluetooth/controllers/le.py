@@ -162,6 +162,27 @@ class LeHidPeer(Peer):
         self.bonded, self.lost_keys = False, True
         await self.advertise()
 
+    async def hold_key(self) -> None:
+        host = self.device.host
+        usual_provider = host.long_term_key_provider
+        self.key_asked, self.key_refused = asyncio.Event(), asyncio.Event()
+
+        async def refuse_once(*_: Any) -> None:
+            host.long_term_key_provider = usual_provider
+            self.key_asked.set()
+            await self.key_refused.wait()
+
+        host.long_term_key_provider = refuse_once
+        await self.advertise()
+        await self.key_asked.wait()
+
+    async def refuse_key(self) -> None:
+        ended = asyncio.Event()
+        self.link.on("disconnection", lambda _: ended.set())
+        self.key_refused.set()
+        await ended.wait()
+        await self.advertise()
+
     async def ask_for_interval(self, shortest: float, longest: float, link_layer: bool) -> None:
         units = (int(shortest / 1.25), int(longest / 1.25))
         if link_layer:

@@ -1,0 +1,48 @@
+"""The line between the kernel and the lab's radio, which a test can make slow or dead."""
+
+from __future__ import annotations
+
+import time
+from collections import deque
+from collections.abc import Callable
+
+_RESET, _READ_VERSION = bytes.fromhex("01030c"), bytes.fromhex("010110")
+
+
+class Line:
+    """Passes packets in both directions, and counts two of the kernel's commands.
+
+    is_hung: nothing passes until the kernel sends Reset, as on a serial line that has lost its
+    framing. delay: the seconds for which each packet of the kernel is held back.
+    resets, probes: how often the kernel has sent Reset, and Read Local Version Information.
+    """
+
+    def __init__(self, to_radio: Callable[[bytes], None], to_host: Callable[[bytes], None]) -> None:
+        self._to_radio = to_radio
+        self._to_host = to_host
+        self._held: deque[tuple[float, bytes]] = deque()
+        self.is_hung = False
+        self.delay = 0.0
+        self.resets = 0
+        self.probes = 0
+
+    def from_host(self, packet: bytes) -> None:
+        """Handle a packet of the kernel."""
+        if packet.startswith(_RESET):
+            self.resets += 1
+            self.is_hung = False
+        elif packet.startswith(_READ_VERSION):
+            self.probes += 1
+        if not self.is_hung:
+            self._held.append((time.monotonic() + self.delay, packet))
+            self.tick()
+
+    def from_radio(self, packet: bytes) -> None:
+        """Handle a packet of the radio."""
+        if not self.is_hung:
+            self._to_host(packet)
+
+    def tick(self) -> None:
+        """Pass on the packets whose delay has ended."""
+        while self._held and self._held[0][0] <= time.monotonic():
+            self._to_radio(self._held.popleft()[1])

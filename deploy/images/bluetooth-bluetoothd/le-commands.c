@@ -2,12 +2,14 @@
  * Usage: le-commands SOCKET
  * Passes six commands about single devices from the operator, which has no capability, to the kernel's
  * management socket, which needs CAP_NET_ADMIN. None of them reads or sets a key.
- * A connection has one command and its reply, both as in BlueZ's doc/mgmt-protocol.rst.
+ * A seventh command, TAKE_DOWN, closes a radio that has stopped answering.
+ * A connection has one command and its reply, both in the format of BlueZ's doc/mgmt-protocol.rst.
  * The program returns when the socket accepts connections.
  */
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/time.h>
@@ -15,8 +17,11 @@
 #include <unistd.h>
 
 enum { DISCONNECT = 0x14, ADD_DEVICE = 0x33, REMOVE_DEVICE, LOAD_PARAMETERS, GET_FLAGS = 0x4f, SET_FLAGS };
+enum { TAKE_DOWN = 0xff01 }; /* not a command of the kernel */
 enum { COMMAND_COMPLETE = 1, COMMAND_STATUS };
+enum { SUCCESS, FAILED = 3 };
 enum { HEADER = 6, PROTOCOL_HCI = 1, NO_RADIO = 0xffff, CHANNEL_CONTROL = 3 };
+#define HCIDEVDOWN _IOW('H', 202, int)
 
 static int code_of(const uint8_t *packet) { return packet[0] | packet[1] << 8; }
 
@@ -34,12 +39,31 @@ static ssize_t receive(int from, uint8_t *packet, size_t size)
     return recv(from, packet, size, 0);
 }
 
+/*
+ * The management command Set Powered first says goodbye to each device, and fails if the radio does not answer
+ * (net/bluetooth/hci_sync.c, hci_power_off_sync). HCIDEVDOWN closes the radio in any case.
+ */
+static void take_down(int client, int kernel, const uint8_t *packet)
+{
+    uint8_t reply[] = {COMMAND_COMPLETE, 0, packet[2], packet[3], 3, 0, packet[0], packet[1], SUCCESS};
+    int radio = packet[2] | packet[3] << 8;
+    if (ioctl(kernel, HCIDEVDOWN, radio)) {
+        perror("le-commands: HCIDEVDOWN");
+        reply[sizeof reply - 1] = FAILED;
+    }
+    send(client, reply, sizeof reply, MSG_NOSIGNAL);
+}
+
 static void serve(int client, int kernel)
 {
     /* struct sockaddr_hci of include/net/bluetooth/hci_sock.h */
     const unsigned short address[] = {AF_BLUETOOTH, NO_RADIO, CHANNEL_CONTROL};
     uint8_t packet[64];
     ssize_t size = receive(client, packet, sizeof packet);
+    if (size == HEADER && code_of(packet) == TAKE_DOWN) {
+        take_down(client, kernel, packet);
+        return;
+    }
     if (size < HEADER || !is_allowed(code_of(packet)))
         return;
     if (bind(kernel, (const struct sockaddr *)address, sizeof address) || send(kernel, packet, size, 0) < 0) {

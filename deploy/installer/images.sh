@@ -62,6 +62,7 @@ build_and_import() {
             find_builder
             say "Building $name"
             build "$image" -t "$name" || fail "$image was not built. The node and the cluster are unchanged."
+            [ "$image" != bluetooth-bluetoothd ] || report_untested_bluez "$name"
             [ "$runtime" = crio ] || import "$name"
         fi
         pin "$name"
@@ -70,6 +71,18 @@ build_and_import() {
         add_second_name "$LIBRARY/$image:$tag" "$LIBRARY/$image:$(manifest_tag)"
     done
     remember_tag
+}
+
+# This does not stop the installation, because security updates have to reach the node.
+report_untested_bluez() {
+    package=$($builder run --rm --network=none --entrypoint cat "$1" /etc/bluetooth/image | sed -n '1s/ .*//p')
+    tested=$(grep -v '^#' deploy/images/bluetooth-bluetoothd/bluez/tested | xargs)
+    ! is_in "${package%-*}" "$tested" || return 0
+    earlier=$(earlier_tags | head -n 1)
+    way_back="sudo ./install undo gives the node its own Bluetooth back"
+    [ -z "$earlier" ] || way_back="return to the present images with: sudo ./install --tag $earlier"
+    say "The new image has BlueZ ${package:-of an unknown version}, but this release was tested only with \
+BlueZ $tested. If controllers do not work with it, $way_back"
 }
 
 # Through a pipe, because Docker from a snap can write only into the home folder.

@@ -7,8 +7,27 @@ check_node() {
     [ "$(getconf LONG_BIT)" = 64 ] || fail "this is a 32-bit system. Install a 64-bit one."
     ls -d /sys/class/bluetooth/hci* >/dev/null 2>&1 ||
         fail "this node has no Bluetooth radio in /sys/class/bluetooth. Plug a dongle in."
+    check_radios
     modprobe --dry-run -a uhid uinput ||
         fail "this kernel lacks uhid or uinput. On Ubuntu, install linux-modules-extra-$(uname -r)."
+}
+
+# The kernel adds the file `features` to a radio's folder in debugfs when it has set the radio up
+# (net/bluetooth/hci_debugfs.c). If debugfs is not mounted, nothing is known.
+check_radios() {
+    failed='' usable=''
+    for radio in /sys/class/bluetooth/hci*; do
+        radio=${radio##*/}
+        case $radio in *:*) continue ;; esac # a connection
+        folder=/sys/kernel/debug/bluetooth/$radio
+        if [ -d "$folder" ] && [ ! -e "$folder/features" ]; then failed="$failed $radio"; else usable=$radio; fi
+    done
+    [ -n "$failed" ] || return 0
+    problem="could not set up the radio$failed. Usually its firmware is missing. Install the package \
+linux-firmware, or on Debian the package for its maker, such as firmware-realtek. Then plug the radio in again \
+or restart the node. This shows the cause: sudo dmesg | grep -i bluetooth"
+    [ -n "$usable" ] || fail "the kernel $problem"
+    say "The radio $usable works, but the kernel $problem"
 }
 
 # One line for each bond of the node's own bluetoothd, keyboards first (BlueZ, doc/settings-storage.txt).

@@ -32,7 +32,10 @@ _DOCKER = f"""
 case $1 in
     save) [ -p /dev/stdout ] && cd {ROOT} &&
         {shlex.join([sys.executable, "-c", _SAVE])} "$2" "$NODE/image.tar" && cat "$NODE/image.tar" ;;
-    run) tar -c -C {sysconfig.get_path("purelib")} rich segno ;;
+    run) case $* in
+            *--entrypoint*) cat "$NODE/bluez" ;;
+            *) tar -c -C {sysconfig.get_path("purelib")} rich segno ;;
+        esac ;;
 esac
 """
 _SYSTEMCTL = """
@@ -50,12 +53,13 @@ _ENTER = """
 mount -t overlay -o "lowerdir=/usr,upperdir=$NODE/usr,workdir=$NODE/overlay" overlay /usr
 mount --bind /etc/alternatives "$NODE/etc/alternatives"
 mount --bind "$NODE/class" /sys/class
+mount --bind "$NODE/kernel" /sys/kernel
 for folder in etc run var/lib; do mount --rbind "$NODE/$folder" "/$folder"; done
 exec "$@"
 """
 _FOLDERS = (
     *("bin", "service", "overlay", "usr/local/bin", "var/lib", "run/udev/rules.d"),
-    *("etc/alternatives", "etc/modules-load.d", "class/bluetooth/hci0"),
+    *("etc/alternatives", "etc/modules-load.d", "class/bluetooth/hci0", "kernel"),
 )
 
 
@@ -84,6 +88,8 @@ class InstallerNode:
         shutil.copy(ROOT / "install", self.clone)
         self.write("service/active")
         self.write("calls")
+        tested = (ROOT / "deploy/images/bluetooth-bluetoothd/bluez/tested").read_text().split()[-1]
+        self.write("bluez", f"{tested}-1 2027-01-01\n{tested}\n")
         self.program("docker", _DOCKER)
         self.program("k3s", f'[ "$1" = ctr ] && shift && exec {shlex.join(self.ctr)} "$@"')
         self.program("python3", f'exec {sys.executable} -S "$@"')  # without any packages

@@ -53,6 +53,17 @@ def test_changed_source_replaces_the_pods_and_the_earlier_images_stay_for_a_roll
     assert node.pinned() == first | node.running()
 
 
+def test_an_untested_bluez_is_named_with_the_way_back_before_anything_is_replaced(node):
+    assert "tested only" not in node.succeed("./install")
+    (earlier,) = {name.rpartition(":")[2] for name in node.running()}
+    node.write("bluez", "5.99-1 2027-01-01\n5.87\n")
+    output = node.succeed("./install --rebuild")
+    assert output.index("BlueZ 5.99, but this release was tested only") < output.index("Preparing")
+    assert f"sudo ./install --tag {earlier}\n" in output
+    node.succeed(f"./install --tag {earlier}")
+    assert {name.rpartition(":")[2] for name in node.running()} == {earlier}
+
+
 def test_a_tag_that_a_user_has_set_for_kustomize_keeps_its_image(node):
     node.succeed("./install node --tag mine")
     before = {name: node.images()[name][1] for name in node.pinned()}
@@ -84,6 +95,9 @@ OBSTACLES: dict[str, Callable[[InstallerNode], object]] = {
     "Use containerd or CRI-O": register(containerRuntimeVersion="docker://28.1.0"),
     "Set enable_cdi": with_old_containerd,
     "kitchen lacks bluetooth-operator": InstallerNode.add_radio_node,
+    "could not set up the radio hci0. Usually its firmware": lambda node: node.write(
+        "kernel/debug/bluetooth/hci0/vendor_diag"
+    ),
     "was not imported": lambda node: node.program("docker", '[ "$1" != save ]'),
     "uinputrelay was not built": lambda node: (node.folder / "bin/docker").write_text(
         (node.folder / "bin/docker").read_text() + 'case "$*" in build*uinputrelay*) exit 1; esac'

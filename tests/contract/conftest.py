@@ -17,6 +17,7 @@ from draplugin.kube import Api
 
 from harness.bluetooth.controllers import DualSense, Remote, forkserver
 from harness.bluetooth.dongle import Dongle
+from harness.bluetooth.old_radios import Generation
 from harness.bluetooth.radio import VirtualRadios
 from harness.cluster.node.runner import Node
 from harness.cluster.plugin import new_namespace
@@ -30,10 +31,16 @@ from harness.vm.machines import RESULTS
 
 
 @pytest.fixture(scope="module")
-def dongle() -> Iterator[Dongle]:
+def generation() -> Generation | None:
+    """The generation of the radio, which a module replaces to get an older one."""
+    return None
+
+
+@pytest.fixture(scope="module")
+def dongle(generation: Generation | None) -> Iterator[Dongle]:
     """The node's only radio, which a test can unplug."""
     forkserver.start()
-    with VirtualRadios(Path(RESULTS), count=0), Dongle() as dongle:
+    with VirtualRadios(Path(RESULTS), count=0), Dongle(generation=generation) as dongle:
         yield dongle
 
 

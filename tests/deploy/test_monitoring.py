@@ -28,6 +28,7 @@ SUFFIXES = {"counter": ("_total",), "histogram": ("_bucket", "_count", "_sum")}
 CASES = (
     ("BluetoothOperatorDown", 'up{job="bluetooth-operator"}', "0x30", "1x30"),
     ("BluetoothNodeProblem", 'bluetooth_node_problem{reason="NoAdapter"}', "1x30", "1x5"),
+    ("BluetoothRadioHung", 'bluetooth_adapter_hangs_total{adapter="A"}', "0x9 1x20", "1x30"),
     ("BluetoothRelayDown", "bluetooth_relay_up", "0x30", "0x4 1x25"),
     (
         "BluetoothDriverNotRegistered",

@@ -14,7 +14,8 @@ from harness.containers.sandbox import IMAGE
 
 pytestmark = pytest.mark.lab
 
-ALLOWED = {0x14, 0x33, 0x34, 0x35, 0x4F, 0x50}
+TAKE_DOWN = 0xFF01
+ALLOWED = {0x14, 0x33, 0x34, 0x35, 0x4F, 0x50, TAKE_DOWN}
 NO_RADIO = 0x7FFF  # the kernel answers each command for it with an error
 
 
@@ -35,8 +36,8 @@ def reply(path, packet):
         return connection.recv(64)
 
 
-def test_only_six_commands_reach_the_kernel_and_only_from_root(path):
+def test_only_seven_commands_reach_the_kernel_and_only_from_root(path):
     assert path.stat().st_mode & 0o077 == 0
     assert reply(path, b"\x33\0") == b""
-    codes = (*range(0x100), 0x133)
+    codes = (*range(0x100), 0x133, 0xFF00, TAKE_DOWN, 0xFF02)
     assert {code for code in codes if reply(path, struct.pack("<3H", code, NO_RADIO, 0))} == ALLOWED

@@ -4,8 +4,8 @@ from collections import defaultdict
 from pathlib import Path
 
 import pytest
-
 from kubectl_bluetooth.__main__ import parser
+
 from tools.compatibility import commands, listing
 
 HERE = Path(__file__).parent

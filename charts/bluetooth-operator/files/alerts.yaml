@@ -29,6 +29,15 @@ spec:
             summary: >-
               Node {{ $labels.node }} has no usable Bluetooth radio: {{ $labels.reason }}.
             runbook: docs/how-to/alerts.md#bluetoothnodeproblem
+        - alert: BluetoothRadioHung
+          expr: increase(bluetooth_adapter_hangs_total[1h]) > 0
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: >-
+              Radio {{ $labels.adapter }} on node {{ $labels.node }} stopped answering within the last hour.
+            runbook: docs/how-to/alerts.md#bluetoothradiohung
         - alert: BluetoothRelayDown
           expr: bluetooth_relay_up == 0
           for: 5m

@@ -33,6 +33,7 @@ HOST_DAEMON = {
 }
 POD_DAEMON = {"proc/99/comm": "bluetoothd\n", "proc/99/cgroup": "0::/kubepods.slice/pod1\n"}
 PROFILE = "proc/self/attr/apparmor/current"
+IMAGE = "run/dbus/image"
 DENIED = '3,9,1,-;audit: apparmor="DENIED" operation="open" name="/dev/uhid"\n'
 CONTAINERD = "etc/containerd/config.toml"
 K3S = "var/lib/rancher/k3s/agent/etc/containerd/config.toml"
@@ -63,6 +64,12 @@ FILES: dict[str, tuple[dict[str, str], Check, list[str], str]] = {
     "a pod does not see the node's processes": (HOST_DAEMON, checks.other_daemons, [HIDDEN], ""),
     "AppArmor confines the pod": ({PROFILE: "cri-containerd.apparmor.d (enforce)\n"}, checks.apparmor, [PROBLEM, HIDDEN], "sudo ./install"),
     "AppArmor does not confine the pod": ({PROFILE: "unconfined\n"}, checks.apparmor, [HIDDEN], ""),
+    "the profile of Debian's runc only names it": ({PROFILE: "runc (unconfined)\n"}, checks.apparmor, [HIDDEN], ""),
+    "a profile only logs": ({PROFILE: "crun (complain)\n"}, checks.apparmor, [HIDDEN], ""),
+    "a stack of profiles confines the pod": ({PROFILE: "cri//&runc (mixed)\n"}, checks.apparmor, [PROBLEM, HIDDEN], "sudo ./install"),
+    "a tested BlueZ": ({IMAGE: "5.87-9 2027-01-01\n5.86 5.87\n"}, checks.untested_bluez, [], ""),
+    "an untested BlueZ": ({IMAGE: "5.88-1 2027-01-01\n5.87\n"}, checks.untested_bluez, [OK], ""),
+    "an image that lists no tested BlueZ": ({IMAGE: "5.88-1 2027-01-01\n"}, checks.untested_bluez, [], ""),
     "AppArmor has denied something": ({"dev/kmsg": DENIED}, checks.apparmor, [PROBLEM], "aa-status"),
     "AppArmor has denied nothing": ({"dev/kmsg": "6,1,1,-;Linux\n"}, checks.apparmor, [OK], ""),
     "CDI is off": ({CONTAINERD: "[plugins.x]\n  enable_cdi = false\n"}, checks.cdi, [PROBLEM], "restart"),

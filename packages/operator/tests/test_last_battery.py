@@ -6,6 +6,8 @@ import pytest
 from bluetooth_operator.kinds.peripheral import LastBattery, PeripheralStatus
 from bluetooth_operator.plan.battery import WAKING
 from bluetooth_operator.plan.events import peripheral_events
+from bluetooth_operator.plan.keys.ownership import controllers
+from bluetooth_operator.plan.links import connected_condition
 from bluetooth_operator.plan.whole import plan
 from bluezclient import Battery, Reason
 
@@ -62,3 +64,25 @@ def test_a_reading_of_0_is_looked_at_again(build):
 def test_the_charge_in_a_status_of_0_2_0_is_kept(build):
     before = PeripheralStatus(address=PAD.colons, battery=4)
     assert status_of(world_of(build, before, OFF, 60)).last_battery == replace(LOW, time=AT_NOW)
+
+
+@pytest.mark.parametrize(
+    ("reason", "last", "is_named"),
+    [
+        (Reason.ASLEEP, LastBattery(1, True), True),
+        (Reason.DISCONNECTED_BY_DEVICE, LastBattery(5, True), True),
+        (Reason.ASLEEP, LastBattery(6, True), False),
+        (Reason.ASLEEP, LastBattery(1, False), False),  # it was charging
+        (Reason.ASLEEP, None, False),
+        (Reason.AUTHENTICATION_FAILED, LastBattery(1, True), False),
+    ],
+)
+def test_an_empty_battery_is_named_as_the_likely_cause_of_a_disconnection(
+    build, reason, last, is_named
+):
+    status = PeripheralStatus(address=build.pad_address.colons, last_battery=last)
+    cluster = build.with_status(build.cluster(bonds=[build.stored()]), status)
+    world = build.world(device=build.pad(connected=False), reason=reason, cluster=cluster)
+    connected = connected_condition(world, controllers(world)[0])
+    assert connected.reason == reason
+    assert ("The battery is probably empty" in connected.message) is is_named

@@ -21,7 +21,7 @@ from bluetooth_operator.plan.restarts import pending
 from bluetooth_operator.settings.lines import check
 from bluetooth_operator.settings.values import Timing
 from bluetooth_operator.world import LeFaults, Privacy
-from bluezclient import Address
+from bluezclient import Address, Reason
 
 from .conftest import PAD, RADIO, REMOTE_NODE
 from .test_peripherals import conditions
@@ -65,6 +65,34 @@ def world_of(build, device=(), **changes):
 @pytest.mark.parametrize(("device", "world", "expected"), DEVICES.values(), ids=DEVICES)
 def test_what_the_kernel_has_to_know(build, device, world, expected):
     assert list(le_devices(world_of(build, device, **world))) == [replace(PLAIN, **expected)]
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        (b"MinInterval=7\nMaxInterval=9\nLatency=44\nTimeout=216", Timing(7, 9, 44, 216)),
+        (b"MinInterval = 7\r\nMaxInterval=9\r\nTimeout=216\r\n", Timing(7, 9, 0, 216)),
+        (b"", None),
+        (b"MinInterval=7\nMaxInterval=65536", None),
+        (b"MinInterval=7\nLatency=-1", None),
+        (b"MinInterval=seven", None),
+        (b"no key file", None),
+    ],
+)
+def test_the_parameters_of_the_bond_are_known_for_the_next_pause(build, lines, expected):
+    files = {KEY: {"info": b"[ConnectionParameters]\n" + lines}}
+    (device,) = le_devices(world_of(build, bond_files=files))
+    assert (device.own_timing, device.timing) == (expected, None)
+
+
+def test_the_kernel_is_told_again_when_a_device_works_after_it_has_refused_its_key(build):
+    refused = build.world(
+        device=build.pad(**LE, connected=False), reason=Reason.AUTHENTICATION_FAILED
+    )
+    working = world_of(build, {"services_resolved": True})
+    watch = LeFaultWatch(lambda _: {})
+    seen = [watch.observe(world.bluez, 0) for world in (working, refused, working, working)]
+    assert [faults.returns_after_refusal.get(KEY, 0) for faults in seen] == [0, 0, 1, 1]
 
 
 def test_a_gamepad_is_also_known_by_its_input_nodes(build):
@@ -116,6 +144,17 @@ COMMANDS = {
     "bluetoothd has removed it": ({}, None, ["4f"]),
     "also BR/EDR": ({"is_le_only": False}, (15, 7), ["4f"]),
     "paused": ({"is_paused": True}, (15, 7), ["4f", "34", "33 00", "50 07000000"]),
+    "paused with its own interval": (
+        {"is_paused": True, "own_timing": Timing(7, 9, 0, 300)},
+        (15, 7),
+        ["4f", "34", "33 00", "50 07000000", "35 0700090000002c01"],
+    ),
+    "added again after a refused key": (
+        {"returns_after_refusal": 1, "own_timing": Timing(7, 9, 0, 300)},
+        (15, 7),
+        ["4f", *WAIT, "35 0700090000002c01"],
+    ),
+    "the kernel still has its own interval": ({"own_timing": Timing(7, 9)}, (15, 7), ["4f", *WAIT]),
     "blocked": ({"is_blocked": True}, (15, 7), ["34"]),
     "stuck": ({"is_stuck": True}, (15, 7), ["14", "4f", *WAIT]),
     "a gamepad": ({"timing": Timing(7, 9)}, (15, 7), ["4f", *WAIT, "35 0700090000002a00"]),

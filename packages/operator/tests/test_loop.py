@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+import random
 from collections.abc import Callable
+from itertools import pairwise
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from bluetooth_operator.act.reconciler import Reconciler
 from bluetooth_operator.act.services import supervise
-from bluetooth_operator.loop import Loop
+from bluetooth_operator.loop import SETTLE, Loop
 from bluetooth_operator.plan.whole import Plan, plan
 from uinputrelay import DesiredState
 
@@ -91,7 +93,13 @@ async def test_a_pass_that_fails_is_logged_and_repeated(
     assert "a source failed" in caplog.text
 
 
-async def test_a_service_that_fails_or_ends_is_started_again() -> None:
+@pytest.fixture
+def longest_waits(monkeypatch):
+    """Each back-off chooses the longest of its random waits."""
+    monkeypatch.setattr(random.Random, "uniform", lambda _, shortest, longest: longest)
+
+
+async def test_a_service_that_fails_or_ends_is_started_again(longest_waits) -> None:
     clock, starts = asyncio.get_running_loop(), []
 
     async def service() -> None:
@@ -100,10 +108,29 @@ async def test_a_service_that_fails_or_ends_is_started_again() -> None:
             raise AttributeError("an unexpected answer")
 
     task = asyncio.create_task(supervise("a service", service))
-    await asyncio.sleep(11)
+    await asyncio.sleep(200)
     task.cancel()
     await asyncio.wait({task})
-    assert starts == [0, 5, 10]
+    assert starts == [0, 10, 30, 70, 130, 190]
+
+
+async def test_passes_that_keep_failing_get_growing_pauses_although_changes_keep_coming(
+    longest_waits,
+) -> None:
+    passes = []
+
+    def observe():
+        passes.append(asyncio.get_running_loop().time())
+        loop.wake()
+        raise KeyError
+
+    loop = Loop(observe, lambda _: None)
+    task = asyncio.create_task(loop.run())
+    await asyncio.sleep(20)
+    task.cancel()
+    await asyncio.wait({task})
+    pauses = [round(later - earlier - SETTLE, 3) for earlier, later in pairwise(passes)]
+    assert pauses == [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 5, 5]
 
 
 class Parts:

@@ -11,6 +11,8 @@ import logging
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 
+from draplugin.kube import Backoff
+
 from .plan.whole import Plan, plan
 from .world import World
 
@@ -19,6 +21,7 @@ _log = logging.getLogger(__name__)
 RESYNC = 60.0  # seconds
 # Changes arrive in bursts (bluetoothd sends one signal a property); one pass serves a whole burst.
 SETTLE = 0.05
+LONGEST_PAUSE = 5.0  # seconds after a failed pass, in which no change starts another
 
 
 class Loop:
@@ -44,6 +47,7 @@ class Loop:
 
     async def run(self) -> None:
         """Run pass after pass until cancelled. One that fails is logged and repeated."""
+        backoff = Backoff(SETTLE, LONGEST_PAUSE)
         while True:
             self._woken.clear()
             try:
@@ -51,7 +55,11 @@ class Loop:
                     wait = self._pass()
             except Exception:
                 _log.exception("a pass failed; the next one is in %.0f s at the latest", RESYNC)
-                wait = RESYNC
+                pause = backoff.next()
+                await asyncio.sleep(pause)
+                wait = RESYNC - pause
+            else:
+                backoff.reset()
             await self._sleep(wait)
 
     async def _sleep(self, longest: float) -> None:

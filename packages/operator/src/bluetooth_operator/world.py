@@ -142,6 +142,31 @@ class LeFaults:
     deaf: frozenset[Address] = frozenset()
     failures: Mapping[Address, int] = field(default_factory=dict)
     look_at: float | None = None
+    # How often each device has connected again after it had refused its key.
+    returns_after_refusal: Mapping[BondKey, int] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RadioFaults:
+    """The faults and limits of radios that only the kernel shows: see `observe.radio_faults`."""
+
+    # The radios that have stopped answering, and those of them whose reset is due.
+    unresponsive: frozenset[Address] = frozenset()
+    to_reset: frozenset[Address] = frozenset()
+    # How often each radio has stopped answering since the operator started.
+    hangs: Mapping[Address, int] = field(default_factory=dict)
+    # The radios that support only Bluetooth Classic.
+    without_le: frozenset[Address] = frozenset()
+    # The names of the radios that the kernel could not initialise, such as hci1.
+    not_set_up: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Loads:
+    """How often in a row bluetoothd was restarted to load one bond, and when that last happened."""
+
+    count: int
+    last_at: float
 
 
 _Function = TypeVar("_Function", bound=Callable[..., object])
@@ -220,6 +245,9 @@ class World:
     privacy: Privacy = Privacy()
     settings: Settings = field(default_factory=Settings)
     le_faults: LeFaults = field(default_factory=LeFaults)
+    radio_faults: RadioFaults = field(default_factory=RadioFaults)
+    # The bonds that this process has loaded into bluetoothd: see `plan.keys.removed_bonds`.
+    loads: Mapping[BondKey, Loads] = field(default_factory=dict)
     receipts: frozenset[str] = frozenset()
     restore: Restore | None = None
     plugged: frozenset[Address] | None = None

@@ -32,6 +32,7 @@ from ..plan.actions import (
     SetPowered,
     SetPrivacy,
     SwitchOff,
+    TakeDown,
     Unpair,
     UpdateClaimNodes,
     Witness,
@@ -42,7 +43,7 @@ from ._turns import Turns
 from .api_calls import ApiCalls
 from .bluez_calls import call_bluez
 from .event_recorder import EventRecorder
-from .le_commands import LeCommands
+from .le_commands import NEEDS_POD, LeCommands
 from .leadership import Leadership
 from .storage import BondStorage
 from .switching_off import SwitchOffs
@@ -108,14 +109,25 @@ class Actor:
                 await self._update_claim_nodes(action)
             case SwitchOff():
                 await self.switch_offs.execute(action)
-            case SetPowered(_, True) if self._le_commands is not None:
-                await self._le_commands.wait_for_blocks()
-                await call_bluez(self._bluez, self._storage, action)
+            case SetPowered() | TakeDown():
+                await self._change_power(action)
             case _ if isinstance(action, ApiCall):
                 await self._calls.execute(action)
             case _:
                 await call_bluez(self._bluez, self._storage, action)
         _log.info("done: %s", action.target, extra=log_keys(action))
+
+    async def _change_power(self, action: SetPowered | TakeDown) -> None:
+        if isinstance(action, TakeDown):
+            if self._le_commands is None:
+                raise OSError(NEEDS_POD)
+            message = "radio %s does not answer, and is reset"
+            _log.warning(message, action.adapter, extra=log_keys(action))
+            await self._le_commands.take_down(action.name)
+            return
+        if action.powered and self._le_commands is not None:
+            await self._le_commands.wait_for_blocks()
+        await call_bluez(self._bluez, self._storage, action)
 
     async def _change_keys(self, action: LoadBonds | HoldBond | RemoveFiles | Unpair) -> None:
         """Each of these can destroy a key, so each begins with a fresh read."""

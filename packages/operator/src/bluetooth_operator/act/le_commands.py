@@ -1,6 +1,7 @@
 """Tells the kernel about LE devices, through the program le-commands in bluetoothd's container.
 
-The commands are those of BlueZ's doc/mgmt-protocol.rst.
+The commands are those of BlueZ's doc/mgmt-protocol.rst. The program also closes a radio that has
+stopped answering.
 """
 
 from __future__ import annotations
@@ -12,15 +13,18 @@ import struct
 from pathlib import Path
 
 from bluezclient import Address
+from draplugin.kube import Backoff
 
 from ..plan.le_devices import LeDevice
 
 _log = logging.getLogger(__name__)
 
 SOCKET = "le-commands"
-RETRY_AFTER = 5.0  # seconds
+RETRY_AFTER, LONGEST_WAIT = 5.0, 60.0  # seconds
+NEEDS_POD = "that needs the bluetoothd of the operator's pod"
 _DISCONNECT, _ADD_DEVICE, _REMOVE_DEVICE, _LOAD_PARAMETERS = 0x14, 0x33, 0x34, 0x35
 _GET_FLAGS, _SET_FLAGS = 0x4F, 0x50
+_TAKE_DOWN = 0xFF01
 _DEVICE_PRIVACY, _ADDRESS_RESOLUTION = 1 << 1, 1 << 2
 # When the kernel connects a device that advertises.
 _NEVER, _IF_DIRECTED, _ALWAYS = b"\0", b"\1", b"\2"
@@ -56,6 +60,14 @@ class LeCommands:
         if self._task is not None and any(device.is_blocked for device in self._desired):
             await asyncio.wait([self._task], timeout=RETRY_AFTER)
 
+    async def take_down(self, radio: str) -> None:
+        """Close a radio such as hci0, which ends its connections. Raises OSError."""
+        if not self._path.exists():
+            raise OSError(NEEDS_POD)
+        reply = await self._send(radio, _TAKE_DOWN)
+        if reply[_STATUS]:
+            raise OSError(f"the kernel refuses to close {radio}")
+
     async def stop(self) -> None:
         """End the commands that are running."""
         if self._task is not None:
@@ -64,6 +76,7 @@ class LeCommands:
 
     async def _run(self) -> None:
         """One device after the other, and none by half."""
+        backoff = Backoff(RETRY_AFTER, LONGEST_WAIT)
         while due := self._desired - self._told:
             device = min(due, key=_urgency)
             self._told |= {device}
@@ -73,8 +86,9 @@ class LeCommands:
                 self._told -= {device}
                 message = "the kernel cannot be told about %s; retrying in %.0f s: %s"
                 keys = {"peripheral": str(device.address)}
-                _log.warning(message, device.address, RETRY_AFTER, error, extra=keys)
-                await asyncio.sleep(RETRY_AFTER)
+                wait = backoff.next()
+                _log.warning(message, device.address, wait, error, extra=keys)
+                await asyncio.sleep(wait)
 
     async def _tell(self, device: LeDevice) -> None:
         if device.is_stuck:
@@ -98,9 +112,13 @@ class LeCommands:
                 (_IF_DIRECTED, _ALWAYS) if device.is_le_only and not device.is_paused else ()
             ):
                 await self._command(device, _ADD_DEVICE, action)
-        if device.timing is not None:
+        # Remove Device frees the connection parameters, and bluetoothd loads those of a bond only
+        # when it starts (net/bluetooth/mgmt.c, remove_device).
+        was_removed = device.is_paused or device.returns_after_refusal > 0
+        timing = device.timing or (device.own_timing if was_removed else None)
+        if timing is not None:
             # Since Linux 6.11 this also changes a connection that exists.
-            values = struct.pack("<4H", *device.timing)
+            values = struct.pack("<4H", *timing)
             await self._command(device, _LOAD_PARAMETERS, values, count=b"\1\0")
 
     async def _pause(self, device: LeDevice) -> None:
@@ -118,7 +136,12 @@ class LeCommands:
         """Returns the values of the reply, or nothing if the kernel refuses. Raises OSError."""
         address = bytes.fromhex(device.address.colons.replace(":", ""))[::-1]
         body = count + address + bytes([2 if device.is_random else 1]) + values
-        header = struct.pack("<3H", code, int(device.radio.removeprefix("hci")), len(body))
+        reply = await self._send(device.radio, code, body)
+        return b"" if reply[_STATUS] else reply[_STATUS + 1 :]
+
+    async def _send(self, radio: str, code: int, body: bytes = b"") -> bytes:
+        """Send one command and return the whole reply. Raises OSError."""
+        header = struct.pack("<3H", code, int(radio.removeprefix("hci")), len(body))
         loop = asyncio.get_running_loop()
         with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as connection:
             connection.setblocking(False)
@@ -127,4 +150,4 @@ class LeCommands:
             reply = await loop.sock_recv(connection, 64)
         if len(reply) <= _STATUS:
             raise OSError(f"no reply to the command {code:#x}")
-        return b"" if reply[_STATUS] else reply[_STATUS + 1 :]
+        return reply

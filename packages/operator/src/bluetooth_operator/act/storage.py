@@ -20,8 +20,9 @@ from ..bonds.restore import write_bonds
 from ..kinds.bond_secret import StoredBond
 from ..kinds.ledger import BondKey
 from ..plan.keys.records import Storage
+from ..plan.keys.removed_bonds import FORGET_LOADS_AFTER
 from ..settings import files as settings
-from ..world import Privacy
+from ..world import Loads, Privacy
 
 _log = logging.getLogger(__name__)
 
@@ -39,6 +40,7 @@ class BondStorage:
         self.ledger = LedgerFile(root)
         self.privacy = read_privacy(root)
         self.is_loading = False
+        self.loads: Mapping[BondKey, Loads] = {}
         self._loading = asyncio.Lock()
         self.settings = settings.read(root)
         if (root / bluetoothd.HOLD).exists() and not self.privacy.problem:
@@ -74,7 +76,18 @@ class BondStorage:
         """
         write = partial(write_bonds, self._root, bonds, self.ledger, keep=False)
         async with self._loading:
+            # Before the restart, so that one that fails counts for the back-off too.
+            self._count_loads(bonds)
             await self._restart(write, f"{len(bonds)} new bonds", first)
+
+    def _count_loads(self, bonds: Sequence[StoredBond]) -> None:
+        now = time.time()
+        loads = dict(self.loads)
+        for bond in bonds:
+            earlier = loads.get((bond.adapter, bond.device), Loads(0, now))
+            count = earlier.count if now <= earlier.last_at + FORGET_LOADS_AFTER else 0
+            loads[bond.adapter, bond.device] = Loads(count + 1, now)
+        self.loads = loads
 
     async def set_privacy(self, privacy: Privacy, identities: Mapping[Address, bytes]) -> None:
         """Like `load`, for the setting and the identity keys of the radios."""

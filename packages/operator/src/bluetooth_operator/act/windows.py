@@ -25,7 +25,7 @@ from bluezclient import (
     SeenDevice,
 )
 from bluezclient.classify import kind
-from draplugin.kube import ApiError
+from draplugin.kube import ApiError, Backoff
 
 from ..claims.input_kind import ANNOUNCED_GAMEPADS
 from ..kinds.reasons import Reason
@@ -39,6 +39,7 @@ _log = logging.getLogger(__name__)
 PAIRING_TIMEOUT = 60.0  # seconds
 # Discovery disturbs a new device while it connects for the first time.
 REOPEN_AFTER = 3.0
+LONGEST_WAIT = 20.0  # seconds until a window that keeps failing is opened again
 # After a failed pairing the device is paired again if it is still in pairing mode, or again.
 RETRY_AFTER = 10.0
 MAX_SEEN = 64
@@ -129,10 +130,12 @@ class _Window:
 
     async def _run(self) -> None:
         unsubscribe = self._client.subscribe(lambda _: self._woken.set())
+        backoff = Backoff(REOPEN_AFTER / 2, LONGEST_WAIT)
         try:
             while True:
                 try:
                     await self._open()
+                    backoff.reset()
                 except BluezError as error:
                     keys = {"adapter": str(self._adapter)}
                     _log.warning(
@@ -143,7 +146,7 @@ class _Window:
                 except Exception:
                     _log.exception("the pairing window of %s failed", self._adapter)
                 self._seen, self._window = self._all_seen(), None
-                await asyncio.sleep(REOPEN_AFTER)
+                await asyncio.sleep(backoff.next(at_least=REOPEN_AFTER))
         finally:
             unsubscribe()
 

@@ -10,11 +10,12 @@ from pathlib import Path
 
 from bluezclient import Address, State
 from bluezclient.storage import read_bond, same_digests, watch_bonds
+from draplugin.kube import Backoff
 
 from ..kinds.ledger import BondKey, digests
 
 _log = logging.getLogger(__name__)
-RESTART_AFTER = 5.0  # seconds
+RESTART_AFTER, LONGEST_WAIT = 5.0, 30.0  # seconds
 LEAST_BLOCKS = 4  # a bond has up to three files, and each is replaced by a copy
 
 Files = Mapping[BondKey, Mapping[str, bytes]]
@@ -72,12 +73,13 @@ class BondFiles:
             self._watches[address] = task
 
     async def _follow(self, adapter: Address) -> None:
+        backoff = Backoff(RESTART_AFTER, LONGEST_WAIT)
         while True:
             try:
                 await self._watch(adapter)
             except Exception:
                 _log.exception("cannot follow the bonds of %s; trying again", adapter)
-            await asyncio.sleep(RESTART_AFTER)
+            await asyncio.sleep(backoff.next())
 
     async def _watch(self, adapter: Address) -> None:
         def bonded(device: Address) -> bool:

@@ -14,6 +14,8 @@ from typing import Literal
 
 from bluezclient import Address, State
 
+from ..names import FIRMWARE_ADVICE, KERNEL_LOG
+from ..observe.hci import KernelRadio
 from ..world import World
 from .facts import Facts
 
@@ -87,7 +89,7 @@ def radios(facts: Facts) -> Iterator[Finding]:
             f"Node {facts.node} has no Bluetooth radio, so no controller can connect. Plug one in."
             " If it has one, the log of the kernel says why it cannot be used:"
         )
-        yield _problem(text, "sudo dmesg | grep -i bluetooth")
+        yield _problem(text, KERNEL_LOG)
     else:
         yield from _addresses(facts)
 
@@ -97,7 +99,9 @@ def _addresses(facts: Facts) -> Iterator[Finding]:
     count = Counter(radio.address for radio in found)
     for radio in found:
         name = f"hci{radio.index}"
-        if radio.address is None:
+        if fault := _fault(facts, facts.radio_states.get(radio.index)):
+            yield fault
+        elif radio.address is None:
             text = (
                 f"Radio {name} has no address, so bluetoothd cannot use it. If this lasts, give it"
                 " one that no other device has:"
@@ -117,7 +121,55 @@ def _addresses(facts: Facts) -> Iterator[Finding]:
             )
             yield _problem(text, f"sudo btmgmt --index {radio.index} public-addr ADDRESS")
         else:
-            yield _ok(f"Radio {name} has the address {radio.address}.")
+            yield _ok(f"Radio {name} has the address {radio.address}.{_limit(facts, radio.index)}")
+
+
+def _fault(facts: Facts, radio: KernelRadio | None) -> Finding | None:
+    """Return the finding about a radio that another address would not repair, or None."""
+    if radio is None or radio.is_unconfigured:
+        return None
+    if radio.is_initialising:
+        text = (
+            f"The kernel is still setting up radio {radio.name}, which takes some seconds. If this"
+            " lasts, the log of the kernel says why:"
+        )
+        return _problem(text, KERNEL_LOG)
+    if radio.index in facts.unresponsive:
+        text = (
+            f"Radio {radio.name} does not answer commands, so no controller works. The operator"
+            " resets it within a few minutes. If this lasts, unplug it and plug it in again, or"
+            " restart the node. The log of the kernel shows the unanswered commands:"
+        )
+        return _problem(text, KERNEL_LOG)
+    addresses = [other.address for other in facts.radio_states.values()]
+    is_unique = radio.address is not None and addresses.count(radio.address) == 1
+    is_unused = is_unique and _is_unknown_to_bluetoothd(facts, radio.address)
+    # The kernel hides a radio from bluetoothd in both of these cases (net/bluetooth/mgmt.c,
+    # read_index_list: HCI_USER_CHANNEL and HCI_SETUP).
+    if is_unused and radio.is_up:
+        text = (
+            f"Another program uses radio {radio.name} exclusively, so bluetoothd cannot. Stop that"
+            " program. It is among those that have a socket in this list:"
+        )
+        return _problem(text, "sudo lsof | grep -w HCI")
+    if radio.has_failed_set_up or is_unused:
+        text = f"The kernel could not set up radio {radio.name}. {FIRMWARE_ADVICE} This shows why:"
+        return _problem(text, KERNEL_LOG)
+    return None
+
+
+def _is_unknown_to_bluetoothd(facts: Facts, address: Address | None) -> bool:
+    bluez = facts.bluez
+    return bool(bluez and bluez.available and address and bluez.adapter(address) is None)
+
+
+def _limit(facts: Facts, index: int) -> str:
+    radio = facts.radio_states.get(index)
+    if radio is None or radio.supports_le:
+        return ""
+    return (
+        " It does not support Bluetooth Low Energy, which Xbox controllers and most remotes need."
+    )
 
 
 def _is_hidden(facts: Facts, address: Address) -> bool:
@@ -243,6 +295,20 @@ def image(facts: Facts) -> Iterator[Finding]:
             yield Finding("ok", f"{text} {advice}", REBUILD)
 
 
+def untested_bluez(facts: Facts) -> Iterator[Finding]:
+    """Say if the image contains an upstream version of BlueZ that this release never ran with."""
+    version = facts.files.bluez_package.rpartition("-")[0]
+    tested = facts.files.tested_bluez
+    if tested and version not in tested:
+        # This is not a problem, because a security update must not change the exit status.
+        text = (
+            f"This release was tested with BlueZ {' and '.join(tested)}, but not with the BlueZ"
+            f" {version} in the image. If controllers have stopped working, return to the earlier"
+            ' images with "sudo ./install --tag TAG". This lists their tags, the newest first:'
+        )
+        yield Finding("ok", text, "cat /var/lib/bluetooth.liken.sh/tags")
+
+
 def other_daemons(facts: Facts) -> Iterator[Finding]:
     """The node's own bluetoothd."""
     if facts.files.daemons is None:
@@ -263,7 +329,7 @@ def other_daemons(facts: Facts) -> Iterator[Finding]:
 def apparmor(facts: Facts) -> Iterator[Finding]:
     """The AppArmor profile of this pod, and what AppArmor has denied."""
     profile = facts.files.profile
-    if not facts.files.on_node and profile not in ("", "unconfined"):
+    if not facts.files.on_node and profile:
         text = (
             f"The AppArmor profile {profile} applies to this pod, so it cannot use D-Bus. The"
             " DaemonSet needs appArmorProfile: {type: Unconfined}, which the manifests have."
@@ -397,6 +463,7 @@ CHECKS = (
         host_bus,
         settings,
         image,
+        untested_bluez,
         switch_controllers,
         other_daemons,
         apparmor,

@@ -19,9 +19,11 @@ from uinputrelay import Client as RelayClient
 from uinputrelay import Observed
 
 from ..config import Config
+from ..observe.hci import KernelRadio
 from ..observe.rfkill import Block, blocks
 from ..settings import files as settings
 from .containerd import CdiOption, read_cdi
+from .radios import kernel_radios, unresponsive_radios
 
 DEADLINE = 5.0  # s, for the relay and for each call to bluetoothd
 UDEV_RULE = "run/udev/rules.d/72-bluetooth.liken.sh.rules"
@@ -35,10 +37,11 @@ class NodeFiles:
     `misc`: the devices of kernel modules such as uhid.
     `autosuspend`: the kernel lets USB radios sleep.
     `daemons`: the process and the cgroup of each bluetoothd that is not in a pod.
-    `profile`: the AppArmor profile of this process, empty without AppArmor.
+    `profile`: the AppArmor profile that confines this process, empty if none does.
     `denials`: what AppArmor has denied to Bluetooth programs.
     `cdi`: the option enable_cdi of containerd, which can be absent. `containerd`: its service.
     `bluez_package`, `packages_date`: the BlueZ in the image, and when its packages were current.
+    `tested_bluez`: the upstream versions of BlueZ that the image's release was tested with.
     `udev_rule`: whether the rule of the relay exists.
     `host_bus`: empty if bluetoothd is on the node's bus, else why not; None without the component.
     `settings`: the faults of the ConfigMap bluetoothd, as the pod has got it.
@@ -58,6 +61,7 @@ class NodeFiles:
     containerd: str = "containerd"
     bluez_package: str = ""
     packages_date: date | None = None
+    tested_bluez: tuple[str, ...] = ()
     udev_rule: bool | None = None
     refusal: str = ""
     host_bus: str | None = None
@@ -84,6 +88,9 @@ class Facts:
     files: NodeFiles = field(default_factory=NodeFiles)
     sockets: bool = True
     radios: tuple[KernelAdapter, ...] | None = None
+    # The state of each of these radios, and the radios that do not answer; both by their index.
+    radio_states: Mapping[int, KernelRadio] = field(default_factory=dict)
+    unresponsive: frozenset[int] = frozenset()
     bluez: State | None = None
     relay: Observed | None = None
     cluster: Cluster | None = None
@@ -99,6 +106,8 @@ async def read_facts(config: Config, root: Path = Path("/")) -> Facts:
         files=files,
         sockets=has_bluetooth_sockets(),
         radios=_radios(),
+        radio_states=kernel_radios(),
+        unresponsive=await unresponsive_radios(),
         # On a node this is the bus of the node. Only the operator's pod has that of bluetoothd.
         bluez=None if files.on_node and config.bus is None else await _bluez(config.bus),
         relay=await _relay(config.relay),
@@ -150,7 +159,9 @@ def read_files(config: Config, root: Path) -> NodeFiles:
     on_node = _text(root / "proc/2/comm") == "kthreadd"
     has_udev = (root / "run/udev/control").exists()
     cdi, containerd = read_cdi(lambda path: _text(root / path))
-    package, day = _image(_text(_below(root, config.refused).with_name("image")) or "")
+    image = _text(_below(root, config.refused).with_name("image")) or ""
+    built, _, tested = image.partition("\n")
+    package, day = _image(built)
     return NodeFiles(
         on_node=on_node,
         bluetooth=(root / "sys/module/bluetooth").exists(),
@@ -158,12 +169,13 @@ def read_files(config: Config, root: Path) -> NodeFiles:
         autosuspend=_text(root / "sys/module/btusb/parameters/enable_autosuspend") == "Y",
         blocks=_blocks(root / "sys/class/rfkill"),
         daemons=tuple(_daemons(root / "proc")) if on_node else None,
-        profile=(_text(root / "proc/self/attr/apparmor/current") or "").partition(" ")[0],
+        profile=_confining_profile(_text(root / "proc/self/attr/apparmor/current") or ""),
         denials=_denials(root / "dev/kmsg"),
         cdi=cdi,
         containerd=containerd,
         bluez_package=package,
         packages_date=day,
+        tested_bluez=tuple(tested.split()),
         udev_rule=(root / UDEV_RULE).exists() if has_udev else None,
         refusal=_text(_below(root, config.refused)) or "",
         host_bus=_host_bus(_below(root, config.refused).parent),
@@ -171,6 +183,16 @@ def read_files(config: Config, root: Path) -> NodeFiles:
         readiness=_readiness(_below(root, config.health)),
         read_only=() if on_node else tuple(_read_only(config, root)),
     )
+
+
+def _confining_profile(label: str) -> str:
+    """Return the name in a label such as "docker-default (enforce)", if that profile denies things.
+
+    Debian 13 and Ubuntu 24.04 give runc and crun a profile in the mode `unconfined`, which their
+    containers inherit. A profile in the mode `complain` only logs.
+    """
+    name, _, mode = label.rpartition(" ")
+    return "" if mode in ("unconfined", "(unconfined)", "(complain)") else name or mode
 
 
 def _host_bus(folder: Path) -> str | None:
@@ -230,7 +252,7 @@ def _denials(path: Path) -> tuple[str, ...] | None:
 
 
 def _image(text: str) -> tuple[str, date | None]:
-    """Parse the line that deploy/images/bluetooth-bluetoothd/Containerfile writes."""
+    """Parse the first line that deploy/images/bluetooth-bluetoothd/Containerfile writes."""
     version, _, day = text.partition(" ")
     try:
         return version, date.fromisoformat(day)

@@ -18,6 +18,8 @@ class Reason(StrEnum):
     ADAPTER_REMOVED = "AdapterRemoved"
     ADAPTER_BLOCKED = "AdapterBlocked"
     ADAPTER_POWERED_OFF = "AdapterPoweredOff"
+    ADAPTER_NOT_RESPONDING = "AdapterNotResponding"
+    ADAPTER_SETUP_FAILED = "AdapterSetupFailed"
     ADAPTER_PRESENT = "AdapterPresent"
     DEVICES_BLOCKED = "DevicesBlocked"
     KEYS_IN_DOUBT = "KeysInDoubt"

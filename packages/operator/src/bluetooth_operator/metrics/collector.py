@@ -79,6 +79,11 @@ def _radios(world: World) -> Samples:
         yield (address.colons,), float(radio.powered)
 
 
+def _hangs(world: World) -> Samples:
+    for address in world.radios():
+        yield (address.colons,), float(world.radio_faults.hangs.get(address, 0))
+
+
 def _problem(world: World) -> Samples:
     problem = node_problem(world)
     if problem is not None:
@@ -168,6 +173,12 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
         _problem,
     ),
     ("bluetooth_adapter_powered", "1 if the radio is on", ("adapter",), _radios),
+    (
+        "bluetooth_adapter_hangs_total",
+        "How often the radio has stopped answering commands",
+        ("adapter",),
+        _hangs,
+    ),
     (
         "bluetooth_pairing_windows",
         "PairingRequests whose window is open",

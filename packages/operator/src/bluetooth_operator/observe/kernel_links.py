@@ -1,29 +1,24 @@
-"""The kernel's own view of connections, which a raw HCI socket shows without any capability.
-
-Such a socket gets the replies to commands, but no data, no key and no event of LE
-(net/bluetooth/hci_sock.c, hci_sec_filter).
-"""
+"""The kernel's own view of connections, which a raw HCI socket shows without any capability."""
 
 from __future__ import annotations
 
 import asyncio
-import ctypes
 import fcntl
 import socket
 import struct
 from collections.abc import Callable, Mapping, Set
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from dataclasses import dataclass
 
 from bluezclient import Address, PermissionDenied
 from bluezclient.storage import kernel_adapters
 
-_AF_BLUETOOTH, _BTPROTO_HCI, _SOL_HCI, _HCI_FILTER = 31, 1, 0, 2
+from .hci import COMMAND_COMPLETE, COMMAND_STATUS, open_replies
+
 _HCIGETCONNLIST, _MAX_LINKS = 0x800448D4, 64
 # struct hci_conn_list_req and struct hci_conn_info of include/net/bluetooth/hci_sock.h
 _REQUEST, _LINK = struct.Struct("=HH"), struct.Struct("=2x6sBxH4x")
 _LE_LINK, _BT_CONNECT = 0x80, 5
-_EVENT, _COMMAND_COMPLETE, _COMMAND_STATUS = 4, 0x0E, 0x0F
 # LE Create Connection, its extended form, and LE Create Connection Cancel (Core, Vol 4 Part E 7.8).
 _ATTEMPTS, _CANCEL = (b"\x0d\x20", b"\x43\x20"), b"\x0e\x20"
 
@@ -63,16 +58,7 @@ class KernelLinks:
         indexes = [known.index for known in kernel_adapters() if known.address == radio]
         if not indexes:
             return False
-        with ExitStack() as stack:
-            kind = socket.SOCK_RAW | socket.SOCK_NONBLOCK
-            hci = stack.enter_context(socket.socket(_AF_BLUETOOTH, kind, _BTPROTO_HCI))
-            events = 1 << _COMMAND_COMPLETE | 1 << _COMMAND_STATUS
-            hci.setsockopt(_SOL_HCI, _HCI_FILTER, struct.pack("=3I4x", 1 << _EVENT, events, 0))
-            # Python binds such a socket only if it was built with the headers of BlueZ.
-            address = struct.pack("=3H", _AF_BLUETOOTH, indexes[0], 0)
-            if ctypes.CDLL(None).bind(hci.fileno(), address, len(address)):
-                return False
-            stack.pop_all()
+        hci = open_replies(indexes[0])
         self._sockets[radio] = indexes[0], hci
         asyncio.get_running_loop().add_reader(hci, self._receive, radio)
         return True
@@ -90,10 +76,10 @@ class KernelLinks:
         except OSError:  # it was unplugged
             self._close(radio)
             return
-        if event[1] == _COMMAND_COMPLETE and event[4:6] == _CANCEL:
+        if event[1] == COMMAND_COMPLETE and event[4:6] == _CANCEL:
             self._cancelled[radio] = self._cancelled.get(radio, 0) + 1
             self._changed()
-        elif event[1] == _COMMAND_STATUS and event[5:7] in _ATTEMPTS:
+        elif event[1] == COMMAND_STATUS and event[5:7] in _ATTEMPTS:
             self._changed()
 
     def _links(self, radio: Address) -> Links:

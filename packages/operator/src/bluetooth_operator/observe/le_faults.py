@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Set
 
-from bluezclient import Address, Device, State
+from bluezclient import Address, Device, Reason, State
 
 from ..kinds.ledger import BondKey
 from ..names import HID_OVER_GATT
@@ -39,6 +39,8 @@ class LeFaultWatch:
         self._last = LeFaults()
         self._ended: Counter[Address] = Counter()  # dead links
         self._cured: Counter[Address] = Counter()  # times that a radio was deaf
+        self._refusing: set[BondKey] = set()
+        self._returns: Counter[BondKey] = Counter()
 
     def stop(self) -> None:
         """Follow no radio any more."""
@@ -67,8 +69,24 @@ class LeFaultWatch:
             deaf=deaf,
             failures={radio: of.cancelled + self._ended[radio] for radio, of in links.items()},
             look_at=now + LOOK_EVERY if is_open or self._lost or waits else None,
+            returns_after_refusal=self._count_returns(bluez, devices),
         )
         return self._last
+
+    def _count_returns(self, bluez: State, devices: Iterable[Device]) -> Mapping[BondKey, int]:
+        """Count each connection that works after the device has refused its key.
+
+        After a refusal bluetoothd removes the device from the kernel and adds it again, which loses
+        its connection parameters (BlueZ 5.87, src/device.c, device_remove_connection).
+        """
+        for device in devices:
+            link = bluez.links.get(device.key)
+            if link is not None and link.reason is Reason.AUTHENTICATION_FAILED:
+                self._refusing.add(device.key)
+            elif device.services_resolved and device.key in self._refusing:
+                self._refusing.remove(device.key)
+                self._returns[device.key] += 1
+        return dict(self._returns)
 
     def _patience(self, radio: Address) -> float:
         return DEAF_AFTER * (1 << min(self._cured[radio], MOST_DOUBLINGS))

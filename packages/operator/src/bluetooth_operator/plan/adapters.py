@@ -15,7 +15,7 @@ from ..kinds.conditions import Condition, condition, settle
 from ..kinds.reasons import Reason
 from ..kinds.resources import ADAPTERS
 from ..world import World
-from . import privacy, restarts
+from . import privacy, radio_faults, restarts
 from .actions import (
     Action,
     Adopt,
@@ -34,7 +34,6 @@ from .keys.reports import key_conditions, left_alone
 MAX_LISTED = 8  # devices in one message
 MAX_FAULTS = 4  # of the ConfigMap, in one message
 READ_BLOCKS_EVERY = 5.0  # seconds; bluetoothd sends no signal when rfkill no longer blocks a radio
-_OFF = Reason.ADAPTER_POWERED_OFF, "The radio is off. The operator is switching it on."
 _TRACE = condition(
     "TraceUnavailable",
     True,
@@ -183,7 +182,8 @@ def _ready(world: World, adapter: Adapter) -> Condition:
 
 def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
     """Why a radio of this node cannot be used now, and what to do; None if it can."""
-    problem: tuple[Reason, str] | None
+    if problem := radio_faults.not_responding(world, address):
+        return problem
     radio = world.radios().get(address)
     match state := radio_states(world)[address]:
         case RadioState.NO_BLUETOOTHD:
@@ -203,7 +203,7 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
             )
         case RadioState.WAITING | RadioState.LOADING | RadioState.STARTING | RadioState.OFF:
             waiting = restarts.waiting_restart(world) if state is RadioState.WAITING else ""
-            problem = (Reason.DEVICES_IN_USE, waiting) if waiting else _OFF
+            problem = (Reason.DEVICES_IN_USE, waiting) if waiting else _off(world, address)
             problem = None if radio is not None and radio.powered else problem
         case RadioState.READY:
             problem = None
@@ -212,7 +212,22 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
     return problem
 
 
+def _off(world: World, address: Address) -> tuple[Reason, str]:
+    message = "The radio is off. The operator is switching it on."
+    if failure := world.failures.get(SetPowered(address, True).target):
+        message = (
+            f"The radio is off, and cannot be switched on: {failure}. The operator tries again. Run"
+            f' "{names.KERNEL_LOG}" on node {world.node} to see the cause. If this lasts, unplug'
+            " the radio and plug it in again, or restart the node."
+        )
+    return Reason.ADAPTER_POWERED_OFF, message
+
+
 def _removed(world: World, address: Address) -> str:
+    # A radio that is not set up has no address, so it is not known whether it is this one. The
+    # reason stays AdapterRemoved, which lets another node serve this radio if it was moved there.
+    if failed := radio_faults.not_set_up(world):
+        return f"Radio {address.dashes} is unplugged or does not work. {failed}"
     message = f"Radio {address.dashes} is not plugged into node {world.node}. Plug it in."
     if world.radios():
         message += (

@@ -8,9 +8,10 @@ src/adapter.c, add_device_complete). And it has one connection interval for all 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from bluezclient import Address, Device, classify
+from bluezclient.storage import keyfile
 
 from ..claims.input_kind import ANNOUNCED_GAMEPADS
 from ..names import HID_OVER_GATT
@@ -23,6 +24,8 @@ from .keys.ownership import controllers
 from .switching_off import is_paused
 from .unpairing import is_being_unpaired
 
+_LARGEST = 0xFFFF  # of a connection parameter
+
 
 @dataclass(frozen=True, slots=True)
 class LeDevice:
@@ -34,6 +37,7 @@ class LeDevice:
     `is_paused`: the kernel must not connect it although it advertises.
     `is_le_only`: otherwise bluetoothd may prefer BR/EDR, and not want LE connections.
     `timing`: None leaves that of its connections as it is.
+    `own_timing`: the parameters in its bond, which it gets back whenever it is added again.
     """
 
     radio: str
@@ -46,6 +50,9 @@ class LeDevice:
     is_stuck: bool = False
     is_paused: bool = False
     is_le_only: bool = True
+    # A change needs no command: the kernel has it from the device before bluetoothd stores it.
+    own_timing: Timing | None = field(default=None, compare=False)
+    returns_after_refusal: int = 0
     # These two only make the kernel be told again. Only a radio that is on shows that bluetoothd
     # has sent all its own commands for the device.
     is_powered: bool = True
@@ -72,9 +79,25 @@ def le_devices(world: World) -> Iterator[LeDevice]:
                 # unlike the removal, can be undone if the user trusts it again before the block.
                 is_paused=device.address in paused or is_untrusted(world, device.address),
                 is_le_only=device.class_of_device is None,
+                own_timing=_own_timing(world.files_of(device.key).get("info", b"")),
+                returns_after_refusal=world.le_faults.returns_after_refusal.get(device.key, 0),
                 is_powered=radio.powered,
                 failures=world.le_faults.failures.get(radio.address, 0),
             )
+
+
+def _own_timing(info: bytes) -> Timing | None:
+    """Return the connection parameters in the file `info` of a bond, if it contains valid ones.
+
+    A key that is missing counts as 0, as in BlueZ's src/adapter.c, get_conn_param.
+    """
+    try:
+        group = keyfile.parse(info)["ConnectionParameters"]
+    except (keyfile.KeyFileError, KeyError):
+        return None
+    keys = ("MinInterval", "MaxInterval", "Latency", "Timeout")
+    found = Timing(*(keyfile.number(group.get(key), 10) or 0 for key in keys))
+    return found if found.shortest and all(0 <= value <= _LARGEST for value in found) else None
 
 
 def _timing(world: World, device: Device) -> Timing | None:

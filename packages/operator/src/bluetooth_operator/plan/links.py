@@ -7,6 +7,7 @@ from bluezclient import Reason
 from ..kinds.conditions import Condition, condition, seconds
 from ..kinds.reasons import Reason as OwnReason
 from ..world import World
+from .battery import last_battery
 from .keys.ownership import Controller
 from .switching_off import is_paused, why_off
 
@@ -45,6 +46,14 @@ _LASTING = frozenset(
 )
 
 _NO_EVIDENCE = (Reason.NEVER_CONNECTED, Reason.BLUETOOTH_UNAVAILABLE)
+_LEFT_BY_ITSELF = (
+    Reason.ASLEEP,
+    Reason.LINK_LOST,
+    Reason.DISCONNECTED_BY_DEVICE,
+    Reason.UNSPECIFIED,
+)
+# In percent. It is the lowest value that Sony's gamepads report (drivers/hid/hid-playstation.c).
+_EMPTY = 5
 _RADIO_PROBLEMS = (Reason.ADAPTER_REMOVED, Reason.ADAPTER_POWERED_OFF)
 
 
@@ -85,7 +94,8 @@ def connected_condition(world: World, controller: Controller) -> Condition:
         reason = Reason.UNSPECIFIED  # the radio works again, and the device has not connected since
     if reason not in _MESSAGES or reason is Reason.CONNECTED:
         reason = Reason.UNSPECIFIED
-    message = _switched_off(world, controller) or _MESSAGES[reason]
+    cause = _switched_off(world, controller) or _empty_battery(world, controller, reason)
+    message = cause or _MESSAGES[reason]
     return condition("Connected", False, reason, f"{message}{flapping}")
 
 
@@ -94,6 +104,17 @@ def on_cable(world: World) -> str:
     return (
         f"The device is on a USB cable of node {world.node}, and pods get no input over USB. Unplug"
         " it, or plug it into a charger instead. Then press a button."
+    )
+
+
+def _empty_battery(world: World, controller: Controller, reason: Reason) -> str:
+    """Return the message for a device that left with an almost empty battery, or an empty text."""
+    last = last_battery(world, controller)
+    if reason not in _LEFT_BY_ITSELF or last is None or not last.low or last.percentage > _EMPTY:
+        return ""
+    return (
+        f"The battery is probably empty: it was at {last.percentage} % when the device"
+        " disconnected. Charge the device, and then press a button."
     )
 
 

@@ -6,6 +6,7 @@ from ..kinds.reasons import Reason
 from ..liken.takeover import unmigrated_message
 from ..world import World
 from .adapters import radio_problem
+from .radio_faults import not_set_up
 
 
 def node_problem(world: World) -> tuple[Reason, str] | None:
@@ -14,6 +15,8 @@ def node_problem(world: World) -> tuple[Reason, str] | None:
         return Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
     if unmigrated := world.objects.unmigrated & world.unread_radios():
         return Reason.NOT_MIGRATED, unmigrated_message(min(unmigrated))
+    if not world.bluez.adapters and (failed := not_set_up(world)):
+        return Reason.ADAPTER_SETUP_FAILED, failed
     if not world.bluez.adapters and not world.owned_adapters():
         return Reason.NO_ADAPTER, (
             f"Node {world.node} has no Bluetooth radio. Plug one in, or run"

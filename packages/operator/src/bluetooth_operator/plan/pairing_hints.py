@@ -8,6 +8,7 @@ from bluezclient import Address
 
 from ..kinds.metadata import parse_address
 from ..kinds.pairing_request import PairingRequest, PairingRequestStatus
+from ..settings.keys import MAIN, Key
 from ..world import World
 
 SILENT_AFTER = 30.0  # seconds
@@ -26,8 +27,24 @@ def busy_radio(world: World, request: PairingRequest) -> str:
     )
 
 
+def without_le(world: World, request: PairingRequest) -> str:
+    """Return sentences about a radio that cannot see LE devices, or an empty text."""
+    unseen = "so it cannot see Xbox controllers, most remotes and many keyboards"
+    if request.adapter in world.radio_faults.without_le:
+        return (
+            f" This radio does not support Bluetooth Low Energy, {unseen}. They need a radio with"
+            " Bluetooth 4.0 or later."
+        )
+    if world.settings.values.get(Key(MAIN, "General", "ControllerMode")) == "bredr":
+        return (
+            f" Bluetooth Low Energy is switched off on this radio, {unseen}. Remove"
+            " ControllerMode=bredr from the ConfigMap bluetoothd."
+        )
+    return ""
+
+
 def silence(world: World, request: PairingRequest, status: PairingRequestStatus) -> str:
-    """The same if the radio has not found the device for a while.
+    """Return the text of `busy_radio` if the radio has not found the device for a while.
 
     Before an approval that is any input device: a busy radio may still hear beacons.
     """

@@ -328,7 +328,8 @@ def _progress(world: World, request: PairingRequest, device: Address) -> tuple[R
 def _causes(world: World, request: PairingRequest, outcome: _Outcome) -> str:
     """The likely causes of a request that makes no progress, as further sentences."""
     if outcome.reason in _NOT_FOUND:
-        radio = pairing_hints.silence(world, request, outcome.status)
+        radio = pairing_hints.without_le(world, request)
+        radio += pairing_hints.silence(world, request, outcome.status)
     elif outcome.reason in _NOT_REACHED:
         radio = pairing_hints.busy_radio(world, request)
     elif outcome.reason in (*_REFUSED, Reason.WINDOW_CLOSED):

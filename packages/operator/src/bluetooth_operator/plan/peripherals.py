@@ -39,11 +39,13 @@ from .input_ready import input_ready
 from .keys.ownership import Controller, controllers
 from .keys.players import players
 from .keys.radios import is_starting, to_load
+from .keys.removed_bonds import missing_bond_message
 from .keys.saving import saving_problem
 from .keys.tickets import is_pairing, open_requests, ticket_of
 from .le_repairs import has_failed
 from .links import connected_condition
 from .preference import is_connected, last_connected_at
+from .radio_faults import not_responding
 from .restarts import waiting_reset, waiting_restart
 from .tolerations import has_expired
 from .unpairing import is_being_unpaired, unpair
@@ -238,11 +240,19 @@ def _ready(
         return condition("Ready", True, Reason.NOT_AN_INPUT_DEVICE, missing.message)
     if why := reason_to_evict(world, controller.address):
         return condition("Ready", False, Reason.NODE_MOVED, why)
-    if has_failed(world, controller):
-        repairing = "A connection has failed. The operator is repairing that; then press a button."
-        message = waiting_reset(world, controller.adapter) or repairing
-        return condition("Ready", False, Reason.CONNECTION_FAILED, message)
+    if fault := _radio_fault(world, controller):
+        return condition("Ready", False, *fault)
     return condition("Ready", True, Reason.READY, _when_claimable(world, controller))
+
+
+def _radio_fault(world: World, controller: Controller) -> tuple[Reason, str] | None:
+    """Return why a press would not connect the device although its radio is on, or None."""
+    if problem := not_responding(world, controller.adapter):
+        return problem
+    if not has_failed(world, controller):
+        return None
+    repairing = "A connection has failed. The operator is repairing that; then press a button."
+    return Reason.CONNECTION_FAILED, waiting_reset(world, controller.adapter) or repairing
 
 
 def _when_claimable(world: World, controller: Controller) -> str:
@@ -275,10 +285,7 @@ def _bonded(world: World, controller: Controller, link: Link | None) -> Conditio
         return condition("Bonded", False, Reason.BOND_INVALID, message)
     if controller.stored in to_load(world) and (waiting := waiting_restart(world)):
         return condition("Bonded", False, Reason.DEVICES_IN_USE, waiting)
-    message = (
-        "bluetoothd has no keys for the device, although its bond is stored. Restart the operator's"
-        " pod to restore the bond, or pair the device again."
-    )
+    message = missing_bond_message(world, controller.stored)
     return condition("Bonded", False, Reason.BOND_MISSING, message)
 
 

@@ -24,6 +24,7 @@ from . import (
     pairing_requests,
     pairing_window,
     peripherals,
+    radio_faults,
     relay,
     repairs,
     retention,
@@ -32,9 +33,9 @@ from . import (
     uninstall,
     wake_press,
 )
-from .actions import Action, BluezCall, SwitchOff, Unpair, UpdateClaimNodes
+from .actions import Action, BluezCall, SwitchOff, TakeDown, Unpair, UpdateClaimNodes
 from .health import Health, health
-from .keys import records, saving, steps
+from .keys import records, removed_bonds, saving, steps
 from .keys.records import Storage
 from .le_devices import LeDevice
 from .pairing_window import DesiredWindow
@@ -75,7 +76,7 @@ def plan(world: World) -> Plan:
 
 def _without_writes(whole: Plan) -> Plan:
     """What a node does with objects that may be outdated: its controllers go on working."""
-    kinds = BluezCall | UpdateClaimNodes | SwitchOff
+    kinds = BluezCall | UpdateClaimNodes | SwitchOff | TakeDown
     local = (action for action in whole.actions if isinstance(action, kinds))
     actions = tuple(action for action in local if not isinstance(action, Unpair))
     return replace(whole, actions=actions, devices=None, storage=None, receipts=None)
@@ -92,6 +93,7 @@ def _plan(world: World) -> Plan:
         *switching_off.instants(world),
         *le_repairs.instants(world),
         *pairing_requests.instants(world),
+        *removed_bonds.instants(world),
         *retention.instants(world),
         *tolerations.instants(world),
         *wake_press.instants(world),
@@ -103,6 +105,7 @@ def _plan(world: World) -> Plan:
             *uninstall.check(world),
             *repairs.repairs(world),
             *adapters.adapters(world),
+            *radio_faults.resets(world),
             *steps.local_bonds(world),
             *saving.secrets(world),
             *peripherals.peripherals(world),

@@ -14,6 +14,7 @@ from ...world import World, derived
 from ..actions import LoadBonds, SetPowered
 from ..privacy import awaits_privacy, privacy_problem
 from .players import players
+from .removed_bonds import to_reload
 from .states import BondState, bond_states
 from .tickets import is_pairing
 
@@ -69,11 +70,11 @@ def loading_problem(world: World) -> str:
 
 @derived
 def to_load(world: World) -> tuple[StoredBond, ...]:
-    """The stored bonds of the present radios that bluetoothd has never had.
+    """Return the stored bonds of the present radios for which bluetoothd has to be restarted.
 
-    One that it had and has lost is only reported: the restart would disconnect all other devices.
+    These are the bonds that it has never loaded, and the removed bonds whose time has come.
     """
-    return tuple(
+    return to_reload(world) + tuple(
         bond
         for _, bond in sorted(world.objects.bonds.items())
         if bond.adapter in world.radios()

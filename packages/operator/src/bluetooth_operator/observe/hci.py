@@ -1,0 +1,141 @@
+"""What a raw HCI socket shows about the kernel's radios, without any capability.
+
+Such a socket may send the commands that only read information, and gets the replies to commands,
+but no data, no key and no event of LE (net/bluetooth/hci_sock.c, hci_sec_filter).
+"""
+
+from __future__ import annotations
+
+import ctypes
+import errno
+import fcntl
+import os
+import socket
+import struct
+from contextlib import ExitStack
+from dataclasses import dataclass
+
+from bluezclient import Address
+from bluezclient.storage.kernel import parse_device_list
+
+EVENT, COMMAND_COMPLETE, COMMAND_STATUS = 4, 0x0E, 0x0F
+_AF_BLUETOOTH, _BTPROTO_HCI, _SOL_HCI, _HCI_FILTER = 31, 1, 0, 2
+_HCIGETDEVLIST, _HCIGETDEVINFO, _MAX_RADIOS = 0x800448D2, 0x800448D3, 16
+# These members of struct hci_dev_info (include/net/bluetooth/hci_sock.h): dev_id, bdaddr, flags,
+# features, acl_mtu, and the counters cmd_tx, evt_rx, acl_rx and sco_rx.
+_INFO = struct.Struct("=H8x6sIx8s15xH14xII4xI4xI8x")
+_UP, _INIT, _RAW = 1 << 0, 1 << 1, 1 << 8
+_LE_BYTE, _LE_BIT = 4, 0x40  # Core, Vol 2 Part C 3.3
+# Read Local Version Information (Core, Vol 4 Part E 7.4.1). Every radio must answer it, and it
+# changes nothing.
+_READ_VERSION = 0x1001
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class KernelRadio:
+    """One radio as the kernel shows it, whether bluetoothd can use it or not."""
+
+    index: int
+    address: Address | None = None
+    # The radio is switched on, and the kernel has finished initialising it.
+    is_up: bool = True
+    # The kernel is loading the radio's firmware, or sending its first commands.
+    is_initialising: bool = False
+    # The kernel waits for a user to give the radio an address (HCI_UNCONFIGURED).
+    is_unconfigured: bool = False
+    # The radio has told the kernel the size of its buffers, early in its initialisation.
+    has_answered: bool = True
+    supports_le: bool = True
+    # These counters rise with each command to the radio, and each event and data packet from it.
+    commands: int = 0
+    events: int = 0
+    data: int = 0
+
+    @property
+    def name(self) -> str:
+        """The kernel's name of the radio, such as hci0."""
+        return f"hci{self.index}"
+
+    @property
+    def has_failed_set_up(self) -> bool:
+        """Whether the kernel has given up initialising the radio, as it does without firmware."""
+        return not (self.has_answered or self.is_initialising or self.is_unconfigured)
+
+
+def parse_radio(info: bytes) -> KernelRadio:
+    """Return the radio that a reply to HCIGETDEVINFO describes."""
+    index, address, flags, features, mtu, commands, events, acl, sound = _INFO.unpack_from(info)
+    return KernelRadio(
+        index=index,
+        address=Address.from_little_endian(address) or None,
+        is_up=flags & (_UP | _INIT) == _UP,
+        is_initialising=bool(flags & _INIT),
+        is_unconfigured=bool(flags & _RAW),
+        has_answered=mtu > 0,
+        supports_le=bool(features[_LE_BYTE] & _LE_BIT),
+        commands=commands,
+        events=events,
+        data=acl + sound,
+    )
+
+
+def open_socket() -> socket.socket:
+    """Return a raw HCI socket that belongs to no radio. Raises OSError."""
+    return socket.socket(_AF_BLUETOOTH, socket.SOCK_RAW | socket.SOCK_NONBLOCK, _BTPROTO_HCI)
+
+
+def read_radios(hci: socket.socket) -> list[KernelRadio]:
+    """Return all radios of the kernel. Nothing is sent to a radio. Raises OSError."""
+    listed = bytearray(struct.pack("=H2x", _MAX_RADIOS) + bytes(8 * _MAX_RADIOS))
+    fcntl.ioctl(hci, _HCIGETDEVLIST, listed, True)
+    radios = []
+    for index in sorted(parse_device_list(bytes(listed))):
+        info = bytearray(struct.pack("=H", index).ljust(_INFO.size, b"\0"))
+        try:
+            fcntl.ioctl(hci, _HCIGETDEVINFO, info, True)
+        except OSError as error:
+            if error.errno != errno.ENODEV:  # it was unplugged just now
+                raise
+        else:
+            radios.append(parse_radio(bytes(info)))
+    return radios
+
+
+def open_replies(index: int, opcode: int = 0) -> socket.socket:
+    """Return a socket that receives a radio's replies to one command, or to all. Raises OSError."""
+    with ExitStack() as stack:
+        hci = stack.enter_context(open_socket())
+        events = 1 << COMMAND_COMPLETE | 1 << COMMAND_STATUS
+        hci.setsockopt(_SOL_HCI, _HCI_FILTER, struct.pack("=3IH2x", 1 << EVENT, events, 0, opcode))
+        # Python binds such a socket only if it was built with the headers of BlueZ.
+        address = struct.pack("=3H", _AF_BLUETOOTH, index, 0)
+        if ctypes.CDLL(None, use_errno=True).bind(hci.fileno(), address, len(address)):
+            raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+        stack.pop_all()
+    return hci
+
+
+class Probe:
+    """Sends a harmless command to one radio, and notices an answer however late it comes.
+
+    The constructor and the methods raise OSError if the radio is unplugged, and `send` also if it
+    is switched off.
+    """
+
+    def __init__(self, index: int) -> None:
+        self._socket = open_replies(index, _READ_VERSION)
+
+    def send(self) -> None:
+        """Send the command, without waiting."""
+        self._socket.send(struct.pack("<BHB", 1, _READ_VERSION, 0))
+
+    def is_answered(self) -> bool:
+        """Return whether an answer has arrived."""
+        try:
+            return bool(self._socket.recv(1, socket.MSG_PEEK))
+        except BlockingIOError:
+            return False
+
+    def close(self) -> None:
+        """Close the socket."""
+        self._socket.close()

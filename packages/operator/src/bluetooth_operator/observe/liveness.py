@@ -1,0 +1,87 @@
+"""Decides whether a radio has stopped answering.
+
+The built-in radio of a Raspberry Pi can lose the framing of its serial line after some hours. It
+then passes nothing in either direction, while bluetoothd still shows it as powered and its devices
+as connected (raspberrypi/linux issue 5460). From outside this looks like a room in which nobody
+plays, so silence proves nothing. After some silence the operator therefore sends the radio a probe,
+which is a harmless command. Only a radio that leaves several probes in a row unanswered, and
+delivers no data meanwhile, counts as unresponsive and is reset.
+
+Probes are counted instead of seconds. So a node that was suspended or too busy to look for an hour
+has still seen only one probe without an answer.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from .hci import KernelRadio
+
+# Seconds of silence before a probe. A probe keeps a USB radio awake for two seconds (the default of
+# usbcore.autosuspend), so a radio without connections gets it less often.
+SILENCE_WITH_DEVICES, SILENCE_WHEN_IDLE = 30.0, 120.0
+ANSWER_WITHIN = 10.0  # seconds; the kernel itself waits two
+UNANSWERED_PROBES = 3
+# After each reset twice as many probes must stay unanswered before the next, up to an hour's worth.
+MOST_DOUBLINGS = 7
+FORGET_RESETS_AFTER = 3600.0  # seconds
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Liveness:
+    """What is known about the answers of one radio. Times are seconds of a monotonic clock."""
+
+    radio: KernelRadio
+    heard_at: float
+    # When the last probe was sent, as long as it waits for its answer.
+    probed_at: float | None = None
+    unanswered: int = 0
+    # This stays true during a reset, until the radio answers again.
+    is_unresponsive: bool = False
+    recent_resets: int = 0
+    reset_at: float = 0.0
+
+    @property
+    def needs_reset(self) -> bool:
+        """Whether enough probes have stayed unanswered for a reset."""
+        return self.unanswered >= UNANSWERED_PROBES << min(self.recent_resets, MOST_DOUBLINGS)
+
+
+def next_liveness(
+    before: Liveness, radio: KernelRadio, now: float, *, is_answered: bool, has_devices: bool
+) -> Liveness:
+    """Return the state after a look at the radio. A probe is due if `probed_at` has become `now`.
+
+    `is_answered` says whether a probe was answered, and `has_devices` whether a device is
+    connected.
+    """
+    state = replace(before, radio=radio)
+    if not radio.is_up:  # it is off, blocked by rfkill, or loading its firmware
+        return _without_suspicion(state, now)
+    # To come up, a radio has to answer dozens of the kernel's commands.
+    if is_answered or not before.radio.is_up or radio.data != before.radio.data:
+        return replace(_without_suspicion(state, now), is_unresponsive=False)
+    if state.probed_at is not None:
+        # Events do not count as answers, because a line without framing delivers random ones.
+        return state if now < state.probed_at + ANSWER_WITHIN else _probe_again(state, now)
+    if radio.events != before.radio.events:
+        return replace(state, heard_at=now)
+    silence = SILENCE_WITH_DEVICES if has_devices else SILENCE_WHEN_IDLE
+    is_command_waiting = radio.commands != before.radio.commands
+    if is_command_waiting or now >= state.heard_at + silence:
+        return replace(state, probed_at=now)
+    return state
+
+
+def _without_suspicion(state: Liveness, now: float) -> Liveness:
+    if state.needs_reset:
+        state = replace(state, recent_resets=state.recent_resets + 1, reset_at=now)
+    elif now >= state.reset_at + FORGET_RESETS_AFTER:
+        state = replace(state, recent_resets=0)
+    return replace(state, heard_at=now, probed_at=None, unanswered=0)
+
+
+def _probe_again(state: Liveness, now: float) -> Liveness:
+    unanswered = state.unanswered + 1
+    is_unresponsive = state.is_unresponsive or unanswered >= UNANSWERED_PROBES
+    return replace(state, probed_at=now, unanswered=unanswered, is_unresponsive=is_unresponsive)

@@ -1,0 +1,127 @@
+"""Watches the kernel's radios for faults that bluetoothd does not show."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import socket
+from collections import Counter
+from collections.abc import Callable
+from contextlib import suppress
+
+from bluezclient import Address, State
+
+from ..world import RadioFaults
+from . import hci
+from .hci import KernelRadio, Probe
+from .liveness import ANSWER_WITHIN, Liveness, next_liveness
+
+_log = logging.getLogger(__name__)
+
+LOOK_EVERY = ANSWER_WITHIN
+
+
+class RadioWatch:
+    """Reads the kernel's counters of each radio, and probes a silent radio: see `liveness`.
+
+    `bluez` returns the present state of bluetoothd, whose radios are the only ones that are probed.
+    `changed` is called when the result of `faults` has changed.
+    """
+
+    def __init__(self, bluez: Callable[[], State], changed: Callable[[], None]) -> None:
+        self._bluez = bluez
+        self._changed = changed
+        self._socket: socket.socket | None = None
+        self._states: dict[int, Liveness] = {}
+        self._probes: dict[int, Probe] = {}
+        self._hangs: Counter[Address] = Counter()
+        self._faults = RadioFaults()
+
+    def faults(self) -> RadioFaults:
+        """Return the present faults. No reset is ever decided from an earlier look at the radio."""
+        if self._faults.unresponsive:
+            self._look()
+        return self._faults
+
+    async def run(self) -> None:
+        """Look at the radios until cancelled."""
+        try:
+            while True:
+                before = self._faults
+                self._look()
+                if self._faults != before:
+                    self._changed()
+                await asyncio.sleep(LOOK_EVERY)
+        finally:
+            self._close()
+
+    def _look(self) -> None:
+        radios = self._read()
+        bluez = self._bluez()
+        known = {
+            (radio.path.rpartition("/")[2], radio.address) for radio in bluez.adapters.values()
+        }
+        used = [radio for radio in radios if (radio.name, radio.address) in known]
+        self._states = {radio.index: self._follow(radio, bluez) for radio in used}
+        for index in self._probes.keys() - self._states.keys():
+            self._probes.pop(index).close()
+        states = {state.radio.address or Address.ZERO: state for state in self._states.values()}
+        unresponsive = frozenset(key for key, state in states.items() if state.is_unresponsive)
+        self._hangs.update(unresponsive - self._faults.unresponsive)
+        self._faults = RadioFaults(
+            unresponsive=unresponsive,
+            to_reset=frozenset(key for key, state in states.items() if state.needs_reset),
+            hangs=dict(self._hangs),
+            without_le=frozenset(key for key, state in states.items() if _lacks_le(state.radio)),
+            not_set_up=tuple(radio.name for radio in radios if radio.has_failed_set_up),
+        )
+
+    def _read(self) -> list[KernelRadio]:
+        try:
+            # The socket stays open, because each new one is a line in a user's trace of btmon.
+            self._socket = self._socket or hci.open_socket()
+            return hci.read_radios(self._socket)
+        except OSError as error:
+            _log.debug("the kernel does not list its radios: %s", error)
+            return []
+
+    def _follow(self, radio: KernelRadio, bluez: State) -> Liveness:
+        """Return the next state of a radio, and send the probe that this state calls for."""
+        now = asyncio.get_running_loop().time()
+        fresh = Liveness(radio=radio, heard_at=now)
+        before = self._states.get(radio.index, fresh)
+        devices = bluez.devices_of(radio.address or Address.ZERO)
+        probe = self._probes.get(radio.index)
+        try:
+            state = next_liveness(
+                before,
+                radio,
+                now,
+                is_answered=probe is not None and probe.is_answered(),
+                has_devices=any(device.connected for device in devices),
+            )
+            if state.probed_at not in (None, before.probed_at):
+                self._probes[radio.index] = probe = probe or Probe(radio.index)
+                probe.send()
+        except OSError as error:
+            # A probe that was not sent proves nothing about the radio.
+            _log.debug("radio %s cannot be probed: %s", radio.name, error)
+            state = fresh
+        if state.probed_at is None:
+            # While the socket is open, the kernel copies each packet of the radio for it.
+            with suppress(KeyError):
+                self._probes.pop(radio.index).close()
+        return state
+
+    def _close(self) -> None:
+        while self._probes:
+            self._probes.popitem()[1].close()
+        if self._socket is not None:
+            self._socket.close()
+        self._socket = None
+        self._states = {}
+        self._faults = RadioFaults()
+
+
+def _lacks_le(radio: KernelRadio) -> bool:
+    return radio.has_answered and not radio.supports_le

@@ -115,8 +115,9 @@ async def test_a_scan_for_a_service_finds_only_the_devices_that_offer_it(pad, lo
         await sensor.advertise()
         await stranger.advertise()
         await program.until(stranger.address, bool, "an advertisement")
-        await sensor.wait_advertisement()
         assert await program.device(sensor.address) == {}
+        async with scanning() as other:
+            await other.until(sensor.address, bool, "an advertisement without the filter")
 
 
 async def test_a_paused_device_gets_its_own_connection_interval_back(remote, plugin, product):

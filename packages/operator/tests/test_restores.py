@@ -1,6 +1,7 @@
 """Late watches, restored datastores and restored backups, with the whole operator on three nodes."""
 
 import asyncio
+import copy
 
 import pytest
 from bluetooth_operator.kinds.resources import PERIPHERALS
@@ -150,3 +151,132 @@ async def test_a_late_watch_does_not_lift_the_block_of_a_pad_that_has_just_moved
     s.server.update(PERIPHERALS, s.name, spec={"trusted": False})
     assert await until(lambda: not s.fleet.is_usable(s.pad), 30)
     assert not await until(lambda: s.fleet.is_usable(s.pad), 60)
+
+
+async def test_a_snapshot_with_a_waiting_unpairing_holds_the_key_of_a_later_pairing(story):
+    s = await story()
+    claim = s.claim()
+    await s.home.kubelet.prepare(claim)
+    s.server.delete(PERIPHERALS, s.name)
+    await asyncio.sleep(20)
+    snapshot = s.server.snapshot()
+    await s.home.kubelet.unprepare(claim, 15)
+    assert await until(lambda: not s.fleet.has_peripheral(s.pad), 60)
+    await s.fleet.pair(s.radio, s.pad)
+    await s.fleet.restore_datastore(snapshot)
+    await asyncio.sleep(120)
+    assert list(s.fleet.held().values()) == [s.pad.key]
+    assert (s.fleet.has_peripheral(s.pad), s.fleet.is_usable(s.pad)) == (False, False)
+    assert s.name in message(s, "HeldKeys")
+    s.fleet.adopt(*s.fleet.held())
+    await asyncio.sleep(30)
+    s.check_pad_works()
+
+
+@pytest.mark.parametrize("is_operator_restarted", [False, True])
+async def test_an_adopted_pad_stays_blocked_and_keeps_its_namespace(story, is_operator_restarted):
+    s = await story()
+    snapshot, pad = s.server.snapshot(), s.fleet.pads[1]
+    await s.fleet.pair(s.radio, pad)
+    s.server.update(PERIPHERALS, pad.address.dashes, spec={"trusted": False})
+    await asyncio.sleep(10)
+    if is_operator_restarted:
+        await s.home.kill()
+    await s.fleet.restore_datastore(snapshot)
+    s.home.start()
+    assert await until(s.fleet.held, 60)
+    labels = s.server.stored["Secret", *s.fleet.held()]["metadata"]["labels"]
+    assert labels["bluetooth.liken.sh/namespace"] == "games"
+    s.fleet.adopt(*s.fleet.held())
+    assert not await until(lambda: s.fleet.is_usable(pad), 60)
+    s.server.update(PERIPHERALS, pad.address.dashes, spec={"trusted": True})
+    assert await until(lambda: s.fleet.is_usable(pad), 60)
+
+
+async def test_new_resource_versions_for_all_objects_lose_nothing(story):
+    """k3s copies each object from SQLite into a new etcd when it gets --cluster-init."""
+    s = await story()
+    s.server.log += s.server.log[:1] * 5000
+    again, moved, unpaired = s.fleet.pads
+    for pad in s.fleet.pads:
+        await s.fleet.pair(s.radio, pad)
+    stored, log = copy.deepcopy(s.server.stored), s.server.log[:2]
+    for key, found in sorted(stored.items()):
+        found["metadata"]["resourceVersion"] = str(len(log) + 1)
+        log.append((key, None, found))
+    await s.fleet.restore_datastore((stored, log))
+    await asyncio.sleep(90)
+    await s.fleet.pair(s.radio, again)
+    await s.fleet.pair(s.other_radio, moved)
+    s.server.delete(PERIPHERALS, unpaired.address.dashes)
+    await asyncio.sleep(90)
+    assert [s.fleet.is_usable(pad) for pad in s.fleet.pads] == [True, True, False]
+    assert [s.fleet.stored_key(pad) for pad in s.fleet.pads] == [again.key, moved.key, None]
+    assert (s.fleet.held(), s.home.bluetoothd.restarts) == ({}, 0)
+
+
+@pytest.mark.parametrize("is_offline", [False, True])
+async def test_the_right_snapshot_after_a_wrong_one_leaves_nothing_held(story, is_offline):
+    s = await story()
+    wrong = s.server.snapshot()
+    for pad in s.fleet.pads[:2]:
+        await s.fleet.pair(s.radio, pad)
+    right = s.server.snapshot()
+    if is_offline:
+        s.home.network.go_offline()
+    for snapshot in (wrong, right):
+        await s.fleet.restore_datastore(snapshot)
+        await asyncio.sleep(90)
+    s.home.network.is_online = True
+    await asyncio.sleep(90)
+    assert (*map(s.fleet.is_usable, s.fleet.pads[:2]), s.fleet.held()) == (True, True, {})
+
+
+@pytest.mark.parametrize("lag", [0, 0.15, 3])
+async def test_restores_out_of_order_keep_a_pad_that_has_changed_between_two_radios(story, lag):
+    s = await story()
+    s.fleet.move(s.other_radio, s.home)
+    await asyncio.sleep(90)
+    s.home.network.lag = lambda query: lag * ("labelSelector" in query)
+    snapshots = []
+    for radio in (s.other_radio, s.radio):
+        snapshots.append(s.server.snapshot())
+        await s.fleet.pair(radio, s.pad)
+        await asyncio.sleep(30)
+    for number in (1, 0, 1):
+        await s.fleet.restore_datastore(snapshots[number])
+        await asyncio.sleep(120)
+        assert s.pad.key in (s.fleet.stored_key(s.pad), *s.fleet.held().values())
+    for name, key in s.fleet.held().items():
+        if key == s.pad.key:
+            s.fleet.adopt(name)
+    assert await until(lambda: s.fleet.is_usable(s.pad), 90)
+
+
+async def test_a_restore_ends_no_game_and_a_friend_can_pair_while_the_restart_waits(story):
+    s = await story()
+    _, unpaired, friend = s.fleet.pads
+    await s.fleet.pair(s.radio, unpaired)
+    await s.home.kubelet.prepare(s.claim())
+    s.fleet.wake(s.pad)
+    await asyncio.sleep(20)
+    snapshot = s.server.snapshot()
+    s.server.delete(PERIPHERALS, unpaired.address.dashes)
+    await asyncio.sleep(30)
+    await s.fleet.restore_datastore(snapshot)
+    await asyncio.sleep(120)
+    assert message(s, "RestartPending")
+    await s.fleet.pair(s.radio, friend)
+    assert (s.home.bluetoothd.restarts, s.fleet.is_usable(friend)) == (0, True)
+
+
+async def test_a_bond_that_a_program_keeps_removing_is_loaded_three_times(story, monkeypatch):
+    monkeypatch.setattr("bluetooth_operator.plan.keys.removed_bonds.WAITS", (10, 20, 30))
+    s = await story()
+    s.fleet.sleep(s.pad)
+    returns = []
+    for seconds in (15, 25, 35, 120):
+        s.home.bluetoothd.remove(s.home.bluetoothd.path_of(s.radio, s.pad.address))
+        await asyncio.sleep(seconds)
+        returns.append(s.fleet.is_usable(s.pad))
+    assert (returns, s.home.bluetoothd.restarts) == ([True, True, True, False], 3)

@@ -84,6 +84,8 @@ RECEIPTS_ANNOTATION = f"{GROUP}/receipts"
 LEADER_LEASE = "0--leader"
 # On an Adapter, by the leader: the other nodes that have a radio with the same address.
 ALSO_ON_ANNOTATION = f"{GROUP}/also-on"
+# On an Adapter without spec.privacy: the mode that it has taken from the other radios of its node.
+FOLLOWED_PRIVACY_ANNOTATION = f"{GROUP}/followed-privacy"
 
 # The directory with the socket of the container media-bus. A claim mounts it at the same path.
 BUS_DIRECTORY = "/var/run/bluetooth.liken.sh/dbus"

@@ -78,6 +78,9 @@ class Cluster:
     is_stale: bool = False
     unmigrated: frozenset[Address] = frozenset()
     held: tuple[StoredBond, ...] = ()
+    # The Secrets with identity keys by their radio, and the radios for which they were looked up.
+    identities: Mapping[Address, StoredBond] = field(default_factory=dict)
+    read_identities: frozenset[Address] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,6 +89,8 @@ class Restore:
 
     at: float
     revived: frozenset[BondKey] = frozenset()
+    # The values of `spec.privacy` that the restore has undone, by their radio.
+    lost_privacy: Mapping[Address, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -243,6 +248,8 @@ class World:
     refusal: str = ""
     bond_key: str = ""
     privacy: Privacy = Privacy()
+    # The file with each identity key that the operator has written on this node, by its radio.
+    identities: Mapping[Address, bytes] = field(default_factory=dict, repr=False)
     settings: Settings = field(default_factory=Settings)
     le_faults: LeFaults = field(default_factory=LeFaults)
     radio_faults: RadioFaults = field(default_factory=RadioFaults)

@@ -31,6 +31,10 @@ class Pad:
     address: Address
     radio: Address | None = None
     key: int = 0
+    # The identity key by which it knows that radio, if privacy was on during the pairing.
+    identity: bytes = b""
+    # Its Peripheral was being deleted when it got its key.
+    was_being_unpaired: bool = False
 
 
 class Fleet:
@@ -103,9 +107,34 @@ class Fleet:
         for pad in self.pads:
             if pad.address == device:
                 pad.radio, pad.key = radio, key
+                pad.identity = self.identity_in_use(radio)
+                pad.was_being_unpaired = self.is_being_unpaired(pad)
                 for node in self.nodes:
                     node.bluetoothd.peers[self.pads.index(pad)].in_range = False
                 self.node_of(radio).relay.learn(device)
+
+    def privacy_of(self, node: Node) -> str:
+        """The mode that the bluetoothd of a node has."""
+        file = node.bluetoothd.root / "privacy"
+        return file.read_text().split()[0] if file.exists() else "off"
+
+    def identity_in_use(self, radio: Address) -> bytes:
+        """The identity key from which a radio makes its addresses; empty without privacy."""
+        node = self.node_of(radio)
+        file = node.bluetoothd.root / radio.colons / "identity"
+        return file.read_bytes() if self.privacy_of(node) != "off" and file.exists() else b""
+
+    def stored_identities(self) -> dict[str, bytes]:
+        """The identity key in each Secret that has one, held or not."""
+        return {
+            name: base64.b64decode(found["data"]["identity"])
+            for (kind, name), found in self.server.stored.items()
+            if kind == "Secret" and "identity" in found["data"]
+        }
+
+    def is_being_unpaired(self, pad: Pad) -> bool:
+        found = self.server.stored.get(("Peripheral", pad.address.dashes), {"metadata": {}})
+        return "deletionTimestamp" in found["metadata"]
 
     def is_usable(self, pad: Pad) -> bool:
         """Whether its radio would accept a connection of the controller."""
@@ -173,10 +202,18 @@ class Fleet:
         bond = _portable(self.server.stored["Secret", name])
         metadata = bond["metadata"]
         labels = metadata["labels"] = dict(metadata["labels"])
-        labels[names.ADAPTER_LABEL] = labels.pop(f"{names.GROUP}/held")
+        label = names.IDENTITY_LABEL if "identity" in name else names.ADAPTER_LABEL
+        labels[label] = labels.pop(f"{names.GROUP}/held")
         metadata["name"] = name.partition("-held-")[0]
+        blocked = metadata["annotations"].get(names.BLOCKED_ANNOTATION, "false")
+        device = metadata["name"].removeprefix("bluetooth-bond-")
+        if blocked == "true" and ("Peripheral", device) in self.server.stored:
+            self.server.update(PERIPHERALS, device, spec={"trusted": False})
         if present := self.server.stored.get(("Secret", metadata["name"])):
-            metadata["annotations"] = {names.PAIRING_ANNOTATION: str(len(self.server.log))}
+            metadata["annotations"] = {
+                names.PAIRING_ANNOTATION: str(len(self.server.log)),
+                names.BLOCKED_ANNOTATION: blocked,
+            }
             self.server.put("Secret", present["metadata"]["name"], bond)
         else:
             self.server.create(SECRETS, bond)
@@ -215,7 +252,9 @@ def secret_of(pad: Pad) -> str:
 
 
 def secret_key(secret: Any) -> int | None:
-    return key_in(base64.b64decode(secret["data"]["info"])) if secret else None
+    """The key of a bond. A Secret with an identity key has none."""
+    info = secret["data"].get("info") if secret else None
+    return key_in(base64.b64decode(info)) if info else None
 
 
 async def until(condition: Callable[[], Any], seconds: float) -> bool:

@@ -17,11 +17,13 @@ class Guard:
     """`given_up` are the keys that a user or a fault has destroyed, or may.
 
     `restored_blocked` are the devices that a backup has as blocked, until a user decides otherwise.
+    `blocked_keys` are the keys whose devices were blocked when their Secret last had them.
     """
 
     def __init__(self, fleet: Fleet) -> None:
         self.fleet = fleet
-        self.given_up: set[int] = set()
+        self.given_up: set[int | bytes] = set()
+        self.blocked_keys: set[int] = set()
         self.restored_blocked: set[Address] = set()
         self._had_copy: set[int] = set()
         self._usable: set[Address] = set()
@@ -37,6 +39,18 @@ class Guard:
                 self._had_copy.add(pad.key)
             elif pad.key in self._had_copy:
                 assert pad.key in self.given_up, f"the key of {pad.address} was destroyed"
+            is_safe = self.has_identity(pad) or pad.identity in self.given_up
+            assert is_safe, f"the identity key that {pad.address} knows was destroyed"
+            if self.fleet.stored_key(pad) == pad.key:
+                (self.blocked_keys.add if self._is_blocked(pad) else self.blocked_keys.discard)(
+                    pad.key
+                )
+
+    def has_identity(self, pad: Pad) -> bool:
+        """Whether a copy exists of the identity key that the pad knows, if it knows one."""
+        roots = [node.bluetoothd.root for node in self.fleet.nodes]
+        on_disk = [file.read_bytes() for root in roots for file in root.glob("*/identity")]
+        return pad.identity in (b"", *on_disk, *self.fleet.stored_identities().values())
 
     def has_copy(self, pad: Pad) -> bool:
         stored = self.fleet.server.stored.items()
@@ -52,23 +66,26 @@ class Guard:
         self.check()
         yield
         self.given_up |= {pad.key for pad in self.fleet.pads if not self.has_copy(pad)}
+        self.given_up |= {pad.identity for pad in self.fleet.pads if not self.has_identity(pad)}
 
     def _removing(self, node: Node, device: Address, key: int) -> None:
         """A connected device is told to delete its key too, so no copy would help."""
         for pad, peer in zip(self.fleet.pads, node.bluetoothd.peers, strict=True):
             if (pad.address, pad.key) != (device, key) or key in self.given_up:
                 continue
-            found = self.fleet.server.stored.get(("Peripheral", device.dashes), {"metadata": {}})
-            if "deletionTimestamp" in found["metadata"] or self._is_approved(pad):
+            # A deletion that waits for a node also ends a pairing that the node makes meanwhile.
+            is_unpaired = pad.was_being_unpaired and self.fleet.is_being_unpaired(pad)
+            if is_unpaired or self._is_approved(pad):
                 self.given_up.add(key)
             elif not peer.in_range:
                 self._faults.append(f"{node.name} has removed the valid key of {device}")
 
     def _is_approved(self, pad: Pad) -> bool:
-        """A pairing begins by removing the old bond."""
+        """A pairing begins by removing the old bond, but only on its own radio."""
         requests = (it for (kind, _), it in self.fleet.server.stored.items() if "Request" in kind)
         return any(
             it["spec"]["device"] == pad.address.colons
+            and it["spec"]["adapter"] == pad.radio.dashes
             and it.get("status", {}).get("phase") == "Open"
             for it in requests
         )

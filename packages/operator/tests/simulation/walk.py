@@ -124,8 +124,55 @@ class Walk:
     async def distrust(self, _: Node, __: Address, pad: Pad) -> None:
         if found := self.server.stored.get(("Peripheral", pad.address.dashes)):
             self.guard.restored_blocked.discard(pad.address)
+            self.guard.blocked_keys.discard(pad.key)
             spec = {"trusted": not found["spec"].get("trusted", True)}
             self.server.update(PERIPHERALS, pad.address.dashes, spec=spec)
+
+    async def set_privacy(self, _: Node, radio: Address, __: Pad, mode: str = "") -> None:
+        if ("Adapter", radio.dashes) in self.server.stored:
+            chosen = mode or self.rng.choice(("device", "device", "network", "off", ""))
+            self.server.update(ADAPTERS, radio.dashes, spec={"privacy": chosen} if chosen else {})
+
+    async def delete_identity(self, *_: object) -> None:
+        ordinary = [name for name in self.fleet.stored_identities() if "-held-" not in name]
+        with self.guard.losing():
+            for name in ordinary:
+                self.server.delete(SECRETS, name)
+
+    async def privacy_after_snapshot(self, node: Node, radio: Address, pad: Pad) -> None:
+        """Switch privacy on and pair. Restore the state before that, and switch it on again."""
+        await self.save()
+        await self.set_privacy(node, radio, pad, "device")
+        await asyncio.sleep(10)
+        await self._pair_and_wait(node, radio, pad)
+        await self._restore_last_snapshot()
+        await asyncio.sleep(self.rng.choice(PAUSES))
+        await self.set_privacy(node, radio, pad, "device")
+
+    async def block_after_snapshot(self, node: Node, radio: Address, pad: Pad) -> None:
+        """Pair and block, and restore the state before that."""
+        await self.save()
+        await self._pair_and_wait(node, radio, pad)
+        await self.distrust(node, radio, pad)
+        await asyncio.sleep(10)
+        await self._restore_last_snapshot()
+
+    async def pairing_after_snapshot(self, node: Node, radio: Address, pad: Pad) -> None:
+        """Restore a state with an unpairing that waits, after the pad was paired again."""
+        await self.unpair(node, radio, pad)
+        await self.save()
+        await asyncio.sleep(20)
+        await self._pair_and_wait(node, pad.radio or radio, pad)
+        await self._restore_last_snapshot()
+
+    async def _pair_and_wait(self, node: Node, radio: Address, pad: Pad) -> None:
+        await self.pair(node, radio, pad)
+        await asyncio.sleep(20)
+
+    async def _restore_last_snapshot(self) -> None:
+        self.guard.check()
+        snapshot, self.revoked = self.snapshots[-1]
+        await self._go_back(snapshot)
 
     async def delete_adapter(self, _: Node, radio: Address, __: Pad) -> None:
         if ("Adapter", radio.dashes) in self.server.stored:
@@ -309,11 +356,25 @@ class Walk:
         pads = self.fleet.pads
         wanted = {pad.key: pad for pad in pads if pad.key > self.revoked.get(pad.address, 0)}
         for name, key in self.fleet.held().items():
-            if key in wanted and self.fleet.stored_key(wanted[key]) != key:
+            if "identity" in name:
+                self._decide_about_identity(name)
+            elif key in wanted and self.fleet.stored_key(wanted[key]) != key:
+                if key in self.guard.blocked_keys:
+                    self.guard.restored_blocked.add(wanted[key].address)
                 self.fleet.adopt(name)
                 self.by_user.append(self.server.stored["Secret", secret_of(wanted[key])])
             else:
                 self.server.delete(SECRETS, name)
+
+    def _decide_about_identity(self, name: str) -> None:
+        """Either decision gives one of the two keys up."""
+        keys = self.fleet.stored_identities()
+        if self.rng.random() < 0.5:
+            self.guard.given_up.add(keys.get(name.partition("-held-")[0], b""))
+            self.fleet.adopt(name)
+        else:
+            self.guard.given_up.add(keys[name])
+            self.server.delete(SECRETS, name)
 
     async def _heal(self) -> None:
         self._repair()
@@ -339,6 +400,8 @@ class Walk:
     def _check_history(self) -> None:
         newest: dict[str, int] = {}
         for (kind, name), before, after in self.server.log:
+            if name.startswith(names.IDENTITY_PREFIX):
+                continue
             if kind == "Secret" and after in self.by_user:
                 newest[name] = secret_key(after)
             elif kind == "Secret" and "-held-" not in name:
@@ -370,6 +433,8 @@ class Walk:
             was_stored = any(k[1] == secret_of(pad) and secret_key(v) == pad.key for k, _, v in log)
             peripheral = self.server.stored.get(("Peripheral", pad.address.dashes))
             assert not (peripheral and "deletionTimestamp" in peripheral["metadata"]), "it hangs"
+            identities = (b"", *self.guard.given_up, *fleet.stored_identities().values())
+            assert pad.identity in identities, f"the identity key for {pad.address} is not saved"
             if pad.key <= self.revoked.get(pad.address, 0):
                 if pad.address.dashes in self.revived:
                     continue
@@ -385,7 +450,8 @@ class Walk:
 
     def _was_deleted_since(self, pad: Pad) -> bool:
         """A deletion that waited for a node also ends a pairing that was made meanwhile."""
-        return pad.address in self.revoked and not self.fleet.has_peripheral(pad)
+        is_excused = pad.was_being_unpaired or pad.key in self.guard.given_up
+        return is_excused and pad.address in self.revoked and not self.fleet.has_peripheral(pad)
 
     def _check_disk(self, node: Node) -> None:
         for interfaces in node.bluetoothd.objects.values():
@@ -429,6 +495,11 @@ WEIGHTS = {
     "unpair": 3,
     "distrust": 1,
     "delete_adapter": 1,
+    "set_privacy": 2,
+    "delete_identity": 1,
+    "privacy_after_snapshot": 1,
+    "block_after_snapshot": 1,
+    "pairing_after_snapshot": 1,
     "connect": 2,
     "sleep": 1,
     "claim": 2,

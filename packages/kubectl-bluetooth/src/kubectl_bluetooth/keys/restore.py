@@ -43,5 +43,5 @@ def _notes(work: Restore, others: Sequence[str]) -> list[str]:
             f"The nodes need these keys in their key file: {needed}. See docs/how-to/encryption.md."
         )
     if any(stored.role(n) == "identity" and stored.address(n) in work.replaced for n in secrets):
-        notes.append("A replaced identity key is used after a restart of the operator's pod.")
+        notes.append("A replaced identity key is used once bluetoothd has been restarted.")
     return notes

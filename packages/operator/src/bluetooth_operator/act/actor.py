@@ -4,20 +4,21 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import cast
 
 from bluezclient import Address, Client
 from draplugin import Prepared
 from draplugin.driver.cdi import DEFAULT_DIRECTORY
-from draplugin.kube import CRDS, NAMESPACES, Api, NotFound
+from draplugin.kube import CRDS, NAMESPACES, Api, Conflict, NotFound
 
 from ..bonds.encryption import NO_KEYS, Keyring
 from ..bonds.identity import encrypt_identity, stored_identity
 from ..claims.delivery import delivery
 from ..claims.prepared import ADDRESS, discovery_record, place_record, record
+from ..kinds.bond_secret import identity_key
 from ..kinds.form import RawObject
 from ..kinds.metadata import parse_metadata
 from ..kinds.resources import ADAPTERS, PERIPHERALS
@@ -38,11 +39,12 @@ from ..plan.actions import (
     Witness,
     log_keys,
 )
+from ..plan.events import NEW_IDENTITY_KEY
 from ..world import Uninstall
 from ._turns import Turns
 from .api_calls import ApiCalls
 from .bluez_calls import call_bluez
-from .event_recorder import EventRecorder
+from .event_recorder import EventRecorder, regarding
 from .le_commands import NEEDS_POD, LeCommands
 from .leadership import Leadership
 from .storage import BondStorage
@@ -99,10 +101,8 @@ class Actor:
                 return
             case LoadBonds() | HoldBond() | RemoveFiles() | Unpair():
                 await self._change_keys(action)
-            case SetPrivacy(privacy):
-                stored = partial(stored_identity, self._api, self._namespace, self._keyring)
-                identities = {radio: await stored(radio) for radio in privacy.radios}
-                await self._storage.set_privacy(privacy, identities)
+            case SetPrivacy():
+                await self._set_privacy(action)
             case CheckUninstall(deleted):
                 self.uninstall = Uninstall(deleted, await self._is_being_uninstalled())
             case UpdateClaimNodes():
@@ -116,6 +116,28 @@ class Actor:
             case _:
                 await call_bluez(self._bluez, self._storage, action)
         _log.info("done: %s", action.target, extra=log_keys(action))
+
+    async def _set_privacy(self, action: SetPrivacy) -> None:
+        """Apply the setting. Raises Conflict if that would overwrite a key that is not saved."""
+        identities = {}
+        for radio in sorted(action.privacy.radios):
+            own = self._storage.identities.get(radio, b"")
+            stored = await stored_identity(
+                self._api, self._namespace, self._keyring, radio, own, self._report_new_identity
+            )
+            if own and identity_key(own) != identity_key(stored):
+                if radio not in action.replaced:
+                    raise Conflict(f"the identity key of radio {radio} differs from its Secret")
+                await self._calls.confirm(action.reading)
+            identities[radio] = stored
+        await self._storage.set_privacy(action.privacy, identities)
+
+    async def _report_new_identity(self, radio: Address) -> None:
+        _log.warning("radio %s: %s", radio, NEW_IDENTITY_KEY.note, extra={"adapter": str(radio)})
+        with suppress(NotFound):
+            uid = (await self._api.get(ADAPTERS, radio.dashes))["metadata"]["uid"]
+            about = regarding(ADAPTERS, radio.dashes, "", uid)
+            await self._events.record(about, [NEW_IDENTITY_KEY])
 
     async def _change_power(self, action: SetPowered | TakeDown) -> None:
         if isinstance(action, TakeDown):

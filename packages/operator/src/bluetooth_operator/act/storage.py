@@ -14,7 +14,7 @@ from bluezclient import Address, Client, DeadlineExceeded, State
 from bluezclient.storage import restore
 
 from ..bonds import bluetoothd, cache
-from ..bonds.identity import read_privacy, write_privacy
+from ..bonds.identity import read_identities, read_privacy, write_privacy
 from ..bonds.ledger_file import LedgerFile
 from ..bonds.restore import write_bonds
 from ..kinds.bond_secret import StoredBond
@@ -39,6 +39,7 @@ class BondStorage:
         self._problem = ""
         self.ledger = LedgerFile(root)
         self.privacy = read_privacy(root)
+        self.identities = read_identities(root, self.privacy, self.ledger.value)
         self.is_loading = False
         self.loads: Mapping[BondKey, Loads] = {}
         self._loading = asyncio.Lock()
@@ -96,6 +97,7 @@ class BondStorage:
 
         def write() -> None:
             write_privacy(self._root, privacy, identities)
+            self.identities = {**self.identities, **identities}
             settings.write(self._root, privacy.mode)
             self.privacy = privacy
 

@@ -1,15 +1,14 @@
 """The identity key of a radio, with which LE devices recognise its private addresses.
 
 It is made once and kept in a Secret, because bluetoothd makes a new one whenever its file is
-missing (BlueZ src/adapter.c, load_irk).
+missing (BlueZ src/adapter.c, load_irk). `plan.keys.identities` decides which copy of it is valid.
 """
 
 from __future__ import annotations
 
 import base64
 import os
-import re
-from collections.abc import Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
@@ -17,27 +16,39 @@ from bluezclient import Address
 from draplugin.kube import SECRETS, Api, ApiError, NotFound, Object
 
 from .. import names
-from ..kinds.bond_secret import StoredBond
+from ..kinds.bond_secret import IDENTITY_FILE as FILE
+from ..kinds.bond_secret import StoredBond, identity_key, identity_name, secret_manifest
 from ..kinds.formats import FORMAT, format_problem
+from ..kinds.ledger import Ledger, digests
 from ..world import Privacy
 from .encryption import Keyring
 
-FILE = "identity"
 PRIVACY = "privacy"
 # A file of its own, because 0.2.0 takes each further word of PRIVACY for an address.
 _MARKER = "privacy.format"
-_KEY_LINE = re.compile(rb"^IdentityResolvingKey=[0-9A-Fa-f]{32}$", re.MULTILINE)
 
 
-async def stored_identity(api: Api, namespace: str, keyring: Keyring, radio: Address) -> bytes:
-    """The file from the radio's Secret, which is made if it is missing. Raises ValueError."""
-    name = f"{names.IDENTITY_PREFIX}{radio.dashes}"
+async def stored_identity(
+    api: Api,
+    namespace: str,
+    keyring: Keyring,
+    radio: Address,
+    own: bytes = b"",
+    on_new_key: Callable[[Address], Awaitable[None]] | None = None,
+) -> bytes:
+    """Return the file from the radio's Secret. Raises ValueError if the Secret cannot be read.
+
+    A missing Secret is created from `own`, the file that this node has. Only without that file a
+    new key is made, and `on_new_key` is called.
+    """
     try:
-        secret = await api.get(SECRETS, name, namespace)
+        secret = await api.get(SECRETS, identity_name(radio), namespace)
     except NotFound:
-        new = b"[General]\nIdentityResolvingKey=%s\n" % os.urandom(16).hex().encode()
-        await api.create(SECRETS, _manifest(name, namespace, keyring, radio, new))
-        return new
+        content = own or b"[General]\nIdentityResolvingKey=%s\n" % os.urandom(16).hex().encode()
+        await api.create(SECRETS, _manifest(namespace, keyring, radio, content))
+        if not own and on_new_key is not None:
+            await on_new_key(radio)
+        return content
     return await _with_current_key(api, namespace, keyring, radio, secret)
 
 
@@ -48,7 +59,7 @@ async def encrypt_identity(api: Api, namespace: str, keyring: Keyring, radio: Ad
     """
     if keyring.keys:
         with suppress(ApiError, ValueError):
-            secret = await api.get(SECRETS, f"{names.IDENTITY_PREFIX}{radio.dashes}", namespace)
+            secret = await api.get(SECRETS, identity_name(radio), namespace)
             await _with_current_key(api, namespace, keyring, radio, secret)
 
 
@@ -63,7 +74,7 @@ async def _with_current_key(
     except ValueError as error:
         raise ValueError(f"Secret {name} cannot be read: {error}") from None
     if key != keyring.current:
-        manifest = _manifest(name, namespace, keyring, radio, content)
+        manifest = _manifest(namespace, keyring, radio, content)
         patch = {
             "metadata": {
                 "resourceVersion": metadata["resourceVersion"],
@@ -81,23 +92,31 @@ def _content(secret: Object, keyring: Keyring, place: StoredBond) -> bytes:
         raise ValueError(problem)
     data = secret.get("data") or {}
     content = base64.b64decode((keyring.decrypt(place, data) if place.key else data).get(FILE, ""))
-    if not _KEY_LINE.search(content):
+    if not identity_key(content):
         raise ValueError(f"its entry {FILE} has no key; restore it from a backup")
     return content
 
 
-def _manifest(
-    name: str, namespace: str, keyring: Keyring, radio: Address, content: bytes
-) -> Object:
-    metadata = {
-        "name": name,
-        "namespace": namespace,
-        "labels": {names.IDENTITY_LABEL: radio.dashes},
-        "annotations": {names.FORMAT_ANNOTATION: FORMAT},
-    }
-    data = {FILE: base64.b64encode(content).decode()}
-    manifest = {"metadata": metadata, "type": names.SECRET_TYPE, "data": data}
-    return keyring.encrypt(StoredBond(radio, Address.ZERO, {}), manifest)
+def _manifest(namespace: str, keyring: Keyring, radio: Address, content: bytes) -> Object:
+    bond = StoredBond(radio, Address.ZERO, {FILE: content})
+    return keyring.encrypt(bond, secret_manifest(bond, namespace))
+
+
+def read_identities(root: Path, privacy: Privacy, ledger: Ledger) -> dict[Address, bytes]:
+    """Return the files with the identity keys that the operator has written in this pod.
+
+    While privacy is on, bluetoothd makes a key of its own for each radio that appears. No device
+    ever learns such a key, because the radio stays off until the operator has replaced it.
+    """
+    found = {}
+    for radio in privacy.radios | ledger.identities.keys():
+        with suppress(OSError):
+            content = (root / radio.colons / FILE).read_bytes()
+            entry = ledger.identities.get(radio)
+            is_recorded = entry is not None and entry.keys == digests({FILE: content})
+            if identity_key(content) and (radio in privacy.radios or is_recorded):
+                found[radio] = content
+    return found
 
 
 def write_privacy(root: Path, privacy: Privacy, identities: Mapping[Address, bytes]) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import logging
-from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
@@ -50,7 +49,13 @@ class LedgerFile:
 def _to_json(ledger: Ledger) -> dict[str, Any]:
     return {
         "format": FORMAT,
-        "stored": {"/".join(map(str, key)): asdict(each) for key, each in ledger.stored.items()},
+        "stored": {
+            "/".join(map(str, key)): _pairing_to_json(pairing)
+            for key, pairing in ledger.stored.items()
+        },
+        "identities": {
+            str(radio): _pairing_to_json(entry) for radio, entry in ledger.identities.items()
+        },
         "tickets": {
             "/".join(map(str, key)): {
                 "request": ticket.request,
@@ -69,12 +74,7 @@ def _from_json(form: Any) -> Ledger:
     if problem := format_problem(form["format"]):
         raise ValueError(problem)
     return Ledger(
-        {
-            _key(text): Pairing(
-                dict(each["keys"]), int(each["number"]), str(each.get("namespace", ""))
-            )
-            for text, each in form["stored"].items()
-        },
+        {_key(text): _pairing(entry) for text, entry in form["stored"].items()},
         {
             _key(text): Ticket(
                 str(ticket["request"]),
@@ -86,7 +86,22 @@ def _from_json(form: Any) -> Ledger:
             )
             for text, ticket in form["tickets"].items()
         },
+        {Address(radio): _pairing(entry) for radio, entry in form.get("identities", {}).items()},
     )
+
+
+def _pairing_to_json(pairing: Pairing) -> dict[str, Any]:
+    return {
+        "keys": pairing.keys,
+        "number": pairing.number,
+        "namespace": pairing.namespace,
+        "blocked": pairing.is_blocked,
+    }
+
+
+def _pairing(form: Any) -> Pairing:
+    namespace = str(form.get("namespace", ""))
+    return Pairing(dict(form["keys"]), int(form["number"]), namespace, bool(form.get("blocked")))
 
 
 def _key(text: str) -> BondKey:

@@ -15,14 +15,15 @@ from .metadata import Metadata, address_named, parse_metadata
 from .reasons import Reason
 
 NO_PRIVACY = "off"
+_PRIVACY_MODES = (NO_PRIVACY, "network", "device", "limited-network", "limited-device")
 
 
 @dataclass(frozen=True, slots=True)
 class AdapterSpec:
-    """What a user sets. An empty alias leaves the name to bluetoothd."""
+    """What a user sets. An empty alias or privacy is one that the user has not set."""
 
     alias: str = ""
-    privacy: str = NO_PRIVACY
+    privacy: str = ""
     btmon: bool = False
 
 
@@ -72,6 +73,13 @@ class Adapter:
     def adapter(self) -> Address:
         """The radio, under the name that it has in the other kinds."""
         return self.address
+
+    @property
+    def followed_privacy(self) -> str:
+        """The mode that this radio has taken from the others of its node; empty if it has none."""
+        mode = (self.metadata.annotations or {}).get(names.FOLLOWED_PRIVACY_ANNOTATION, "")
+        # The value is written into bluetoothd's main.conf, and no schema checks an annotation.
+        return mode if mode in _PRIVACY_MODES else ""
 
     @property
     def also_on(self) -> tuple[str, ...]:

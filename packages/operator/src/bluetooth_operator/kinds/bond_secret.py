@@ -2,6 +2,9 @@
 
 The relay creates the mirrors from the snapshots (`nodes.json`), before the device connects again.
 `files` contains keys, so `repr` does not show it.
+
+The identity key of a radio is read and written in the same way, as a bond with the device address
+zero and one file.
 """
 
 from __future__ import annotations
@@ -23,6 +26,9 @@ from .. import names
 from .form import MalformedObject, RawObject
 from .formats import FORMAT, format_problem
 from .metadata import Metadata, Version, parse_address, parse_metadata
+
+IDENTITY_FILE = "identity"
+_IDENTITY_LINE = re.compile(rb"^IdentityResolvingKey=([0-9A-Fa-f]{32})$", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,9 +59,26 @@ class StoredBond:
     held: str = ""
 
     @property
+    def is_identity(self) -> bool:
+        """Whether this is the identity key of the radio, and not the bond of a device."""
+        return self.device == Address.ZERO
+
+    @property
     def name(self) -> str:
         """The name of the Secret."""
-        return secret_name(self.device) + (self.held and names.HELD_INFIX + self.held)
+        name = identity_name(self.adapter) if self.is_identity else secret_name(self.device)
+        return name + (self.held and names.HELD_INFIX + self.held)
+
+
+def identity_name(radio: Address) -> str:
+    """Return the name of the Secret that keeps the identity key of a radio."""
+    return f"{names.IDENTITY_PREFIX}{radio.dashes}"
+
+
+def identity_key(content: bytes) -> bytes:
+    """Return the key in bluetoothd's file `identity` as hexadecimal digits; empty without one."""
+    found = _IDENTITY_LINE.search(content)
+    return found[1].upper() if found else b""
 
 
 def secret_name(device: Address) -> str:
@@ -79,9 +102,14 @@ def parse_secret(raw: RawObject) -> StoredBond:
         )
     if metadata.deleting:  # its key may be that of an unpaired device
         raise MalformedObject(f"Secret {metadata.key}: it is deleted, and waits for its finalizers")
-    name, _, held = metadata.name.removeprefix(names.SECRET_PREFIX).partition(names.HELD_INFIX)
+    name, _, held = metadata.name.partition(names.HELD_INFIX)
     label = names.HELD_LABEL if held else names.ADAPTER_LABEL
-    device, adapter = parse_address(name), parse_address(metadata.label(label))
+    if name.startswith(names.IDENTITY_PREFIX):
+        device: Address | None = Address.ZERO
+        adapter = parse_address(name.removeprefix(names.IDENTITY_PREFIX))
+    else:
+        device = parse_address(name.removeprefix(names.SECRET_PREFIX)) or None
+        adapter = parse_address(metadata.label(label))
     if device is None or adapter is None:
         raise MalformedObject(
             f"Secret {metadata.key}: its name or its label {label} has no address"
@@ -113,6 +141,10 @@ def _pairing(metadata: Metadata) -> int:
 def _with_data(bond: StoredBond, data: object) -> StoredBond:
     files, problem = _decode_data(data)
     remedy = "Restore the Secret from a backup."
+    if bond.is_identity:
+        if not identity_key(files.get(IDENTITY_FILE, b"")):
+            problem = problem or f"its entry {IDENTITY_FILE} has no key"
+        return replace(bond, files=files, problem=problem, remedy=problem and remedy)
     snapshots: tuple[Snapshot, ...] = ()
     if names.NODES_KEY in files:
         try:
@@ -162,13 +194,14 @@ def secret_manifest(bond: StoredBond, namespace: str) -> dict[str, Any]:
     data = dict(bond.files)
     if bond.snapshots:
         data[names.NODES_KEY] = write_snapshots(bond.snapshots)
-    label = names.HELD_LABEL if bond.held else names.ADAPTER_LABEL
+    label = names.IDENTITY_LABEL if bond.is_identity else names.ADAPTER_LABEL
+    label = names.HELD_LABEL if bond.held else label
     labels = {label: bond.adapter.dashes, names.NAMESPACE_LABEL: bond.namespace}
     annotations = {
         names.FORMAT_ANNOTATION: FORMAT,
         names.REQUEST_ANNOTATION: bond.request,
         names.PAIRING_ANNOTATION: str(bond.pairing or ""),
-        names.BLOCKED_ANNOTATION: str(bond.is_blocked).lower(),
+        names.BLOCKED_ANNOTATION: "" if bond.is_identity else str(bond.is_blocked).lower(),
     }
     return {
         "metadata": {

@@ -13,14 +13,16 @@ from functools import lru_cache
 from bluezclient import Address
 from bluezclient.storage import Bond, key_digests
 
-from .bond_secret import StoredBond
+from .bond_secret import IDENTITY_FILE, StoredBond, identity_key
 
 BondKey = tuple[Address, Address]  # of the radio and of the device
 Digests = Mapping[str, str]
 
 
 def digests(files: Mapping[str, bytes]) -> Digests:
-    """What identifies the pairing that these files of a bond are from."""
+    """Return what identifies the pairing of a bond's files, or the identity key of a radio."""
+    if "info" not in files and (key := identity_key(files.get(IDENTITY_FILE, b""))):
+        return {IDENTITY_FILE: hashlib.sha256(key).hexdigest()[:32]}
     return _digests(files.get("info", b""))
 
 
@@ -46,6 +48,8 @@ class Pairing:
     keys: Digests
     number: int = 0
     namespace: str = ""
+    # A user has blocked the device. If its key has to be held, the block is held with it.
+    is_blocked: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,10 +74,16 @@ class Ledger:
     """`stored` is the last pairing of each bond that bluetoothd and the Secret both had.
 
     `tickets` has the last attempt to pair each device, until its bond is stored.
+    `identities` has an entry for each radio whose identity key the operator has written.
     """
 
     stored: Mapping[BondKey, Pairing] = field(default_factory=dict)
     tickets: Mapping[BondKey, Ticket] = field(default_factory=dict)
+    identities: Mapping[Address, Pairing] = field(default_factory=dict)
+
+    def pairing_of(self, key: BondKey) -> Pairing | None:
+        """Return the entry of a bond, or of an identity key if the device address is zero."""
+        return self.identities.get(key[0]) if key[1] == Address.ZERO else self.stored.get(key)
 
     @property
     def bonds(self) -> frozenset[BondKey]:
@@ -83,15 +93,19 @@ class Ledger:
     def without(self, bond: BondKey) -> Ledger:
         """The ledger after the files of a bond were removed."""
         stored = {key: pairing for key, pairing in self.stored.items() if key != bond}
-        return Ledger(stored, {key: each for key, each in self.tickets.items() if key != bond})
+        tickets = {key: ticket for key, ticket in self.tickets.items() if key != bond}
+        return replace(self, stored=stored, tickets=tickets)
 
     def with_restored(self, bonds: Iterable[StoredBond]) -> Ledger:
         """The ledger after these bonds were written to the disk."""
         restored = {
-            (b.adapter, b.device): Pairing(digests(b.files), b.pairing, b.namespace) for b in bonds
+            (bond.adapter, bond.device): Pairing(
+                digests(bond.files), bond.pairing, bond.namespace, bond.is_blocked
+            )
+            for bond in bonds
         }
         tickets = {key: ticket for key, ticket in self.tickets.items() if key not in restored}
-        return Ledger({**self.stored, **restored}, tickets)
+        return replace(self, stored={**self.stored, **restored}, tickets=tickets)
 
     def with_ticket(self, key: BondKey, ticket: Ticket) -> Ledger:
         """The ledger with this ticket instead of an earlier one for the same bond."""

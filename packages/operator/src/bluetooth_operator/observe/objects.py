@@ -28,6 +28,7 @@ from .selections import (
     by_name,
     for_choosing,
     last_seen_on,
+    of_identity,
     of_radio,
     on_node,
 )
@@ -65,12 +66,14 @@ class Objects:
         paired: Set[Address],
         whole: bool,
         kept: Set[BondKey] = frozenset(),
+        identities: Set[Address] = frozenset(),
     ) -> Cluster | None:
         """The objects as they were last known; None until those of the node's radios are listed.
 
         This also starts and ends watches. `present` are the radios that are plugged in, `paired`
         the devices that are being paired. With `whole`, the objects of all nodes are included.
-        `kept` are the bonds on this node's disk.
+        `kept` are the bonds on this node's disk, and `identities` the radios whose identity
+        keys are there.
         """
         # Only at the start, because each change of a Peripheral would arrive twice.
         kinds = (ADAPTERS,) if self.listed else (ADAPTERS, PERIPHERALS)
@@ -87,6 +90,7 @@ class Objects:
         named = list(by_name(self._values(own), {*paired, *({key[1] for key in kept} - awaited)}))
         extra = WHOLE_CLUSTER if whole else for_choosing(self._values(own))
         mine = [*of_node, *own, *(selection for _, selection in named), *self._ahead_of(own)]
+        mine += (selection for radio in sorted(identities) for selection in of_identity(radio))
         self._watch({*mine, *extra})
         self.listed = self.listed or self._are_synced(mine)
         if not self.listed:
@@ -100,6 +104,7 @@ class Objects:
             [*(value for value in others if value.adapter not in listed), *values],
             radios=listed,
             unread=frozenset(unread),
+            read_identities=frozenset(r for r in identities if self._are_synced(of_identity(r))),
             is_whole=whole and is_current,
             is_stale=any(r.synced and not r.current for r in (self._watches[s][0] for s in mine)),
         )
@@ -188,18 +193,22 @@ def _cluster(
     *,
     radios: frozenset[Address],
     unread: frozenset[Address],
+    read_identities: frozenset[Address],
     is_whole: bool,
     is_stale: bool,
 ) -> Cluster:
     unmigrated = frozenset(v.address for v in values if isinstance(v, Adapter) and is_unmigrated(v))
     values = [value for value in values if value.adapter not in unmigrated]
     requests = {v.metadata.uid: v for v in values if isinstance(v, PairingRequest)}
+    secrets = {v.name: v for v in values if isinstance(v, StoredBond)}.values()
     return Cluster(
         adapters={v.address: v for v in values if isinstance(v, Adapter)},
         peripherals={v.address: v for v in values if isinstance(v, Peripheral)},
         requests=tuple(sorted(requests.values(), key=_age)),
-        bonds={v.device: v for v in values if isinstance(v, StoredBond) and not v.held},
-        held=tuple(v for v in values if isinstance(v, StoredBond) and v.held),
+        bonds={v.device: v for v in secrets if not (v.held or v.is_identity)},
+        held=tuple(v for v in secrets if v.held),
+        identities={v.adapter: v for v in secrets if v.is_identity and not v.held},
+        read_identities=read_identities,
         radios=radios - unmigrated,
         unmigrated=unmigrated,
         unread=unread,

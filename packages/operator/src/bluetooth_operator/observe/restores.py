@@ -1,9 +1,12 @@
-"""Remembers for a day that the API server has gone back, and which devices that has revived."""
+"""Remembers for a day that the API server has gone back, and what that has undone."""
 
 from __future__ import annotations
 
 import logging
 
+from bluezclient import Address
+
+from ..kinds.adapter import NO_PRIVACY
 from ..kinds.ledger import BondKey
 from ..world import Cluster, Restore
 
@@ -21,6 +24,9 @@ class Restores:
     def __init__(self) -> None:
         self._latest: frozenset[BondKey] = frozenset()
         self._throughout: frozenset[BondKey] = frozenset()
+        # The value of `spec.privacy` of each radio that has one: now, and since the last renewal.
+        self._privacy: dict[Address, str] = {}
+        self._recent_privacy: list[tuple[Address, str]] = []
         self._is_due = False
         self._restore: Restore | None = None
 
@@ -29,6 +35,7 @@ class Restores:
         self._is_due |= has_gone_back
         if not self._is_due:
             self._throughout = self._latest
+            self._recent_privacy = list(self._privacy.items())
 
     def observe(self, cluster: Cluster | None, now: float) -> Restore | None:
         """The last restore, with the revived devices that may still connect."""
@@ -37,13 +44,25 @@ class Restores:
         self._latest = _allowed(cluster)
         known = self._restore
         at, revived = (known.at, known.revived) if known else (now - REPORT_FOR, frozenset())
+        lost_privacy = self._lost_privacy(cluster)
         if self._is_due:
             at, revived, self._is_due = now, revived | (self._latest - self._throughout), False
             listed = ", ".join(sorted(str(device) for _, device in revived)) or "none"
             _log.warning("the API server is back at an earlier state; revived devices: %s", listed)
         self._throughout &= self._latest
-        self._restore = Restore(at, revived & self._latest) if now - at < REPORT_FOR else None
+        restore = Restore(at, revived & self._latest, lost_privacy)
+        self._restore = restore if now - at < REPORT_FOR else None
         return self._restore
+
+    def _lost_privacy(self, cluster: Cluster) -> dict[Address, str]:
+        """Return each `spec.privacy` that a restore has undone and nobody has set again."""
+        adapters = cluster.adapters.values()
+        self._privacy = {it.address: it.spec.privacy for it in adapters if it.spec.privacy}
+        self._recent_privacy += self._privacy.items() - set(self._recent_privacy)
+        lost = list(self._restore.lost_privacy.items()) if self._restore else []
+        if self._is_due:
+            lost += self._recent_privacy
+        return {radio: mode for radio, mode in lost if self._privacy.get(radio, NO_PRIVACY) != mode}
 
 
 def _allowed(cluster: Cluster) -> frozenset[BondKey]:

@@ -13,7 +13,7 @@ from draplugin.kube import SECRETS, Resource
 
 from .. import names
 from ..kinds.adapter import Adapter
-from ..kinds.bond_secret import StoredBond, secret_name
+from ..kinds.bond_secret import StoredBond, identity_name, secret_name
 from ..kinds.metadata import parse_address
 from ..kinds.pairing_request import PairingRequest
 from ..kinds.peripheral import Peripheral
@@ -59,6 +59,14 @@ def of_radio(radio: Address) -> tuple[Selection, ...]:
         Selection(PERIPHERALS, label),
         Selection(PAIRINGREQUESTS, fields=f"spec.adapter={radio.dashes}"),
         Selection(SECRETS, label),
+        Selection(SECRETS, f"{names.HELD_LABEL}={radio.dashes}"),
+    )
+
+
+def of_identity(radio: Address) -> tuple[Selection, ...]:
+    """Return the selections for the Secret with a radio's identity key, and for a held copy."""
+    return (
+        Selection(SECRETS, fields=f"metadata.name={identity_name(radio)}"),
         Selection(SECRETS, f"{names.HELD_LABEL}={radio.dashes}"),
     )
 

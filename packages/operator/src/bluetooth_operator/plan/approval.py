@@ -14,7 +14,7 @@ from ..kinds.reasons import Reason
 from ..world import World
 from .keys.ownership import is_first_to_approve, paired_device
 from .keys.radios import RadioState, radio_states
-from .privacy import awaits_privacy
+from .privacy import awaits_privacy, records
 
 
 def approved_device(world: World, request: PairingRequest) -> Address | None:
@@ -29,6 +29,8 @@ def approved_device(world: World, request: PairingRequest) -> Address | None:
     is_restarted = awaits_privacy(world) or radio_states(world).get(adapter) is RadioState.LOADING
     if world.is_stale or device in world.objects.unread or is_restarted:
         return None
+    if any(records(world)):
+        return None  # with a bond and without the record, a radio would stop following the others
     peripheral = world.objects.peripherals.get(device)
     if peripheral is not None and peripheral.metadata.deleting:
         # Its new bond would be removed too.

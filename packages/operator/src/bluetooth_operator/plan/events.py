@@ -58,6 +58,15 @@ class Event:
     warning: bool = False
 
 
+NEW_IDENTITY_KEY = Event(
+    "IdentityKeyCreated",
+    "The operator has made a new identity key for the radio, because it found none. LE devices that"
+    " were paired with this radio before have to be paired again, unless a backup contains the"
+    " earlier key.",
+    warning=True,
+)
+
+
 def request_events(before: PairingRequestStatus, after: PairingRequestStatus) -> Iterator[Event]:
     """The devices that were found, and each step of the pairing."""
     listed = {seen.address for seen in before.seen}

@@ -1,36 +1,78 @@
 """Whether the radios of this node use private addresses for LE: `Adapter.spec.privacy`.
 
-bluetoothd has one setting for all radios, and reads it and their identity keys when it starts.
+bluetoothd has one setting for all radios, and reads it and their identity keys when it starts. A
+change makes the LE bonds of a radio useless, so the radios of a node have to agree.
+
+A radio without `spec.privacy` and without bonds has nothing to lose, and follows the other radios.
+An annotation of its Adapter records the mode that it has followed. That tells it apart, after its
+first pairing, from a radio whose devices were paired while privacy was off.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bluezclient import Address
+
 from ..kinds.adapter import NO_PRIVACY
 from ..kinds.conditions import Condition, condition
 from ..kinds.reasons import Reason
+from ..kinds.resources import ADAPTERS
+from ..names import FOLLOWED_PRIVACY_ANNOTATION
 from ..world import Privacy, World, derived
-from .actions import SetPrivacy
+from .actions import Annotate, SetPrivacy
+from .keys.identities import to_replace
+
+
+def _is_follower(world: World, radio: Address) -> bool:
+    adapter = world.objects.adapters.get(radio)
+    if adapter is not None and (adapter.spec.privacy or adapter.followed_privacy):
+        return not adapter.spec.privacy
+    return not any(bond.adapter == radio for bond in world.objects.bonds.values())
 
 
 @derived
 def _modes(world: World) -> frozenset[str]:
-    adapters = (world.objects.adapters.get(radio) for radio in world.radios())
-    return frozenset(adapter.spec.privacy if adapter else NO_PRIVACY for adapter in adapters)
+    """Return the modes that the radios of this node need; empty if any mode suits them."""
+    adapters = [world.objects.adapters[r] for r in world.radios() if r in world.objects.adapters]
+    chosen = {adapter.spec.privacy for adapter in adapters} - {""}
+    followed = {adapter.followed_privacy for adapter in adapters} - {""}
+    stated = {adapter.address for adapter in adapters if adapter.spec.privacy}
+    keep_off = any(not _is_follower(world, radio) for radio in world.radios().keys() - stated)
+    return frozenset((chosen or followed) | ({NO_PRIVACY} if keep_off else set()))
 
 
 def desired(world: World) -> Privacy:
-    """The mode that all radios ask for, or none: devices of the others would not find them."""
+    """Return the mode that all radios need. If they differ, privacy is off."""
     if not world.radios() or world.unread_radios():
         return world.privacy
-    mode, *others = _modes(world)
+    mode, *others = _modes(world) or {NO_PRIVACY}
     return Privacy() if others or mode == NO_PRIVACY else Privacy(mode, frozenset(world.radios()))
+
+
+def records(world: World) -> Iterator[Annotate]:
+    """Record the mode that each following radio has, and forget it when a user sets a mode."""
+    if world.unread_radios() or len(_modes(world)) > 1:
+        return
+    mode = desired(world).mode
+    for radio in sorted(world.radios().keys() & world.objects.adapters.keys()):
+        adapter = world.objects.adapters[radio]
+        is_recorded = _is_follower(world, radio) and (
+            mode != NO_PRIVACY or bool(adapter.followed_privacy)
+        )
+        wanted = mode if is_recorded else ""
+        if wanted != adapter.followed_privacy and not adapter.problem:
+            yield Annotate(ADAPTERS, adapter.metadata, FOLLOWED_PRIVACY_ANNOTATION, wanted or None)
+
+
+def replaced_keys(world: World) -> frozenset[Address]:
+    """Return the radios that have to get the identity key of their Secret instead of their own."""
+    return to_replace(world) & desired(world).radios
 
 
 def awaits_privacy(world: World) -> bool:
     """Whether bluetoothd has another setting or an unknown one, or lacks the key of a radio."""
-    if world.privacy.problem:
+    if world.privacy.problem or replaced_keys(world):
         return True
     wanted = desired(world)
     return wanted.mode != world.privacy.mode or not wanted.radios <= world.privacy.radios

@@ -10,6 +10,7 @@ from ..kinds.peripheral import Peripheral
 from ..world import World
 from .actions import Action, Disconnect, FinishUnpairing, Reading, SetTrusted, Unpair
 from .keys.ownership import Controller
+from .keys.states import BondState, bond_states
 
 
 def is_being_unpaired(world: World, address: Address) -> bool:
@@ -28,18 +29,20 @@ def unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iter
     Trust is removed first, because a trusted LE device is connected again at once, and a HIDP
     device comes straight back. Then the link is closed, so that the taint evicts the pods that use
     the device. When their claims are released the bond is removed, and last the Secret.
+    A key that the user may not have meant is held first, and then stays blocked in bluetoothd.
     Nothing is done before it is certain that a user has deleted the Peripheral: see `uninstall`.
     """
     device, adapter, address = controller.device, controller.adapter, controller.address
     if not world.bluez.available or peripheral.metadata.uid not in world.uninstall.checked:
         return
+    state = bond_states(world).get((adapter, address))
     if device is not None and device.bonded and device.trusted:
         yield SetTrusted(adapter, address, False)
     elif device is not None and device.connected:
         yield Disconnect(adapter, address)
-    elif world.claims_on(address):
+    elif world.claims_on(address) or state is BondState.DOUBTFUL:
         return
-    elif device is not None and device.bonded:
+    elif device is not None and device.bonded and state is not BondState.HELD:
         yield Unpair(adapter, address, Reading.of(world, address))
     else:
         yield FinishUnpairing(peripheral.metadata)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ...kinds.ledger import BondKey, Ledger, digests, receipt
 from ...world import World
+from ..blocking import is_untrusted
+from .identities import identity_receipts, ledger_entries
 from .ownership import owned_bonds
 from .states import BondState, bond_states, held_receipts
 from .tickets import loaded_keys, local_keys, open_requests, ticket_of
@@ -31,8 +33,14 @@ def storage(world: World) -> Storage:
     # A pairing begins by removing the old bond. If it has made no new one, that is loaded again.
     failed = ledger.tickets.keys() - tickets.keys() - loaded_keys(world).keys()
     stored = {key: keys for key, keys in ledger.stored.items() if key not in removed | failed}
-    shared = (world.objects.bonds[key[1]] for key in _in_state(world, BondState.STORED))
-    return Storage(Ledger(Ledger(stored).with_restored(shared).stored, tickets), removed)
+    secrets = (world.objects.bonds[key[1]] for key in _in_state(world, BondState.STORED))
+    # A block counts before it has reached the Secret.
+    shared = (
+        replace(bond, is_blocked=bond.is_blocked or is_untrusted(world, bond.device))
+        for bond in secrets
+    )
+    stored_now = Ledger(stored).with_restored(shared).stored
+    return Storage(Ledger(stored_now, tickets, ledger_entries(world)), removed)
 
 
 def receipts(world: World) -> frozenset[str]:
@@ -46,7 +54,8 @@ def receipts(world: World) -> frozenset[str]:
     shared = {receipt(key, pairing.keys) for key, pairing in world.ledger.stored.items()}
     needed = of_held | shared | {in_secrets[key] for key in in_secrets.keys() & keys.keys()}
     proven = {in_secrets[key] for key in _in_state(world, BondState.STORED)}
-    return (world.receipts & needed) | proven | (held_receipts(world) & of_held)
+    of_bonds = (world.receipts & needed) | proven | (held_receipts(world) & of_held)
+    return of_bonds | identity_receipts(world)
 
 
 def _in_state(world: World, wanted: BondState) -> list[BondKey]:

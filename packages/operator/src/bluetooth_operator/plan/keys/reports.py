@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Sequence
 
 from bluezclient import Address, Device, DeviceDescription
@@ -27,12 +28,7 @@ def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
             " with a PairingRequest."
         )
         yield condition("ForeignBonds", True, Reason.DEVICES_BLOCKED, message)
-    if held := sorted({bond.device.dashes for bond in world.objects.held if bond.adapter == radio}):
-        message = (
-            f"A node had keys of these devices that the cluster lacks: {_listed(held)}. They may be"
-            " valid, so they are kept, but not used. To use the first, run"
-            f' "kubectl bluetooth adopt {held[0]}"; to remove it, add --discard.'
-        )
+    if message := " ".join(_held_keys(world, radio)):
         yield condition("HeldKeys", True, Reason.KEYS_IN_DOUBT, message)
     if world.restore is not None:
         revived = sorted(device.dashes for on, device in world.restore.revived if on == radio)
@@ -42,7 +38,31 @@ def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
                 " These devices were unpaired, blocked or moved after that state, and may connect"
                 f" again: {_listed(revived)}. Unpair or block those that must not."
             )
+        if mode := world.restore.lost_privacy.get(radio):
+            patch = json.dumps({"spec": {"privacy": mode}})
+            message += (
+                f' That has undone spec.privacy, which was "{mode}". LE devices that were paired'
+                " with that setting do not connect until you set it again: kubectl patch adapter"
+                f" {radio.dashes} --type=merge --patch='{patch}'"
+            )
         yield condition("DatastoreRestored", True, Reason.SERVER_WENT_BACK, message)
+
+
+def _held_keys(world: World, radio: Address) -> Iterator[str]:
+    """Yield sentences about the held keys of a radio's devices, and about its held identity key."""
+    held = [bond for bond in world.objects.held if bond.adapter == radio]
+    if devices := sorted({bond.device.dashes for bond in held if not bond.is_identity}):
+        yield (
+            f"A node had keys of these devices that the cluster lacks: {_listed(devices)}. They may"
+            " be valid, so they are kept, but not used. To use the first, run"
+            f' "kubectl bluetooth adopt {devices[0]}"; to remove it, add --discard.'
+        )
+    if any(bond.is_identity for bond in held):
+        yield (
+            "A node had another identity key of this radio than the cluster. It is kept, but not"
+            f' used. If LE devices no longer connect, run "kubectl bluetooth adopt {radio.dashes}";'
+            " to remove the key, add --discard."
+        )
 
 
 def left_alone(world: World, radio: Address) -> str:

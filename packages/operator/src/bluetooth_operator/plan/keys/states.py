@@ -9,12 +9,13 @@ never stored, with its request.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from enum import Enum, auto
 
 from bluezclient.storage import same_digests
 
 from ...kinds.bond_secret import StoredBond
-from ...kinds.ledger import BondKey, Ticket, digests, receipt
+from ...kinds.ledger import BondKey, Digests, Ticket, digests, receipt
 from ...world import World, derived
 from .tickets import local_keys, open_requests, ticket_of
 
@@ -40,37 +41,71 @@ def bond_states(world: World) -> Mapping[BondKey, BondState]:
     return {key: _state(world, key) for key in keys}
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Copies:
+    """What this node and the cluster have of one key."""
+
+    # The digests of the key on this node, and the Secret of its device or radio.
+    keys: Digests
+    stored: StoredBond | None
+    ticket: Ticket | None = None
+    # The operator has made or restored the key on this node.
+    is_known: bool
+    # The watches do not show yet whether the Secret and its owner exist.
+    is_unread: bool
+    # The Peripheral of the device exists, or for an identity key the Adapter.
+    has_owner: bool
+
+
 def _state(world: World, key: BondKey) -> BondState:
-    state = _by_objects(world, key)
-    if state is BondState.NEWER and key[0] not in world.owned_adapters():
+    adapter, device = key
+    peripheral = world.objects.peripherals.get(device)
+    ticket = ticket_of(world, key)
+    copies = Copies(
+        keys=local_keys(world)[key],
+        stored=world.objects.bonds.get(device),
+        ticket=ticket,
+        is_known=ticket is not None or key in world.ledger.stored,
+        is_unread=device in world.objects.unread,
+        has_owner=peripheral is not None and peripheral.adapter in (None, adapter),
+    )
+    state = judge(world, key, copies)
+    if state is BondState.NEWER and adapter not in world.owned_adapters():
         state = BondState.DOUBTFUL  # only the operator of its radio writes a Secret
-    if state is BondState.DOUBTFUL and not local_keys(world)[key]:
+    is_deleted = peripheral is not None and peripheral.metadata.deleting
+    if state is BondState.NEWER and is_deleted and not _is_of_this_history(world, key, copies):
+        # A restored snapshot contains an unpairing, and the device was paired again after it.
+        state = BondState.DOUBTFUL
+    if state is BondState.DOUBTFUL and not copies.keys:
         return BondState.FOREIGN  # the disk has nothing that could be held
     return state
 
 
-def _by_objects(world: World, key: BondKey) -> BondState:
-    """The first row that applies."""
-    adapter, device = key
-    keys, ticket = local_keys(world)[key], ticket_of(world, key)
-    stored, peripheral = world.objects.bonds.get(device), world.objects.peripherals.get(device)
-    here = stored if stored is not None and stored.adapter == adapter else None
-    is_known = ticket is not None or key in world.ledger.stored
-    has_peripheral = peripheral is not None and peripheral.adapter in (None, adapter)
+def judge(world: World, key: BondKey, copies: Copies) -> BondState:
+    """Return the state of a bond's key or of an identity key: the first row that applies."""
+    keys, ticket, stored = copies.keys, copies.ticket, copies.stored
+    here = stored if stored is not None and stored.adapter == key[0] else None
     rows = (
         (ticket is not None and _is_valid(world, key, ticket), BondState.NEWER),
         (here is not None and same_digests(keys, digests(here.files)), BondState.STORED),
-        (is_known and device in world.objects.unread, BondState.UNREAD),
+        (copies.is_known and copies.is_unread, BondState.UNREAD),
         (receipt(key, keys, is_held=True) in held_receipts(world), BondState.HELD),
         (receipt(key, keys, is_held=True) in world.receipts, BondState.REVOKED),
         # Only a deleted Peripheral unpairs, and not a deleted Secret.
-        (stored is None and has_peripheral, BondState.NEWER),
-        (not is_known and here is None, BondState.FOREIGN),
+        (stored is None and copies.has_owner, BondState.NEWER),
+        (not copies.is_known and here is None, BondState.FOREIGN),
         (stored is None and _was_unpaired(world, key, ticket), BondState.REVOKED),
         (here is not None and ticket is None and _is_behind(world, here), BondState.NEWER),
         (stored is not None and _is_ahead(world, key, ticket, stored), BondState.SUPERSEDED),
     )
     return next((state for applies, state in rows if applies), BondState.DOUBTFUL)
+
+
+def _is_of_this_history(world: World, key: BondKey, copies: Copies) -> bool:
+    """Whether the server's present history contains this key, or the request that has made it."""
+    if copies.ticket is not None:
+        return _has_request(world, copies.ticket)
+    return receipt(key, copies.keys) in world.receipts
 
 
 def _is_valid(world: World, key: BondKey, ticket: Ticket) -> bool:
@@ -97,7 +132,7 @@ def _was_unpaired(world: World, key: BondKey, ticket: Ticket | None) -> bool:
 def _is_behind(world: World, stored: StoredBond) -> bool:
     """Whether the Secret of a bond has an earlier key than the disk."""
     key, keys = (stored.adapter, stored.device), digests(stored.files)
-    shared = world.ledger.stored.get(key)
+    shared = world.ledger.pairing_of(key)
     if shared is None:
         return False
     if same_digests(shared.keys, keys):
@@ -111,12 +146,13 @@ def _is_ahead(world: World, key: BondKey, ticket: Ticket | None, stored: StoredB
     """Whether the Secret has the key of a later pairing."""
     if ticket is not None:
         return stored.pairing >= ticket.number and _has_request(world, ticket)
-    return has_receipt(world, key) and stored.pairing > world.ledger.stored[key].number
+    shared = world.ledger.pairing_of(key)
+    return shared is not None and has_receipt(world, key) and stored.pairing > shared.number
 
 
 def has_receipt(world: World, key: BondKey) -> bool:
     """Whether the server's history has the last pairing that this node has seen in the Secret."""
-    shared = world.ledger.stored.get(key)
+    shared = world.ledger.pairing_of(key)
     return shared is not None and receipt(key, shared.keys) in world.receipts
 
 

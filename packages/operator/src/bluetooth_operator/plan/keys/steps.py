@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import assert_never
 
+from bluezclient import Address
 from draplugin.kube import SECRETS
 
 from ...kinds.bond_secret import StoredBond
@@ -22,7 +23,8 @@ from ..actions import (
     SetPrivacy,
     Unpair,
 )
-from ..privacy import awaits_privacy, desired
+from ..privacy import awaits_privacy, desired, replaced_keys
+from .identities import identity_steps
 from .players import players
 from .radios import to_load
 from .states import BondState, bond_states
@@ -31,6 +33,7 @@ from .tickets import is_pairing, loaded_keys, local_keys, ticket_of
 
 def local_bonds(world: World) -> Iterator[Action]:
     """Give bluetoothd the bonds that it lacks, and take those from it that it must not have."""
+    yield from identity_steps(world)
     if is_pairing(world):
         return  # a restart would end it, and its bond is not yet what it will be
     if to_load(world) and not (world.storage_problem or players(world)):
@@ -39,7 +42,7 @@ def local_bonds(world: World) -> Iterator[Action]:
         )
         yield LoadBonds(to_load(world), tuple(Reading.of(world, device) for device in replaced))
     if awaits_privacy(world) and not (world.privacy.problem or players(world)):
-        yield SetPrivacy(desired(world))
+        yield SetPrivacy(desired(world), replaced_keys(world), Reading.of(world, Address.ZERO))
     for key, state in bond_states(world).items():
         yield from _step(world, key, state)
     for held in world.objects.held:
@@ -74,9 +77,13 @@ def _remove(world: World, key: BondKey) -> Iterator[Unpair | RemoveFiles]:
 
 
 def _held(world: World, key: BondKey) -> StoredBond:
-    origin = ticket_of(world, key) or world.ledger.stored.get(key, Pairing({}))
+    last = world.ledger.stored.get(key, Pairing({}))
+    origin = ticket_of(world, key) or last
     name = receipt(key, local_keys(world)[key], is_held=True)
-    return StoredBond(*key, dict(world.files_of(key)), namespace=origin.namespace, held=name)
+    files = dict(world.files_of(key))
+    return StoredBond(
+        *key, files, namespace=origin.namespace, is_blocked=last.is_blocked, held=name
+    )
 
 
 def _keep(world: World, held: StoredBond) -> Iterator[Delete | SaveBond]:

@@ -1,0 +1,94 @@
+"""Protects the identity key of each radio with the rules that `states` has for bonds.
+
+With `spec.privacy`, LE devices recognise the radio only by this key, so losing it means pairing
+them all again. It is handled as a bond of the radio with the device address zero, and the Adapter
+takes the place of the Peripheral. For example, if a restored snapshot lacks the key's Secret, the
+node saves the key again. If the snapshot contains another key, the node holds its own for a user.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from bluezclient import Address
+
+from ...kinds.bond_secret import IDENTITY_FILE, StoredBond
+from ...kinds.ledger import Digests, Pairing, digests, receipt
+from ...world import World, derived
+from ..actions import HoldBond, Reading, SaveBond
+from .states import BondState, Copies, held_receipts, judge
+
+# In these states the node may overwrite its own key with the key in the Secret.
+_REPLACEABLE = (BondState.SUPERSEDED, BondState.REVOKED, BondState.HELD)
+
+
+def _digests(world: World, radio: Address) -> Digests:
+    return digests({IDENTITY_FILE: world.identities[radio]})
+
+
+@derived
+def identity_states(world: World) -> Mapping[Address, BondState]:
+    """Return the state of each identity key that the operator has written on this node."""
+    return {radio: _state(world, radio) for radio in world.identities}
+
+
+def _state(world: World, radio: Address) -> BondState:
+    objects = world.objects
+    copies = Copies(
+        keys=_digests(world, radio),
+        stored=objects.identities.get(radio),
+        is_known=True,
+        is_unread=radio not in objects.read_identities,
+        has_owner=radio in objects.adapters or radio in world.radios(),
+    )
+    return judge(world, (radio, Address.ZERO), copies)
+
+
+def to_replace(world: World) -> frozenset[Address]:
+    """Return the radios whose key on this node has lost against a readable key in their Secret."""
+    secrets = world.objects.identities
+    return frozenset(
+        radio
+        for radio, state in identity_states(world).items()
+        if state in _REPLACEABLE and radio in secrets and not secrets[radio].problem
+    )
+
+
+def identity_steps(world: World) -> Iterator[SaveBond | HoldBond]:
+    """Save each identity key that its Secret lacks, and hold each one that is in doubt."""
+    for radio, state in identity_states(world).items():
+        files = {IDENTITY_FILE: world.identities[radio]}
+        stored = world.objects.identities.get(radio)
+        reading = Reading.of(world, Address.ZERO)
+        if state is BondState.NEWER and not (stored and stored.problem):
+            number = world.ledger.identities.get(radio, Pairing({})).number
+            bond = StoredBond(radio, Address.ZERO, files, key=world.bond_key, pairing=number)
+            yield SaveBond(bond, stored and stored.version, reading=reading)
+        elif state is BondState.DOUBTFUL:
+            name = receipt((radio, Address.ZERO), _digests(world, radio), is_held=True)
+            yield HoldBond(StoredBond(radio, Address.ZERO, files, held=name), reading)
+
+
+def ledger_entries(world: World) -> dict[Address, Pairing]:
+    """Return the ledger's entry for each identity key, with the number that its Secret last had."""
+    entries = {}
+    for radio, state in identity_states(world).items():
+        number = world.ledger.identities.get(radio, Pairing({})).number
+        if state is BondState.STORED:
+            number = world.objects.identities[radio].pairing
+        entries[radio] = Pairing(_digests(world, radio), number)
+    return entries
+
+
+def identity_receipts(world: World) -> frozenset[str]:
+    """Return the receipts for the identity keys that this node has seen in a Secret."""
+    seen = set()
+    for radio, state in identity_states(world).items():
+        key = radio, Address.ZERO
+        own = receipt(key, _digests(world, radio))
+        held = receipt(key, _digests(world, radio), is_held=True)
+        if state is BondState.STORED or own in world.receipts:
+            seen.add(own)
+        if held in held_receipts(world) | world.receipts:
+            seen.add(held)
+    return frozenset(seen)

@@ -103,9 +103,10 @@ spec:
                 type: boolean
               privacy:
                 description: Whether the radio uses private addresses for Bluetooth
-                  LE, with the values of bluetoothd's setting Privacy. If it is not
-                  set, it is "off". All radios of a node need the same value. A change
-                  restarts bluetoothd, and LE devices have to be paired again.
+                  LE, with the values of bluetoothd's setting Privacy. All radios
+                  of a node need the same value. If it is not set, a new radio follows
+                  the others of its node, and otherwise it is "off". A change restarts
+                  bluetoothd, and LE devices have to be paired again.
                 enum:
                 - "off"
                 - network

@@ -1,0 +1,326 @@
+"""`adopt`, `restore` and `backup` lose no key without a question, and lift no block."""
+
+import base64
+import json
+import stat
+
+import pytest
+from kubectl_bluetooth.keys.adopt import adopt
+from kubectl_bluetooth.keys.backup import backup
+from kubectl_bluetooth.keys.restore import restore
+from kubectl_bluetooth.keys.stored import (
+    BLOCKED,
+    HELD,
+    IDENTITY,
+    KEY,
+    PAIRING,
+    RADIO,
+    REQUEST,
+    has_same_key,
+    new_secret,
+)
+from kubectl_bluetooth.kubectl import Kubectl
+from kubectl_bluetooth.problem import OK, UNFINISHED, Problem
+from kubectl_bluetooth.shared.objects import GROUP
+from kubectl_bluetooth.terminal import Terminal
+
+from .conftest import refused
+
+DONGLE, PAD = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12"
+BOND_NAME, IDENTITY_NAME = f"bluetooth-bond-{PAD}", f"bluetooth-identity-{DONGLE}"
+NAMESPACE = f"{GROUP}/namespace"
+KUBECTL = Kubectl("--namespace=system")
+
+
+def secret(name, labels, file, content, blocked=False):
+    made = new_secret(name, labels, {file: base64.b64encode(content.encode()).decode()})
+    made["metadata"] |= {"resourceVersion": "5", "creationTimestamp": "2027-01-15T08:00:00Z"}
+    made["metadata"]["annotations"][BLOCKED] = str(blocked).lower()
+    return made
+
+
+def bond(key, blocked=False):
+    return secret(BOND_NAME, {RADIO: DONGLE}, "info", f"[LinkKey]\nKey={key}\n", blocked)
+
+
+def held(key, blocked=False):
+    labels = {HELD: DONGLE, NAMESPACE: "games"}
+    return secret(f"{BOND_NAME}-held-{key}", labels, "info", f"[LinkKey]\nKey={key}\n", blocked)
+
+
+def identity(key, is_held=False):
+    name = f"{IDENTITY_NAME}-held-{key}" if is_held else IDENTITY_NAME
+    content = f"[General]\nIdentityResolvingKey={key}\n"
+    return secret(name, {HELD if is_held else IDENTITY: DONGLE}, "identity", content)
+
+
+def peripheral(trusted):
+    head = {"apiVersion": f"{GROUP}/v1alpha1", "kind": "Peripheral"}
+    return head | {"metadata": {"name": PAD}, "spec": {"trusted": trusted}}
+
+
+class MemoryCluster:
+    """Executes calls of kubectl on objects in memory.
+
+    `unlisted` are the names of objects that appear just after the plugin has read the cluster.
+    """
+
+    def __init__(self):
+        self.objects = {}
+        self.writes = []
+        self.unlisted = set()
+        self.refuses = ""
+
+    def add(self, *items):
+        for item in items:
+            self.objects[item["metadata"]["name"]] = json.loads(json.dumps(item))
+
+    def keys(self):
+        """Return the key in each Secret, with the word "held" before a held key."""
+        found = set()
+        for name, item in self.objects.items():
+            for content in item.get("data", {}).values():
+                key = base64.b64decode(content).decode().rpartition("=")[2].strip()
+                found.add(f"held {key}" if "-held-" in name else key)
+        return found
+
+    def is_blocked(self):
+        """Return whether the operator would block the pad."""
+        if PAD in self.objects:
+            return not self.objects[PAD]["spec"]["trusted"]
+        return self.objects[BOND_NAME]["metadata"]["annotations"].get(BLOCKED) == "true"
+
+    def run(self, verb, *arguments, stdin=""):
+        if verb == "get":
+            return json.dumps(self._get(arguments[0]))
+        if verb == self.refuses:
+            raise refused("Forbidden")
+        self.writes.append(verb)
+        if verb in ("create", "replace"):
+            self._store(verb, json.loads(stdin))
+        elif verb == "delete":
+            del self.objects[arguments[1]]
+        elif verb == "patch":
+            patch = json.loads(arguments[-1].removeprefix("--patch="))
+            self.objects[arguments[1]]["spec"] |= patch["spec"]
+        else:
+            assert verb == "annotate"
+            name, _, value = arguments[2].partition("=")
+            self.objects[arguments[1]]["metadata"]["annotations"][name] = value
+        return "{}"
+
+    def _get(self, what):
+        if what.startswith("--raw=/apis"):
+            return {"resources": [{"name": "adapters"}, {"name": "peripherals"}]}
+        listed = (item for name, item in self.objects.items() if name not in self.unlisted)
+        items = [item for item in listed if what.startswith(item["kind"].lower())]
+        return {"metadata": {"resourceVersion": "90"}, "items": items}
+
+    def _store(self, verb, item):
+        present = self.objects.get(item["metadata"]["name"])
+        if verb == "create" and present:
+            raise refused("AlreadyExists")
+        if verb == "replace":
+            assert item["metadata"].get("resourceVersion") == present["metadata"]["resourceVersion"]
+        self.add(item)
+
+
+@pytest.fixture
+def cluster(monkeypatch):
+    cluster = MemoryCluster()
+    monkeypatch.setattr(Kubectl, "run", staticmethod(cluster.run))
+    return cluster
+
+
+class User(Terminal):
+    """A terminal at which a user gives the same answer to each question."""
+
+    interactive = True
+
+    def __init__(self, answer):
+        super().__init__()
+        self.answer = answer
+        self.questions = []
+
+    def wait(self, *_):
+        pass
+
+    def ask(self, question):
+        self.questions.append(question)
+        return self.answer
+
+
+# The Secrets, the address and --discard -> the question, and the keys after the user has agreed.
+ADOPTIONS = {
+    "the device has no other key": ([held("11")], PAD, False, "", {"11"}),
+    "the device has the same key": ([held("11"), bond("11")], PAD, False, "", {"11"}),
+    "the device has another key": ([held("11"), bond("22")], PAD, False, "Replace the key", {"11"}),
+    "the key is discarded": ([held("11"), bond("22")], PAD, True, "Delete the held key", {"22"}),
+    "the only key is discarded": ([held("11")], PAD, True, "Delete the held key", set()),
+    "the radio has no other key": ([identity("11", True)], DONGLE, False, "", {"11"}),
+    "the radio has another key": ([identity("11", True), identity("22")], DONGLE, False, "Replace the identity key", {"11"}),
+    "the radio's key is discarded": ([identity("11", True), identity("22")], DONGLE, True, "Delete the held identity key", {"22"}),
+    "other held keys stay": ([held("11"), identity("33", True)], PAD, True, "Delete the held key", {"held 33"}),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("answer", ["y", "n", ""])
+@pytest.mark.parametrize(
+    ("secrets", "address", "discard", "question", "keys"), ADOPTIONS.values(), ids=ADOPTIONS
+)
+def test_adopt_asks_before_a_key_is_lost(
+    cluster, secrets, address, discard, question, keys, answer
+):
+    cluster.add(*secrets)
+    user = User(answer)
+    status = adopt(KUBECTL, user, address, discard=discard, yes=False)
+    assert [text[: len(question)] for text in user.questions] == ([question] if question else [])
+    if question and answer != "y":
+        assert (status, cluster.writes) == (UNFINISHED, [])
+    else:
+        assert (status, cluster.keys()) == (OK, keys)
+
+
+def test_adopt_in_a_script_replaces_a_key_only_with_yes(cluster, terminal):
+    cluster.add(held("11"), bond("22"))
+    with pytest.raises(Problem, match="Add --yes"):
+        adopt(KUBECTL, terminal, PAD, discard=False, yes=False)
+    assert cluster.writes == []
+    assert adopt(KUBECTL, terminal, PAD, discard=False, yes=True) == OK
+    assert cluster.keys() == {"11"}
+
+
+def test_adopt_does_not_choose_among_several_held_keys(cluster, terminal):
+    cluster.add(held("11"), held("22"))
+    with pytest.raises(Problem, match="Several keys are held"):
+        adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    adopt(KUBECTL, terminal, f"{BOND_NAME}-held-22", discard=False, yes=True)
+    assert cluster.keys() == {"held 11", "22"}
+
+
+def test_a_held_key_stays_if_it_cannot_be_stored(cluster, terminal):
+    cluster.add(held("11"), bond("22"))
+    cluster.refuses = "replace"
+    with pytest.raises(Exception, match="Forbidden"):
+        adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    assert cluster.keys() == {"held 11", "22"}
+
+
+@pytest.mark.parametrize(
+    ("item", "address", "name", "labels"),
+    [
+        (held("11"), PAD, BOND_NAME, {RADIO: DONGLE, NAMESPACE: "games"}),
+        (identity("11", True), DONGLE, IDENTITY_NAME, {IDENTITY: DONGLE}),
+    ],
+    ids=["bond", "identity key"],
+)
+def test_an_adopted_key_keeps_its_radio_and_namespace_and_counts_as_the_latest(
+    cluster, terminal, item, address, name, labels
+):
+    cluster.add(item)
+    adopt(KUBECTL, terminal, address, discard=False, yes=False)
+    metadata = cluster.objects[name]["metadata"]
+    assert (metadata["labels"], metadata["annotations"][PAIRING]) == (labels, "90")
+
+
+BLOCKS = {
+    "nothing blocks it": ([held("11"), bond("22"), peripheral(True)], False),
+    "only the held key exists": ([held("11", True)], True),
+    "a restore has lifted the block of the Peripheral": ([held("11", True), bond("22"), peripheral(True)], True),
+    "a restore has lifted the block of the Secret": ([held("11", True), bond("22")], True),
+    "that Secret contains the same key": ([held("11", True), bond("11")], True),
+    "the replaced Secret blocks it": ([held("11"), bond("22", True)], True),
+    "the Peripheral blocks it": ([held("11"), bond("22"), peripheral(False)], True),
+    "a user has just unblocked it": ([held("11"), bond("22", True), peripheral(True)], False),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("items", "is_blocked"), BLOCKS.values(), ids=BLOCKS)
+def test_adopt_lifts_no_block(cluster, terminal, capsys, items, is_blocked):
+    cluster.add(*items)
+    adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    assert cluster.is_blocked() is is_blocked
+    assert cluster.objects[BOND_NAME]["metadata"]["annotations"][BLOCKED] == str(is_blocked).lower()
+    assert ("stays blocked" in capsys.readouterr().err) is is_blocked
+
+
+def test_adopt_blocks_the_device_before_its_key_is_usable(cluster, terminal):
+    cluster.add(held("11", True), bond("22"), peripheral(True))
+    adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    assert cluster.writes == ["patch", "replace", "delete"]
+
+
+def encrypted(data, request="", radio=DONGLE):
+    made = new_secret(BOND_NAME, {RADIO: radio, KEY: "first"}, {"sealed": data})
+    made["metadata"]["annotations"] |= {REQUEST: request} if request else {}
+    return made
+
+
+PAIRS = {
+    "the same encrypted data": (encrypted("AAAA"), encrypted("AAAA"), True),
+    "encrypted twice for one request": (encrypted("AAAA", "a"), encrypted("BBBB", "a"), True),
+    "encrypted for two requests": (encrypted("AAAA", "a"), encrypted("BBBB", "b"), False),
+    "encrypted without any request": (encrypted("AAAA"), encrypted("BBBB"), False),
+    "only one has a request": (encrypted("AAAA", "a"), encrypted("BBBB"), False),
+    "only one is encrypted": (encrypted("AAAA"), bond("11"), False),
+    "for two radios": (encrypted("AAAA", "a"), encrypted("AAAA", "a", PAD), False),
+    "neither contains a key": (bond(""), bond(""), False),
+    "the same identity key": (identity("aa"), identity("AA"), True),
+    "two identity keys": (identity("11"), identity("22"), False),
+}
+
+
+@pytest.mark.parametrize(("one", "other", "is_same"), PAIRS.values(), ids=PAIRS)
+def test_two_secrets_count_as_the_same_key_only_with_proof(one, other, is_same):
+    assert has_same_key(one, other) is has_same_key(other, one) is is_same
+
+
+@pytest.fixture
+def restore_of(tmp_path):
+    def run(items, user, replace=(), dry_run=False):
+        path = tmp_path / "backup.json"
+        path.write_text(json.dumps({"kind": "List", "items": items}))
+        return restore(KUBECTL, user, [str(path)], replace=replace, dry_run=dry_run, yes=False)
+
+    return run
+
+
+# The options and the user's answer -> the keys afterwards. The backup has 11 and 33.
+RESTORES = {
+    "without --replace": ({}, "y", {"22", "44"}),
+    "--replace names the device": ({"replace": [PAD]}, "y", {"11", "44"}),
+    "--replace names the radio": ({"replace": [DONGLE]}, "y", {"22", "33"}),
+    "the user declines": ({"replace": [PAD]}, "n", {"22", "44"}),
+    "--dry-run": ({"replace": [PAD], "dry_run": True}, "y", {"22", "44"}),
+}
+
+
+@pytest.mark.parametrize(("options", "answer", "keys"), RESTORES.values(), ids=RESTORES)
+def test_restore_replaces_only_a_key_that_the_user_has_named_and_confirmed(
+    cluster, restore_of, options, answer, keys
+):
+    cluster.add(bond("22"), identity("44"))
+    restore_of([bond("11"), identity("33")], User(answer), **options)
+    assert cluster.keys() == keys
+
+
+@pytest.mark.parametrize(("saved", "present"), [(True, False), (False, True)])
+def test_a_block_wins_if_the_operator_creates_the_peripheral_during_a_restore(
+    cluster, restore_of, saved, present
+):
+    cluster.add(peripheral(present))
+    cluster.unlisted = {PAD}
+    restore_of([peripheral(saved), bond("11")], User("y"))
+    assert cluster.is_blocked()
+
+
+def test_a_backup_is_private_and_replaces_a_file_only_with_force(cluster, terminal, tmp_path):
+    cluster.add(bond("11"))
+    path = tmp_path / "backup.json"
+    path.write_text("an earlier backup")
+    with pytest.raises(Problem, match="--force"):
+        backup(KUBECTL, terminal, str(path), force=False)
+    assert path.read_text() == "an earlier backup"
+    backup(KUBECTL, terminal, str(path), force=True)
+    assert BOND_NAME in path.read_text()
+    assert stat.S_IMODE(path.stat().st_mode) == 0o600

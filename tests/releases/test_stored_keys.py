@@ -16,7 +16,7 @@ from bluetooth_operator.kinds.ledger import digests, receipt
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import Adopt
 from kubectl_bluetooth.keys import backup_files
-from kubectl_bluetooth.keys.adopt import _as_bond
+from kubectl_bluetooth.keys.adopt import _as_used
 
 from tools.compatibility.samples import BOND
 from tools.compatibility.values import FILES, NAMESPACE, PAD, RADIO
@@ -40,7 +40,7 @@ def test_a_held_key_opens_and_can_be_adopted(stored, name, key) -> None:
     keyring, held = Keyring.read(stored.folder / "keys"), stored.json(name)
     assert names.ADAPTER_LABEL not in held["metadata"]["labels"], "0.2.0 would load it"
     assert keyring.parse(held) == replace(BOND, key=key, held=OF_HELD)
-    assert keyring.parse(_as_bond(held)) == replace(BOND, key=key)
+    assert keyring.parse(_as_used(held)) == replace(BOND, key=key)
 
 
 async def test_waiting_settings_become_the_spec(stored) -> None:

@@ -27,8 +27,10 @@ REQUESTS, PERIPHERALS = objects("PairingRequest"), objects("Peripheral")
 PAIRED = REQUESTS["Paired Paired"]
 READY = PERIPHERALS["Ready Bonded Stored MirrorsReady Connected"]
 PAD = "A0:AB:51:33:B7:12"
-# `pair` imports 120 modules before its first output with Python 3.11, and a few more with others.
-MOST_MODULES = 145
+# `pair` imports 34 of its own modules before its first output. The standard library's modules are
+# not counted, because their number depends on the version of Python.
+MOST_OWN_MODULES = 40
+SLOW_STANDARD_PACKAGES = {"asyncio", "email", "http", "multiprocessing", "ssl", "unittest", "xml"}
 
 
 class Session(Terminal):
@@ -113,7 +115,9 @@ def test_the_first_output_comes_before_any_slow_import(start: Start) -> None:
     modules = re.findall(r"^import '([\w.]+)'", after_start, re.MULTILINE)
     packages = {module.partition(".")[0] for module in modules}
     assert packages - sys.stdlib_module_names == {"kubectl_bluetooth"}
-    assert len(modules) <= MOST_MODULES, modules
+    assert packages.isdisjoint(SLOW_STANDARD_PACKAGES), modules
+    own = [module for module in modules if module.startswith("kubectl_bluetooth")]
+    assert len(own) <= MOST_OWN_MODULES, own
 
 
 @pytest.mark.parametrize("columns", [60, 80, 200])

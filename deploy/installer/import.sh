@@ -25,7 +25,11 @@ check_import() {
 
 # Before the operator switches the radio on: some devices forget a key that it refuses.
 import_pairings() {
-    [ -n "$import" ] && [ -d /var/lib/bluetooth ] || return 0
+    [ -n "$import" ] || return 0
+    if ! ls -d /var/lib/bluetooth/??:??:??:??:??:?? >/dev/null 2>&1; then
+        say "This node has no pairings to import."
+        return
+    fi
     say "Importing the pairings of this node"
     has_plugin || fail "the import needs the kubectl plugin. The node's Bluetooth service still runs."
     [ "$import" = choose ] || set -- --yes

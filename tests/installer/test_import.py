@@ -115,3 +115,8 @@ def test_it_asks_again_if_the_keyboard_cannot_be_imported(paired):
             terminal.press(f"{answer}\n")
         assert terminal.finish() == 1
     assert (keys(paired), "active" in paired.bluetooth()) == ({PAD}, True)
+
+
+def test_a_node_that_has_never_paired_anything_is_installed_with_import(node):
+    (node.folder / "var/lib/bluetooth").mkdir()
+    assert "no pairings to import" in node.succeed("./install --import")

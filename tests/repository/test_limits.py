@@ -54,6 +54,8 @@ def run_python(*arguments, **variables):
         "draplugin cel -e true -d",
         "draplugin explain pod p --kubeconfig",
         "inputid --from",
+        "uinputrelay mirror --from",
+        "kubectl_bluetooth restore --kubeconfig /dev/null",
         "bluetooth_operator restore --node n --kubeconfig /dev/null --bond-keys",
     ],
 )

@@ -166,3 +166,10 @@ def test_nothing_is_read_through_a_link_to_a_folder(tmp_path, name):
     found = bluez_folder.read(tmp_path / "copy")
     expected = [["info"]] if name.endswith("cache") else []
     assert [list(bond.files) for bond in found.bonds] == expected
+
+
+def test_a_huge_main_conf_is_refused_with_the_limit(tmp_path):
+    with (tmp_path / "main.conf").open("w") as file:
+        file.truncate(2**20 + 1)
+    with pytest.raises(Problem, match="has more than 1 MiB"):
+        bluez_folder.privacy(tmp_path / "main.conf")

@@ -3,7 +3,7 @@
 import argparse
 
 import pytest
-from kubectl_bluetooth import __main__, advice, values
+from kubectl_bluetooth import __main__, advice, problem, values
 from kubectl_bluetooth.devices.finding import matching
 from kubectl_bluetooth.keys import backup, importing
 from kubectl_bluetooth.shared.objects import Peripheral
@@ -109,7 +109,8 @@ def test_an_error_message_has_sudo_and_the_namespace(monkeypatch, capsys):
 def test_import_says_that_a_folder_has_no_radio(tmp_path, terminal, capsys, monkeypatch):
     monkeypatch.setattr(importing.Target, "read", lambda _: argparse.Namespace(objects=None))
     monkeypatch.setattr(importing.import_plan, "offered", lambda *_: ([], []))
-    importing.import_bonds(RecordedKubectl({}), terminal, importing.Options(tmp_path))
+    status = importing.import_bonds(RecordedKubectl({}), terminal, importing.Options(tmp_path))
+    assert status == problem.UNFINISHED
     assert "has no folder of a radio" in capsys.readouterr().err
 
 

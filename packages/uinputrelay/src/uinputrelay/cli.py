@@ -45,6 +45,7 @@ from .snapshot import Snapshot
 
 DEFAULT_PREFIX = "uinputrelay"
 RESPONSE_TIMEOUT = protocol.TIMEOUT - 1  # s; ends before the relay closes the connection
+_LARGEST_SNAPSHOT = 2**20  # bytes; a snapshot with every code has a few KiB
 
 
 def main(arguments: list[str] | None = None, store: DescriptorStore | None = None) -> int:
@@ -279,6 +280,16 @@ def _axis(text: str) -> tuple[int, Axis]:
     return AXES[name], Axis(**axis)
 
 
+def _read_snapshot(path: Path) -> Snapshot:
+    """Read a file that ``--save`` has written. Raises InvalidValueError or OSError."""
+    with path.open("rb") as file:
+        data = file.read(_LARGEST_SNAPSHOT + 1)
+    if len(data) > _LARGEST_SNAPSHOT:
+        limit = f"{_LARGEST_SNAPSHOT // 2**20} MiB"
+        raise InvalidValueError(f"{path} has more than {limit}; name a file that --save wrote")
+    return Snapshot.from_json(data)
+
+
 def _mirror(options: argparse.Namespace) -> int:
     """Mirror the given node, or any node that has the saved snapshot, now or later."""
     if options.node is None and options.stored is None:
@@ -286,7 +297,7 @@ def _mirror(options: argparse.Namespace) -> int:
         return 2
     device = _find(options.node) if options.node else None
     if options.stored:
-        snapshot = Snapshot.from_json(options.stored.read_bytes())
+        snapshot = _read_snapshot(options.stored)
     elif device is not None:
         snapshot = snapshot_of(device.path, device.identity)
     if options.rumble and not (IS_INSTALLED and can_rumble(snapshot)):

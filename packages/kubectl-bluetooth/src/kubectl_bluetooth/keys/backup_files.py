@@ -6,6 +6,7 @@ import json
 import re
 import sys
 from collections.abc import Iterator, Sequence
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,7 @@ from ..shared.text import readable
 from . import stored
 from .stored import FORMAT, Objects
 
+_LARGEST = 256 * 2**20  # bytes of one file
 _BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
 
 
@@ -48,7 +50,12 @@ class _DamagedError(ValueError):
 
 def _text(file: str) -> str:
     """Windows PowerShell writes the output of a command in UTF-16."""
-    data = sys.stdin.buffer.read() if file == "-" else Path(file).read_bytes()
+    with nullcontext(sys.stdin.buffer) if file == "-" else Path(file).open("rb") as stream:
+        data = stream.read(_LARGEST + 1)
+    if len(data) > _LARGEST:
+        name = "The standard input" if file == "-" else file
+        limit = f"{_LARGEST // 2**20} MiB"
+        raise Problem(f"{name} has more than {limit}, which is the limit for a backup.", USAGE)
     return data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
 
 

@@ -15,6 +15,7 @@ from . import bluez_info
 
 FOLDER, CONFIG = Path("/var/lib/bluetooth"), Path("/etc/bluetooth/main.conf")
 _LARGEST = 512 * 1024  # bytes of one bond; a Secret has at most 1 MiB
+_LARGEST_CONFIG = 2**20  # bytes; the main.conf of BlueZ has about 13 KiB
 _LONGEST_ALIAS = 248  # bytes, as in the CRD
 # BlueZ, src/main.c, parse_privacy
 _PRIVACY = {"on": "network"} | {
@@ -147,7 +148,12 @@ def _skip(found: Folder, path: Path, reason: str) -> None:
 
 def privacy(config: Path) -> str:
     """The value for an Adapter of the setting Privacy in main.conf; empty if it is off."""
-    content = config.read_bytes().decode("utf-8-sig", "replace")
+    with config.open("rb") as file:
+        data = file.read(_LARGEST_CONFIG + 1)
+    if len(data) > _LARGEST_CONFIG:
+        limit = f"{_LARGEST_CONFIG // 2**20} MiB"
+        raise Problem(f"{config} has more than {limit}. Name the main.conf of BlueZ.", USAGE)
+    content = data.decode("utf-8-sig", "replace")
     values = re.findall(r"(?m)^[ \t]*Privacy[ \t]*=[ \t]*(\S*)", content)
     return _PRIVACY.get(values[-1], "") if values else ""
 

@@ -48,10 +48,10 @@ def import_bonds(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         bonds = [bond for bond in bonds if bond.device in map(name_of, options.chosen)]
     if not folder.radios:
         terminal.say(
-            f"Nothing was changed, because {options.folder} has no folder of a radio. Such a folder"
+            f"Nothing was found in {options.folder}: it has no folder of a radio. Such a folder"
             f" has the radio's address as its name, and is usually in {FOLDER}."
         )
-        return OK
+        return UNFINISHED
     if not bonds:
         terminal.say(f"Nothing was changed, because {options.folder} has nothing left to import.")
         return OK

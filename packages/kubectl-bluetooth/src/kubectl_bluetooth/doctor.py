@@ -20,6 +20,7 @@ from .kubectl import Kubectl, KubectlError, Object
 from .migrate import go_operator
 from .page.findings import findings as of_the_page
 from .problem import OK, UNFINISHED
+from .shared import authorization
 from .shared.finding import Finding
 from .shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition
 from .shared.text import readable
@@ -67,8 +68,11 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
     pods = _operators(kubectl)
     served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
     left, about_keys = _left_keys(kubectl.without_namespace())
+    about_rights = _authorization(kubectl)
+    findings.append(about_rights)
+    checks = _checks(served, left, lacks_rbac=about_rights.status == "problem")
     with ThreadPoolExecutor() as pool:
-        for found in pool.map(lambda check: _run(kubectl, check), _checks(served, left)):
+        for found in pool.map(lambda check: _run(kubectl, check), checks):
             findings += found
         findings += about_keys
         findings += _workloads(kubectl)
@@ -93,6 +97,17 @@ def _run(kubectl: Kubectl, check: Check) -> list[Finding]:
             return [Finding("not visible here", f"{check.topic}: {error}")]
         answer = "{}"
     return list(check.decide(answer))
+
+
+def _authorization(kubectl: Kubectl) -> Finding:
+    """Check that an account without rights cannot read Secrets."""
+    try:
+        review = kubectl.create(authorization.REVIEW)
+    except KubectlError as error:
+        return Finding("not visible here", f"Who may read the keys: {error}")
+    if review["status"]["allowed"]:
+        return Finding("problem", authorization.EXPLANATION, authorization.REMEDY)
+    return Finding("ok", "An account without rights cannot read Secrets.")
 
 
 def _workloads(kubectl: Kubectl) -> list[Finding]:
@@ -290,13 +305,17 @@ def predecessor(answer: str) -> Iterator[Finding]:
             yield Finding("problem", f"{text}. Take its pairings over:", MIGRATE)
 
 
-def policies(answer: str) -> Iterator[Finding]:
+def policies(answer: str, lacks_rbac: bool = False) -> Iterator[Finding]:
     """Check the bindings of the operator's admission policies."""
     bound = {item["spec"]["policyName"] for item in _items(answer)}
     needed = (*POLICIES, *(OF_CLAIMS if bound & {*OF_CLAIMS, f"updates.{GROUP}"} else ()))
     if missing := ", ".join(policy for policy in needed if policy not in bound):
         text = f"These admission policies are missing: {missing}. {_AGAIN}"
         yield Finding("problem", text, INSTALL)
+    elif lacks_rbac:
+        # They exempt an account that may update the status of an Adapter, as every account may.
+        text = "The admission policies are installed, but some have no effect without RBAC."
+        yield Finding("warning", text)
     else:
         yield Finding("ok", "The admission policies are in force.")
 
@@ -364,14 +383,17 @@ _JSON = "--output=json"
 _RADIO = f"--selector=app.kubernetes.io/part-of={GROUP}"
 
 
-def _checks(served: Collection[str] | None, left: Collection[str] = ()) -> tuple[Check, ...]:
+def _checks(
+    served: Collection[str] | None, left: Collection[str] = (), lacks_rbac: bool = False
+) -> tuple[Check, ...]:
+    of_policies = partial(policies, lacks_rbac=lacks_rbac)
     return (
         Check("Feature gates", device_taints, ("--raw=/metrics",)),
         Check("Kinds", kinds, (f"--raw=/apis/{GROUP}/v1alpha1",)),
         Check("DaemonSets", daemonsets, ("daemonsets", "--all-namespaces", _RADIO, _JSON)),
         Check("The Go operator", predecessor, (*go_operator.DAEMONSETS, _JSON)),
         Check("Container runtimes", runtimes, ("nodes", f"--selector={GROUP}/radio=true", _JSON)),
-        Check("Admission policies", policies, ("validatingadmissionpolicybindings", _JSON)),
+        Check("Admission policies", of_policies, ("validatingadmissionpolicybindings", _JSON)),
         Check("DeviceClasses", device_classes, (CLASSES, _JSON)),
         Check("Adapters", partial(adapters, served=served), (ADAPTERS, _JSON)),
         Check("Peripherals", partial(peripherals, served=served, left=left), (PERIPHERALS, _JSON)),

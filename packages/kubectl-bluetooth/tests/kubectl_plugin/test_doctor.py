@@ -19,6 +19,14 @@ BUILD = 'kubernetes_build_info{{git_version="v1.{0}.3",major="1",minor="{0}"}} 1
 GATE = 'kubernetes_feature_enabled{{name="DRADeviceTaints",stage="BETA"}} {}\n'
 
 
+@pytest.fixture(autouse=True)
+def _only_recorded_answers(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Refuse the calls for other namespaces, which would otherwise run the real kubectl."""
+    refusing = RecordedKubectl(WITHOUT_RIGHTS)
+    monkeypatch.setattr(RecordedKubectl, "without_namespace", lambda _: refusing)
+    monkeypatch.setattr(RecordedKubectl, "with_namespace", lambda *_: refusing)
+
+
 def versions(server: str, client: str = "1.37") -> dict[str, Any]:
     def version(text: str) -> dict[str, str]:
         major, minor = text.split(".")
@@ -133,14 +141,46 @@ def test_every_state_in_which_something_does_not_work_is_a_problem(kind: str) ->
             assert finding.text.endswith(shown["message"])
 
 
+WITHOUT_RIGHTS = {
+    "version": versions("1.37"),
+    "get": refused("Forbidden"),
+    "get resourceclaims.resource.k8s.io,": refused("Forbidden"),
+    "create": refused("Forbidden"),
+}
+
+
+@pytest.mark.parametrize(
+    ("is_allowed", "status", "sentence"),
+    [
+        (False, problem.OK, "ok: The admission policies are in force."),
+        (True, problem.UNFINISHED, "some have no effect without RBAC."),
+    ],
+)
+def test_the_policies_are_in_force_only_if_an_account_without_rights_cannot_read_secrets(
+    is_allowed, status, sentence, terminal, capsys
+):
+    answers = {
+        "create": {"status": {"allowed": is_allowed}},
+        "get validatingadmissionpolicybindings": bindings(
+            "bond-secrets", "own-slices", "parameters"
+        ),
+    }
+    assert doctor.doctor(RecordedKubectl(WITHOUT_RIGHTS | answers), terminal, "") == status
+    printed = capsys.readouterr().out
+    assert sentence in printed
+    assert ("sudo microk8s enable rbac" in printed) is is_allowed
+
+
 def test_what_the_user_may_not_read_is_not_visible(
     terminal: Terminal, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    cluster = RecordedKubectl({"version": versions("1.37"), "get": refused("Forbidden")})
+    cluster = RecordedKubectl(WITHOUT_RIGHTS)
     assert doctor.doctor(cluster, terminal, "") == problem.OK
     first, *others = capsys.readouterr().out.splitlines()
     assert first == "ok: Kubernetes v1.37.1"
-    assert len(others) == len(doctor.CHECKS) + 4  # keys elsewhere, pods, their files, the page
+    assert (
+        len(others) == len(doctor.CHECKS) + 5
+    )  # RBAC, keys elsewhere, pods, their files, the page
     assert all(line.startswith("not visible here: ") for line in others)
 
 
@@ -168,8 +208,7 @@ def test_the_checks_of_a_node_run_in_its_pod(
     answer: Any, line: str, terminal: Terminal, capsys: pytest.CaptureFixture[str]
 ) -> None:
     answers = {
-        "version": versions("1.37"),
-        "get": refused("Forbidden"),
+        **WITHOUT_RIGHTS,
         "get pods": {"items": [POD]},
         "exec op-1 --namespace=bluetooth-system --container=operator --": answer,
     }
@@ -196,8 +235,7 @@ def test_a_status_is_not_believed_when_no_operator_keeps_it_current(
     ready = {"type": "Ready", "status": "True", "reason": "Ready", "message": ""}
     item = {"metadata": {"name": "it"}, "status": {"node": "desk", "conditions": [ready]}}
     answers = {
-        "version": versions("1.37"),
-        "get": refused("Forbidden"),
+        **WITHOUT_RIGHTS,
         "exec": refused("Forbidden"),
         "get pods": pods,
         f"get {kind.lower()}s.bluetooth.liken.sh": {"items": [item]},
@@ -207,7 +245,7 @@ def test_a_status_is_not_believed_when_no_operator_keeps_it_current(
 
 
 def test_a_problem_changes_the_exit_status(terminal: Terminal) -> None:
-    cluster = RecordedKubectl({"version": versions("1.37"), "get": refused("NotFound")})
+    cluster = RecordedKubectl(WITHOUT_RIGHTS | {"get": refused("NotFound")})
     assert doctor.doctor(cluster, terminal, "json") == problem.UNFINISHED
 
 

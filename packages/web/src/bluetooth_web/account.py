@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from draplugin.kube import SECRETS, Api, Object, Resource
+from draplugin.kube import SECRETS, Api, ApiError, Object, Resource
+from kubectl_bluetooth.shared import authorization
 from kubectl_bluetooth.shared.objects import GROUP
 
 _WHO = Resource(
@@ -14,6 +15,9 @@ _MAY = Resource(
     "selfsubjectaccessreviews",
     "SelfSubjectAccessReview",
     namespaced=False,
+)
+_MAY_OTHERS = Resource(
+    "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview", namespaced=False
 )
 _USUAL = "bluetooth-system"
 
@@ -31,12 +35,22 @@ async def check_account(api: Api, logins: str) -> None:
     readable = [place for place in sorted(places) if await _may_read(api, place)]
     if not readable and await api.list(SECRETS, logins, field_selector=f"type={GROUP}/bond"):
         readable = [logins]
+    if readable and await _may_every_pod_read(api):
+        raise ValueError(f"{authorization.EXPLANATION} {authorization.REMEDY}")
     if readable:
         raise ValueError(
             f"the account {user} can read the Secrets of {readable[0]}, where the Bluetooth keys"
             f" are. Run the page in the namespace {logins}, with only the rights of the component"
             " web, and the operator in another one."
         )
+
+
+async def _may_every_pod_read(api: Api) -> bool:
+    """Return whether the cluster lacks RBAC. With RBAC, the page may not even ask this."""
+    try:
+        return bool((await _ask(api, _MAY_OTHERS, authorization.REVIEW))["allowed"])
+    except ApiError:
+        return False
 
 
 async def _may_read(api: Api, namespace: str) -> bool:

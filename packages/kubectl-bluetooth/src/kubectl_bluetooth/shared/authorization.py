@@ -1,0 +1,23 @@
+"""Recognises a cluster in which every pod may read Secrets, as on MicroK8s without RBAC."""
+
+from __future__ import annotations
+
+from .objects import Object
+
+# The account does not exist, so it has only the rights that every pod has.
+REVIEW: Object = {
+    "apiVersion": "authorization.k8s.io/v1",
+    "kind": "SubjectAccessReview",
+    "metadata": {},
+    "spec": {
+        "user": "system:serviceaccount:bluetooth-check:nobody",
+        "groups": ["system:serviceaccounts", "system:authenticated"],
+        "resourceAttributes": {"verb": "get", "resource": "secrets"},
+    },
+}
+EXPLANATION = (
+    "Every pod of this cluster can read the Bluetooth keys, because an account without rights may"
+    " read Secrets. Start the API server with --authorization-mode=Node,RBAC, and bind no role with"
+    " that right to all accounts. On MicroK8s, run:"
+)
+REMEDY = "sudo microk8s enable rbac"

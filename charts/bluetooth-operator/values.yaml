@@ -66,6 +66,7 @@ web:
     annotations: {}
   # For the page's pod, to which the values of the DaemonSets do not apply.
   affinity: {}
+  tolerations: []
   podLabels: {}
   podAnnotations: {}
   priorityClassName: ""

@@ -13,14 +13,18 @@ DEFAULT_NAMESPACE=bluetooth-system
 DNS_LABEL='[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?'
 DNS_NAME="$DNS_LABEL([.]$DNS_LABEL)*"
 ADAPTER='[0-9a-f]{2}(-[0-9a-f]{2}){5}'
+RADIO="(all|[*]|$ADAPTER)"
+# The bytes of UTF-8 for letters, as in an international host name. The line breaks of Unicode begin with \302 or \342.
+LETTERS=$(printf '\200-\277\303-\341\343-\364')
+URL_CHARACTER="[][A-Za-z0-9$LETTERS.:_~%-]"
 SETTINGS="\
 namespace.name bluetooth $DNS_LABEL
 web.expose https https|http|none
 web.port 30443 [1-9][0-9]{0,4}
-web.radios 04-4a-69-66-92-27 all|[*]|$ADAPTER(,$ADAPTER)*
+web.radios 04-4a-69-66-92-27 $RADIO(,$RADIO)*
 web.allow block,unpair (block|unpair|restart)(,(block|unpair|restart))*
 web.household default $DNS_LABEL
-web.url https://pads.home.example https?://[][A-Za-z0-9.:_~%/-]+
+web.url https://pads.home.example [Hh][Tt][Tt][Pp][Ss]?://$URL_CHARACTER+(/$URL_CHARACTER*)*
 web.ingress.host pads.home.example $DNS_NAME
 web.ingress.className traefik $DNS_NAME
 web.ingress.tlsSecret pads-tls $DNS_NAME"
@@ -80,7 +84,7 @@ url_of_ingress() {
 # Prints a list in which each Bluetooth address, in any spelling, is replaced by the name of its Adapter.
 as_adapter_names() {
     byte='([0-9a-f]{2})[:_-]?'
-    printf '%s\n' "$1" | tr A-F a-f | sed -E "s/$byte$byte$byte$byte$byte([0-9a-f]{2})/\\1-\\2-\\3-\\4-\\5-\\6/g"
+    printf '%s\n' "$1" | tr A-F a-f | sed -E "s/(^|,)dev_/\\1/g; s/$byte$byte$byte$byte$byte([0-9a-f]{2})/\\1-\\2-\\3-\\4-\\5-\\6/g"
 }
 
 change_choices() {
@@ -94,6 +98,8 @@ change_choices() {
                 fail "--set needs KEY=VALUE, with one of these keys: $keys"
             choose "${value%%=*}" "${value#*=}"
             [ "${value%%=*}" != web.radios ] || choose web.radios "$(as_adapter_names "${value#*=}")"
+            # As in the chart, 0 lets Kubernetes choose the port.
+            [ "$value" != web.port=0 ] || choose web.port ''
             configured="$configured ${value%%.*}"
         elif [ "$value" = $BY_ANNOTATION ]; then
             [ "$option" != --with ] || has_mutating_policies || fail "the component $value needs Kubernetes 1.36."
@@ -109,11 +115,16 @@ change_choices() {
     ! is_on web || [ -n "$had_web" ] || expose_new_page
 }
 
-check_choices() {
+check_settings() {
     echo "$SETTINGS" | while read -r key example pattern; do
         choice "$key" | LC_ALL=C grep -Eqvx "($pattern)?" || continue
-        fail "'$(choice "$key")' is not valid for $key. An example: --set $key=$example"
+        fail "'$(choice "$key")' is not valid for $key. An example: --set $key=$example
+To clear it, run: sudo ./install --set $key="
     done
+}
+
+check_choices() {
+    check_settings
     choose_namespace
     elsewhere=$(other_namespaces)
     [ -z "$elsewhere" ] ||
@@ -128,6 +139,9 @@ container that mounts /run/dbus, can call bluetoothd and read what is typed on a
     ! is_in bluetooth-web "$household $namespace" || fail "the namespace bluetooth-web is only for the page and its logins."
     kubectl get namespace "${household:=default}" >/dev/null || fail "first create the namespace $household."
     [ -n "$(choice web.radios)" ] || say "The page will show no radio. --set web.radios=all gives it all of them."
+    case $(choice web.url) in
+        *://*/[!/]*) say "The path in web.url is ignored, because the page needs a host name or a port of its own." ;;
+    esac
 }
 
 has_prometheus() { kubectl get crd podmonitors.monitoring.coreos.com prometheusrules.monitoring.coreos.com >/dev/null 2>&1; }
@@ -161,6 +175,11 @@ save_choices() {
         "$work/choices" >"$work/saved-choices"
     kubectl -n "$namespace" create configmap $CHOICES --from-env-file="$work/saved-choices" --dry-run=client -o json |
         kubectl apply --server-side --force-conflicts -f - >/dev/null
+    # Server-side apply keeps a key that an admin has edited, because that key has another owner.
+    cleared=$(awk -F= '{ line[$1] = $0 } END { for (key in line) if (line[key] !~ /=./) printf "\"%s\":null,", key }' \
+        "$work/choices")
+    [ -z "$cleared" ] ||
+        kubectl -n "$namespace" patch configmap $CHOICES --type=merge -p "{\"data\":{${cleared%,}}}" >/dev/null
     kubectl annotate --overwrite crd adapters.bluetooth.liken.sh \
         "bluetooth.liken.sh/installer-namespace=$namespace" >/dev/null
 }

@@ -78,6 +78,17 @@ check_cluster() {
     done
 }
 
+# Sets $rbac_warning. The account does not exist, so it has only the rights that every pod has.
+warn_without_rbac() {
+    rbac_warning=''
+    kubectl auth can-i get secrets -n "$namespace" --as=system:serviceaccount:bluetooth-check:nobody \
+        >/dev/null 2>&1 || return 0
+    rbac_warning="Warning: every pod of this cluster can read the Bluetooth keys, because an account without rights \
+may read Secrets. Some admission policies of the operator then have no effect, and the web page does not start. On \
+MicroK8s, run: sudo microk8s enable rbac. For other clusters, see docs/start/install.md."
+    say "$rbac_warning"
+}
+
 check_migrated() {
     if kubectl get adapters.bluetooth.liken.sh -o 'jsonpath={..finalizers}' 2>/dev/null | grep -q radio-present; then
         fail "this cluster has the pairings of liken's Go operator. See docs/start/migrating.md."

@@ -96,8 +96,21 @@ print_new_warnings() {
         grep -vxFf "$work/printed" >"$work/new" || return 0
     tee -a "$work/printed" <"$work/new" | sed 's/^/    /' | printable >&2
     # A missing ServiceAccount has this reason too, for a moment.
-    ! grep -Eq '^FailedCreate .*(denied|violates|quota to match|exceeded quota)' "$work/new" ||
-        fail "the cluster refuses the pods, for the reason above."
+    grep -Eq '^FailedCreate .*(denied|violates|quota to match|exceeded quota)' "$work/new" || return 0
+    ! $only_page_is_left || give_up "the cluster refuses the page's pod, for the reason above."
+    fail "the cluster refuses the pods, for the reason above."
+}
+
+# Usage: last_output NAMESPACE POD CONTAINER
+# While the kubelet replaces a container, it prints a sentence instead of the log. The status of the pod may
+# still contain the end of that log (terminationMessagePolicy).
+last_output() {
+    for previous in false true; do
+        ! kubectl -n "$1" logs "$2" -c "$3" --tail=15 --previous=$previous |
+            grep -v '^unable to retrieve container logs' || return 0
+    done
+    kubectl -n "$1" get pod "$2" \
+        -o "jsonpath={.status.containerStatuses[?(@.name==\"$3\")].lastState.terminated.message}" | grep .
 }
 
 stop_if_failed() {
@@ -105,9 +118,7 @@ stop_if_failed() {
     [ -s "$work/failed" ] || return 0
     while read -r pod its_node container reason; do
         printf '%s\n' "The container $container of $pod on $its_node has failed: $reason"
-        # The kubelet prints that sentence instead of a log while it replaces the container.
-        kubectl -n "$1" logs "$pod" -c "$container" --tail=15 </dev/null 2>/dev/null |
-            grep -v '^unable to retrieve container logs' >"$work/log" ||
+        last_output "$1" "$pod" "$container" </dev/null 2>/dev/null >"$work/log" ||
             echo "Its log is not available now. Try: $(kubectl_for_user) logs -n $1 $pod -c $container" >"$work/log"
         sed 's/^/    /' "$work/log"
     done <"$work/failed" | printable >&2

@@ -8,7 +8,7 @@ write_web_settings() {
     mkdir "$1"
     household=$(choice web.household) url=$(choice web.url) expose=$(choice web.expose)
     expose=${expose#none}
-    data="{RADIOS: \"$(choice web.radios | sed 's/^all$/*/')\", ALLOW: \"$(choice web.allow)\", \
+    data="{RADIOS: \"$(choice web.radios | sed 's/all/*/g')\", ALLOW: \"$(choice web.allow)\", \
 HOUSEHOLD: \"${household:=default}\", URL: \"${url:-$(url_of_ingress)}\", EXPOSE: \"$expose\"}"
     ingress >"$1/ingress.yaml"
     component 'resources: [ingress.yaml]' >"$1/kustomization.yaml"
@@ -32,6 +32,20 @@ patches:
     spec: {template: {metadata: {annotations: {checksum/settings: "$(echo "$data" | sha256sum | cut -c 1-64)"}}}}
 YAML
     [ -z "$expose" ] || exposure >>"$1/kustomization.yaml"
+    tolerations >>"$1/kustomization.yaml"
+}
+
+# The page has to run beside the operator. Its manifest cannot know the taints with which this node evicts pods.
+tolerations() {
+    taints=$(node_field '.spec.taints[?(@.effect=="NoExecute")].key')
+    for taint in $taints; do
+        case $taint in node.kubernetes.io/*) continue ;; esac
+        cat <<YAML
+- target: {kind: Deployment, name: bluetooth-web}
+  patch: |
+    - {op: add, path: /spec/template/spec/tolerations/-, value: {key: "$taint", operator: Exists}}
+YAML
+    done
 }
 
 exposure() {

@@ -62,6 +62,8 @@ def test_the_values_change_only_their_own_pods_and_no_selector(values, changed, 
         pod["metadata"].setdefault("annotations", {}).update(POD_VALUES["podAnnotations"])
         pod["spec"].setdefault("affinity", {}).setdefault("nodeAffinity", {})[REQUIRED] = TERMS
         pod["spec"]["priorityClassName"] = "games"
+        if name == WEB:  # the user's nodes replace those of the operator
+            del pod["spec"]["affinity"]["podAffinity"], pod["spec"]["tolerations"]
     assert workloads({**values, "liken": liken}) == expected
 
 
@@ -93,6 +95,31 @@ def test_an_affinity_is_added_to_that_of_the_manifests(name, kind, rule, term):
         for values in ({}, {**added, "web": added})
     )
     assert after == [*before, term]
+
+
+@pytest.mark.parametrize(
+    ("values", "is_beside_the_operator"),
+    [
+        ({}, True),
+        ({"liken": True}, True),
+        ({"images": {"registry": "localhost"}}, True),
+        ({"web": {"affinity": {"nodeAffinity": {PREFERRED: []}}}}, True),
+        ({"web": {"affinity": {"nodeAffinity": {REQUIRED: TERMS}}}}, False),
+        ({"images": {"registry": "registry.example"}}, False),
+    ],
+    ids=str,
+)
+def test_the_page_runs_beside_the_operator_if_its_image_is_imported(values, is_beside_the_operator):
+    pod = workloads(values)[WEB]["template"]["spec"]
+    assert ("podAffinity" in pod["affinity"]) is is_beside_the_operator
+    assert ("tolerations" in pod) is is_beside_the_operator
+
+
+def test_the_tolerations_of_the_page_are_added_to_those_of_the_manifests():
+    kiosk = {"key": "kiosk", "operator": "Exists"}
+    before = workloads({})[WEB]["template"]["spec"]["tolerations"]
+    after = workloads({"web": {"tolerations": [kiosk]}})[WEB]["template"]["spec"]["tolerations"]
+    assert after == [*before, kiosk]
 
 
 def test_an_empty_priority_class_removes_that_of_the_manifests():

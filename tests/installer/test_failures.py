@@ -48,9 +48,12 @@ CAUSES = {
     f"main of it on {NAME} has failed: Error": lambda node: report(node, CRASH),
     r'ErrImagePull "denied\n\x1b[2J"': lambda node: report(node, NO_IMAGE),
     "violates PodSecurity": lambda node: warn(node, "FailedCreate", "violates PodSecurity"),
+    # The manifests pass the dry run, and the build then spoils one of them.
     "no matches for kind": lambda node: node.write(
-        "clone/deploy/samples/bluetooth-input/a.yaml",
-        "apiVersion: v1\nkind: A\nmetadata: {name: a}",
+        "bin/docker",
+        (node.folder / "bin/docker").read_text()
+        + r"printf 'apiVersion: v1\nkind: A\nmetadata: {name: a}'"
+        ' >"$NODE/clone/deploy/samples/bluetooth-input/a.yaml"',
     ),
 }
 
@@ -64,8 +67,18 @@ def test_a_first_install_that_fails_says_why_and_gives_the_radio_back(node, word
     assert (node.bluetooth(), node.running()) == ({"active", "blocked"}, set())
 
 
-def test_if_only_the_page_fails_the_advice_is_to_switch_it_off_and_not_to_undo(node):
-    report(node, CRASH)
+LAST_WORDS = {"lastState": {"terminated": {"exitCode": 1, "message": "No route to the server."}}}
+
+
+@pytest.mark.parametrize(
+    ("status", "reason"),
+    [(CRASH, "log is not available"), (CRASH | LAST_WORDS, "No route to the server")],
+    ids=["without a message", "with a message"],
+)
+def test_if_only_the_page_fails_the_advice_is_to_switch_it_off_and_not_to_undo(
+    node, status, reason
+):
+    report(node, status)
     pod = json.loads((node.folder / "pod.json").read_text())
     pod["spec"]["serviceAccountName"] = "bluetooth-web"
     pod["spec"]["containers"][0]["securityContext"] = {  # the page's namespace demands this
@@ -79,7 +92,7 @@ def test_if_only_the_page_fails_the_advice_is_to_switch_it_off_and_not_to_undo(n
     script = f"{kubectl} create -f pod.json; {kubectl} patch pod it --subresource=status --patch-file=pod.json"
     node.program("rollout", f'cd "$NODE"; case "$*" in *bluetooth-web*) {script}; exit 1 ;; esac')
     error = node.fail("./install --with web")
-    assert re.search(r"(?s)log is not available.*operator works.*--without web", error)
+    assert re.search(rf"(?s){reason}.*operator works.*--without web", error)
     assert "./install undo" not in error
     assert node.bluetooth() == {"masked"}
 

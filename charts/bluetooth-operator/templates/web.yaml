@@ -23,7 +23,7 @@
 {{- $expose := include "bluetooth.webExposure" . -}}
 {{- /* An address in any spelling becomes the name of its Adapter. */ -}}
 {{- $bytes := print (repeat 5 "([0-9a-f]{2})[:_-]?") "([0-9a-f]{2})" -}}
-{{- $radios := regexReplaceAll $bytes (join "," $web.radios | lower) "${1}-${2}-${3}-${4}-${5}-${6}" -}}
+{{- $radios := regexReplaceAll $bytes (join "," $web.radios | lower | replace "dev_" "") "${1}-${2}-${3}-${4}-${5}-${6}" -}}
 {{- $data := dict "HOUSEHOLD" $web.household "RADIOS" ($radios | replace "all" "*") "ALLOW" (join "," $web.allow) "URL" $url "EXPOSE" $expose -}}
 {{- $text := print (.Files.Get "files/web-page.yaml") "---\n" (.Files.Get "files/web-access.yaml") -}}
 {{- range $key, $value := $data -}}
@@ -43,6 +43,14 @@
 {{- else if eq $object.kind "Deployment" -}}
 {{- $pod := $object.spec.template -}}
 {{- $_ := set $pod.metadata "annotations" (dict "checksum/settings" (toJson $data | sha256sum)) -}}
+{{- /* Every node can pull from a registry. A user who requires certain nodes knows where the image is. */ -}}
+{{- $isImported := has $.Values.images.registry (list "docker.io/library" "localhost") -}}
+{{- $ownNodes := dig "nodeAffinity" "requiredDuringSchedulingIgnoredDuringExecution" "" ($web.affinity | default dict) -}}
+{{- if or $ownNodes (not $isImported) -}}
+{{- $_ := unset $pod.spec.affinity "podAffinity" -}}
+{{- $_ := unset $pod.spec "tolerations" -}}
+{{- end -}}
+{{- with $web.tolerations }}{{ $_ := set $pod.spec "tolerations" (concat ($pod.spec.tolerations | default list) .) }}{{ end -}}
 {{- include "bluetooth.podValues" (dict "template" $pod "values" $web "prefix" "web.") -}}
 {{- include "bluetooth.env" (dict "container" (first $pod.spec.containers) "variables" $web.env "path" "web.env" "shared" (keys $data)) -}}
 {{- /* The image of 0.2.0 ignores EXPOSE and would serve plain HTTP. With this option it does not start. */ -}}

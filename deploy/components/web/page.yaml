@@ -50,14 +50,32 @@ spec:
       nodeSelector:
         kubernetes.io/os: linux
       affinity:
+        # An imported image is only on the nodes of the operator. With liken's driver these have no label.
+        podAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              namespaceSelector: {}
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: bluetooth-operator
         nodeAffinity:
-          # An image that was imported is only on the nodes with a radio.
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               preference:
                 matchExpressions:
                   - key: bluetooth.liken.sh/radio
                     operator: Exists
+      # The operator's node can be a tainted server, or be reserved for a kiosk.
+      tolerations:
+        - operator: Exists
+          effect: NoSchedule
+        - key: CriticalAddonsOnly
+          operator: Exists
+        # This value matches no taint. It replaces the toleration that Kubernetes would add, with which the
+        # scheduler would put the pod on a node that is switched off, again and again.
+        - key: node.kubernetes.io/unreachable
+          value: never
+          effect: NoExecute
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -68,6 +86,8 @@ spec:
         - name: web
           image: bluetooth-operator
           command: [bluetooth-web, "--listen=:8080"]
+          # The installer prints this message if the log is gone.
+          terminationMessagePolicy: FallbackToLogsOnError
           envFrom:
             - configMapRef:
                 name: bluetooth-web

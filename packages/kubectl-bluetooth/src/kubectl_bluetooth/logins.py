@@ -16,6 +16,9 @@ from .shared.logins import NAMESPACE
 from .shared.text import folded, readable
 from .terminal import NARROW, Terminal
 
+# The installer and the notes of the chart have the same rule for web.url.
+_URL = re.compile(r"(?P<origin>https?://[^\s/#?@]+)(?P<path>/[^\s#?]*)?", re.IGNORECASE)
+
 
 class Login(NamedTuple):
     """One browser, or an invitation for one."""
@@ -53,15 +56,26 @@ def invite(
     terminal.wait()
     kubectl = _in_own_namespace(kubectl)
     settings = {} if url else found(kubectl, "configmap", NAMESPACE).get("data", {})
-    url = (url or address(kubectl, settings)).rstrip("/")
-    if not re.fullmatch(r"https?://[^\s/#?@]+", url):
+    url = url or address(kubectl, settings)
+    if not url:
         raise Problem(
             "Say where a phone reaches the page, such as --url https://pads.home.example, or set "
             f"URL in the ConfigMap {NAMESPACE}. With web.expose, wait until its pod runs."
         )
+    parts = _URL.fullmatch(url)
+    if not parts:
+        raise Problem(
+            f'"{readable(url)}" is not a valid URL of the page. Correct web.url, or give one such'
+            " as --url https://pads.home.example."
+        )
+    if (parts["path"] or "").strip("/"):
+        terminal.say(
+            f"The path in {readable(url)} is ignored, because the page needs a host name or a port"
+            " of its own."
+        )
     code = secrets.token_urlsafe(16)
     kubectl.create(logins.invitation(name, code))
-    link = f"{url}/login#{code}"
+    link = f"{parts['origin']}/login#{code}"
     if not link_only:
         # The blocks are the light squares, whatever the colours of the terminal are.
         terminal.say(_qr_code(link), "bright_white on black")

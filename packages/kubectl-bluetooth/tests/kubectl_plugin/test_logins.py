@@ -30,10 +30,22 @@ def test_the_qr_code_has_the_link_and_the_cluster_only_its_hash(terminal, capsys
     assert dark[2 : 2 + len(expected)] == expected
 
 
-@pytest.mark.parametrize("url", ["", "pads.home", "https://pads.home/a/path"])
+@pytest.mark.parametrize("url", ["", "pads.home", "https:///path", "ftp://pads.home"])
 def test_nobody_is_invited_without_the_address_of_the_page(url, terminal):
     with pytest.raises(problem.Problem, match="--url"):
         logins.invite(cluster({"get configmap": refused("NotFound")}), terminal, "Anna", url)
+
+
+@pytest.mark.parametrize(
+    ("url", "has_path"), [("https://pads.home/a/path", True), ("https://pads.home//", False)]
+)
+def test_the_link_leaves_out_a_path_because_the_page_is_at_the_root(
+    url, has_path, terminal, capsys
+):
+    logins.invite(cluster({"create": {}}), terminal, "Anna", url, link_only=True)
+    link, said = capsys.readouterr()
+    assert link.startswith("https://pads.home/login#")
+    assert ("ignored" in said) is has_path
 
 
 def test_an_old_invitation_is_listed_as_expired_and_an_unknown_name_revokes_nothing(

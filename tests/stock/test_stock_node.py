@@ -1,6 +1,7 @@
 """An ordinary user types the README on Debian stable, from the installation to `undo`."""
 
 import re
+import shlex
 from contextlib import suppress
 from functools import partial
 
@@ -111,6 +112,37 @@ def test_the_manuals_way_without_sudo_lists_the_gamepad(playing):
 
 def test_doctor_finds_no_problem_and_shows_the_version_of_bluez(installed):
     assert re.search(r"BlueZ.* \d+\.\d+", installed.type("sudo kubectl bluetooth doctor"))
+
+
+# Opens an invitation as a browser does whose user has accepted the page's own certificate.
+BROWSER = """
+import re, ssl, sys, urllib.parse, urllib.request
+origin, code = sys.argv[1].split("/login#")
+tls = urllib.request.HTTPSHandler(context=ssl._create_unverified_context())
+browser = urllib.request.build_opener(tls, urllib.request.HTTPCookieProcessor())
+browser.addheaders = [("Origin", origin)]
+login = browser.open(f"{origin}/login", timeout=60).read().decode()
+nonce = re.search('name="nonce" value="(.*?)"', login)[1]
+form = urllib.parse.urlencode({"code": code, "nonce": nonce}).encode()
+print(browser.open(f"{origin}/session", form, timeout=60).read().decode())
+"""
+
+
+def test_an_invited_user_sees_the_gamepad_on_the_page(playing):
+    def invitation():
+        said = playing.type("sudo kubectl bluetooth invite Anna --link-only")
+        return re.search(r"https://\S+/login#\S+", said)[0]
+
+    def has_port():
+        return "DNAT" in playing.type("sudo iptables -t nat --list-rules NODE-PORTS")
+
+    assert "bluetooth invite" in playing.type("sudo ./install --with web --set web.radios=all")
+    try:
+        playing.wait("the node forwards the page's port", has_port)
+        page = playing.type(shlex.join(["python3", "-c", BROWSER, invitation()]))
+        assert "DualSense" in page
+    finally:
+        playing.type("sudo ./install --without web")
 
 
 def test_a_button_arrives_after_a_reboot(playing):

@@ -7,25 +7,27 @@ case that a restore of the datastore loses both objects.
 import base64
 import json
 from dataclasses import replace
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
 from bluetooth_operator.act.adoption import adopt
 from bluetooth_operator.act.api_calls import ApiCalls
+from bluetooth_operator.act.blocking import set_blocked
 from bluetooth_operator.bonds.encryption import NO_KEYS
 from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_manifest, secret_name
 from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.observe.restores import Restores
-from bluetooth_operator.plan.actions import Adopt, HoldBond, WriteStatus
+from bluetooth_operator.plan.actions import Adopt, HoldBond, SetBlocked, WriteStatus
 from bluetooth_operator.plan.blocking import is_untrusted, unwanted
 from bluetooth_operator.plan.keys.records import storage
 from bluetooth_operator.plan.keys.saving import secrets
 from bluetooth_operator.plan.keys.steps import local_bonds
 from bluetooth_operator.plan.leader import leader
 from bluetooth_operator.plan.peripherals import peripherals
+from bluezclient import BluezError
 
 from .bond_worlds import ON_DISK, world_with
 from .conftest import NOW, PAD, RADIO
@@ -168,3 +170,12 @@ def test_a_restore_that_lifts_a_block_is_reported(build, before, after, is_repor
     restores.renewed(has_gone_back=True)
     restore = restores.observe(stored_world(build, after, False).cluster, NOW)
     assert (KEY in restore.revived) is is_reported
+
+
+@pytest.mark.parametrize("call", ["set_trusted", "disconnect"])
+async def test_an_le_device_is_blocked_even_if_an_earlier_step_fails(build, call):
+    bluez = AsyncMock(state=Mock())
+    bluez.state.require_device.return_value = build.pad(uuids=frozenset({names.HID_OVER_GATT}))
+    getattr(bluez, call).side_effect = BluezError("it has failed")
+    await set_blocked(bluez, Mock(), SetBlocked(RADIO, PAD, True))
+    bluez.set_blocked.assert_awaited_once_with(PAD, True, adapter=RADIO)

@@ -55,3 +55,14 @@ def test_the_first_pairing_waits_until_the_followed_mode_is_recorded(build, foll
     request = build.request_object(PAD.colons, phase="Open", conditions=recorded_approval())
     world = two_radios(build, followed=followed, requests=[request])
     assert approved_device(world, *world.objects.requests) == approved
+
+
+def test_privacy_does_not_change_while_the_adapter_of_a_radio_is_unread(build):
+    world = two_radios(build, first="", privacy="device")
+    adapters = {OTHER_RADIO: world.objects.adapters[OTHER_RADIO]}
+    cluster = replace(world.cluster, adapters=adapters, radios=frozenset(adapters))
+    assert desired(replace(world, cluster=cluster)) == world.privacy
+
+
+def test_an_adapter_with_a_malformed_spec_is_not_recorded_as_a_follower(build):
+    assert list(records(two_radios(build, privacy=False))) == []

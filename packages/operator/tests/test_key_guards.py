@@ -1,5 +1,6 @@
 """A key is overwritten or deleted only if it is saved elsewhere, or if a user has decided that."""
 
+from contextlib import nullcontext
 from dataclasses import replace
 from unittest.mock import AsyncMock, Mock
 
@@ -13,6 +14,7 @@ from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.plan.actions import (
     FinishUnpairing,
     HoldBond,
+    LoadBonds,
     Reading,
     SaveBond,
     SetPrivacy,
@@ -29,7 +31,7 @@ from bluetooth_operator.plan.keys.steps import local_bonds
 from bluetooth_operator.plan.unpairing import unpair
 from bluetooth_operator.world import Privacy
 from bluezclient import Address
-from draplugin.kube import Conflict
+from draplugin.kube import Conflict, Unavailable
 
 from .bond_worlds import ANOTHER, ON_DISK, world_with
 from .conftest import INFO, PAD, RADIO
@@ -98,6 +100,12 @@ def test_an_identity_key_is_saved_only_over_the_version_that_was_judged(build):
     secret = identity(OTHER, 3, version=Version("uid", "8"))
     (action,) = identity_steps(identity_world(build, secret, [SEEN]))
     assert (action.over, action.reading.receipts) == (secret.version, {SEEN})
+
+
+def test_the_missing_identity_key_of_an_unplugged_radio_is_saved_again(build):
+    world = identity_world(build, receipts=[SEEN])
+    unplugged = replace(world, bluez=replace(world.bluez, adapters={}))
+    assert [type(action) for action in identity_steps(unplugged)] == SAVED
 
 
 RECEIPTS = {
@@ -211,3 +219,56 @@ def test_which_removed_bond_may_return(build, secret, objects, is_loaded):
 def test_a_bond_that_a_pairing_has_removed_does_not_return(build):
     cluster = build.cluster(bonds=[build.stored(files=REMOVED, request="uid-earlier")])
     assert removed_bonds(build.world(cluster=cluster, has_paired=True)) == ()
+
+
+def test_a_secret_with_another_key_is_not_a_removed_bond(build):
+    world = build.world(cluster=build.cluster(bonds=[build.stored(files=REMOVED)]))
+    earlier = Ledger({(RADIO, PAD): Pairing(digests(ANOTHER))})
+    assert removed_bonds(replace(world, ledger=earlier)) == ()
+
+
+@pytest.mark.parametrize(("node", "is_removed"), [("node-1", False), ("node-2", True)])
+def test_a_held_key_leaves_the_disk_only_if_its_radio_has_left_the_node(build, node, is_removed):
+    world = world_with(build, shared=(ON_DISK, 5), receipts=[])
+    cluster = build.cluster(adapters=[build.adapter_object(node=node)], peripherals=[])
+    (action,) = local_bonds(replace(world, cluster=cluster))
+    assert (type(action), action.is_removed) == (HoldBond, is_removed)
+
+
+BOND = StoredBond(RADIO, PAD, ON_DISK)
+# The plan has seen the receipt SEEN, and neither a Secret nor a Peripheral of the device.
+READING = Reading(PAD, Version(), ("", False), "n", frozenset({SEEN}))
+OVERWRITES = {
+    "the key on disk": LoadBonds((), (READING,)),
+    "the key in the Secret": SaveBond(BOND, reading=READING),
+}
+
+
+def actor_with_receipts(listed):
+    """Return an Actor, its API server and its disk. The node's Lease lists these receipts."""
+    api = FakeApi()
+    annotations = {names.RECEIPTS_ANNOTATION: listed}
+    api.objects["Lease", "n"] = {"metadata": {"name": "n", "annotations": annotations}}
+    bluez = Mock()
+    bluez.state.device.return_value = None
+    storage = Mock(load=AsyncMock())
+    return Actor(api, bluez, None, storage, None, "system"), api, storage
+
+
+@pytest.mark.parametrize("is_restored", [False, True])
+@pytest.mark.parametrize("action", OVERWRITES.values(), ids=OVERWRITES)
+async def test_no_key_is_overwritten_if_a_restore_has_overtaken_the_plan(action, is_restored):
+    actor, api, storage = actor_with_receipts("" if is_restored else SEEN)
+    with pytest.raises(Conflict) if is_restored else nullcontext():
+        await actor.execute(action)
+    is_written = storage.load.called or any(verb != "get" for verb, *_ in api.calls)
+    assert is_written is not is_restored
+
+
+@pytest.mark.parametrize("error", [None, Unavailable("the server is away")])
+async def test_a_doubtful_key_leaves_the_disk_only_after_it_is_held(error):
+    actor, api, storage = actor_with_receipts(SEEN)
+    api.create = AsyncMock(side_effect=error)
+    with pytest.raises(Unavailable) if error else nullcontext():
+        await actor.execute(HoldBond(replace(BOND, held="1"), READING, is_removed=True))
+    assert storage.remove.called is (error is None)

@@ -10,15 +10,16 @@ from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_manifest
 from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
 from bluetooth_operator.kinds.metadata import Version
-from bluetooth_operator.plan.actions import HoldBond
+from bluetooth_operator.plan.actions import HoldBond, WriteStatus
 from bluetooth_operator.plan.keys.records import storage
 from bluetooth_operator.plan.keys.saving import secrets
 from bluetooth_operator.plan.keys.steps import local_bonds
+from bluetooth_operator.plan.pairing_requests import step
 from bluetooth_operator.plan.pairing_window import DesiredWindow
 from draplugin.kube import Conflict
 
 from .bond_worlds import ELSEWHERE, ON_DISK, THEIRS, TICKET, world_with
-from .conftest import PAD, RADIO
+from .conftest import PAD, RADIO, recorded_approval
 
 KEY = (RADIO, PAD)
 OF_MEDIA = {KEY: Pairing(digests(ON_DISK), 5, "media")}
@@ -79,3 +80,26 @@ async def test_a_pairing_begins_only_if_the_server_confirms_the_owner(
         with pytest.raises(Conflict):
             await taking
     assert [ticket.namespace for ticket in ledger.value.tickets.values()] == ["games"] * may_pair
+
+
+@pytest.mark.parametrize(("namespace", "is_paired"), [("games", True), ("media", False)])
+def test_a_pairing_completes_a_second_request_only_in_its_own_namespace(
+    build, namespace, is_paired
+):
+    status = {
+        "phase": "Open",
+        "windowClosesAt": "2027-01-15T08:02:00Z",
+        "conditions": recorded_approval(),
+    }
+    first = build.request_object(PAD.colons, **status)
+    second = build.request_object(PAD.colons, name="second", namespace=namespace, **status)
+    cluster = build.cluster(requests=[first, second], bonds=[build.stored(files=ON_DISK)])
+    world = build.world(device=build.pad(), cluster=cluster, bond_files={KEY: ON_DISK})
+    phases = [
+        action.status.phase
+        for request in world.objects.requests
+        for action in step(world, request)
+        if isinstance(action, WriteStatus)
+    ]
+    # The first request ends last, so that the second one can still see its pairing.
+    assert phases == (["Open", "Paired"] if is_paired else ["Paired", "Failed"])

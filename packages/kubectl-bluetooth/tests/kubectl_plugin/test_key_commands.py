@@ -1,4 +1,4 @@
-"""`adopt`, `restore` and `backup` lose no key without a question, and lift no block."""
+"""The commands that handle keys lose no key without a question, and lift no block."""
 
 import base64
 import json
@@ -20,6 +20,8 @@ from kubectl_bluetooth.keys.stored import (
     new_secret,
 )
 from kubectl_bluetooth.kubectl import Kubectl
+from kubectl_bluetooth.migrate import command
+from kubectl_bluetooth.migrate.plan import Found
 from kubectl_bluetooth.problem import OK, UNFINISHED, Problem
 from kubectl_bluetooth.shared.objects import GROUP
 from kubectl_bluetooth.terminal import Terminal
@@ -324,3 +326,24 @@ def test_a_backup_is_private_and_replaces_a_file_only_with_force(cluster, termin
     backup(KUBECTL, terminal, str(path), force=True)
     assert BOND_NAME in path.read_text()
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
+
+
+def test_a_restored_key_is_marked_if_only_the_saved_peripheral_blocks_it(cluster, restore_of):
+    restore_of([peripheral(False), bond("11")], User("y"))
+    assert cluster.objects[BOND_NAME]["metadata"]["annotations"][BLOCKED] == "true"
+
+
+@pytest.mark.parametrize(
+    ("dry_run", "answer", "status"), [(False, "n", UNFINISHED), (True, "y", OK)]
+)
+def test_migrate_changes_nothing_without_consent(
+    cluster, monkeypatch, tmp_path, dry_run, answer, status
+):
+    metadata = {"name": "bluetooth-operator", "namespace": "liken-system"}
+    daemonset = {"kind": "DaemonSet", "metadata": metadata, "spec": {"template": {"spec": {}}}}
+    monkeypatch.setattr(command, "read", lambda *_: Found("system", daemonsets=[daemonset]))
+    assert (
+        command.migrate(KUBECTL, User(answer), dry_run=dry_run, yes=False, backup=tmp_path)
+        == status
+    )
+    assert (cluster.writes, list(tmp_path.iterdir())) == ([], [])

@@ -316,6 +316,14 @@ def test_a_block_wins_if_the_operator_creates_the_peripheral_during_a_restore(
     assert cluster.is_blocked()
 
 
+@pytest.mark.parametrize("is_blocked", [True, False])
+def test_a_replaced_key_keeps_the_block_of_its_secret(cluster, restore_of, is_blocked):
+    cluster.add(bond("22", is_blocked))
+    restore_of([bond("11")], User("y"), replace=[PAD])
+    assert cluster.keys() == {"11"}
+    assert cluster.is_blocked() is is_blocked
+
+
 def test_a_backup_is_private_and_replaces_a_file_only_with_force(cluster, terminal, tmp_path):
     cluster.add(bond("11"))
     path = tmp_path / "backup.json"

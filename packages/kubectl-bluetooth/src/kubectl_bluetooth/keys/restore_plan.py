@@ -93,6 +93,9 @@ class Restore:
             secret = stored.annotated(secret, {BLOCKED: "true"})
             if known is not None and saved is None and not stored.is_blocked(known, None):
                 yield Step(f"Block {address}", "patch", _with_spec(known, {"trusted": False}))
+        elif role == "bond" and stored.is_blocked(known, present):
+            # The Secret that is replaced may be the only record of the block.
+            secret = stored.annotated(secret, {BLOCKED: "true"})
         if present is None:
             yield Step(f"{self.verb} {what}", "create", secret)
         elif role in ("held", "spec") or stored.has_same_key(secret, present):

@@ -9,6 +9,7 @@ import pytest
 from bluetooth_operator.kinds.pairing_request import ListedDevice, PairingRequestStatus, Passkey
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
+from bluetooth_operator.names import KERNEL_LOG
 from bluetooth_operator.plan.actions import Delete, SetPowered, WriteStatus, secret_target
 from bluetooth_operator.plan.leader import leader
 from bluetooth_operator.plan.pairing_requests import pairing_requests
@@ -111,14 +112,23 @@ def test_the_reason_for_a_closed_window_is_reported(
 
 RADIOS = {
     "off": (
-        {"powered": False},
+        {"powered": False}, None,
         (
             "Pending", "AdapterPoweredOff",
             "The radio is off. The operator is switching it on.",
         ),
     ),
+    "off after a failed attempt to switch it on": (
+        {"powered": False}, "Busy",
+        (
+            "Pending", "AdapterPoweredOff",
+            "The radio is off, and cannot be switched on: Busy. The operator tries again. Run"
+            f' "{KERNEL_LOG}" on node node-1 to see the cause. If this lasts, unplug the radio'
+            " and plug it in again, or restart the node.",
+        ),
+    ),
     "blocked": (
-        {"powered": False, "power_state": "off-blocked"},
+        {"powered": False, "power_state": "off-blocked"}, "Busy",
         (
             "Pending", "AdapterBlocked",
             'The radio is blocked by rfkill. Run "rfkill unblock bluetooth" on node node-1.',
@@ -127,12 +137,13 @@ RADIOS = {
 }  # fmt: skip
 
 
-@pytest.mark.parametrize(("radio", "expected"), RADIOS.values(), ids=RADIOS)
+@pytest.mark.parametrize(("radio", "failure", "expected"), RADIOS.values(), ids=RADIOS)
 def test_the_state_of_the_radio_is_reported(
-    build: Any, radio: dict[str, Any], expected: Any
+    build: Any, radio: dict[str, Any], failure: str | None, expected: Any
 ) -> None:
     world = world_with(build, build.request_object(), adapter=build.radio(**radio))
-    world = replace(world, failures={SetPowered(RADIO, True).target: "Busy"})
+    if failure:
+        world = replace(world, failures={SetPowered(RADIO, True).target: failure})
     assert short(status_of(world)) == expected
 
 

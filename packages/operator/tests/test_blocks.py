@@ -21,12 +21,13 @@ from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.observe.restores import Restores
 from bluetooth_operator.plan.actions import Adopt, HoldBond, SetBlocked, WriteStatus
-from bluetooth_operator.plan.blocking import is_untrusted, unwanted
+from bluetooth_operator.plan.blocking import unwanted
 from bluetooth_operator.plan.keys.records import storage
 from bluetooth_operator.plan.keys.saving import secrets
 from bluetooth_operator.plan.keys.steps import local_bonds
 from bluetooth_operator.plan.leader import leader
 from bluetooth_operator.plan.peripherals import peripherals
+from bluetooth_operator.plan.trust import is_untrusted
 from bluezclient import BluezError
 
 from .bond_worlds import ON_DISK, world_with

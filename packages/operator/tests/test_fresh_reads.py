@@ -11,7 +11,7 @@ from bluetooth_operator.kinds.bond_secret import parse_secret, secret_name
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import Adopt, Reading, RemoveFiles
-from bluetooth_operator.plan.blocking import is_untrusted
+from bluetooth_operator.plan.trust import is_untrusted
 from draplugin.kube import Conflict
 
 from .conftest import PAD, RADIO

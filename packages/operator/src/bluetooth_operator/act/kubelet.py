@@ -32,11 +32,11 @@ from ..claims.requests import (
 )
 from ..claims.unmet import unmet
 from ..kinds.reasons import Reason
-from ..plan.blocking import is_untrusted
 from ..plan.descriptions import input_kind_of
 from ..plan.devices import devices
 from ..plan.input_ready import relay_error, sends_nothing
 from ..plan.preference import connected_first, preferred
+from ..plan.trust import is_untrusted
 from ..plan.unpairing import is_being_unpaired
 from ..world import World
 from .health import HealthReports

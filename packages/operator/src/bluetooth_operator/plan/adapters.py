@@ -15,7 +15,7 @@ from ..kinds.conditions import Condition, condition, settle
 from ..kinds.reasons import Reason
 from ..kinds.resources import ADAPTERS
 from ..world import World
-from . import privacy, radio_faults, restarts
+from . import radio_faults, restarts
 from .actions import (
     Action,
     Adopt,
@@ -28,6 +28,7 @@ from .actions import (
 )
 from .blocking import unwanted
 from .events import adapter_events
+from .keys import privacy
 from .keys.radios import RadioState, is_starting, loading_problem, radio_states
 from .keys.reports import key_conditions, left_alone
 

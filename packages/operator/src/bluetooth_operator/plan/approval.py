@@ -13,8 +13,8 @@ from ..kinds.pairing_request import PairingRequest
 from ..kinds.reasons import Reason
 from ..world import World
 from .keys.ownership import is_first_to_approve, paired_device
+from .keys.privacy import awaits_privacy, records
 from .keys.radios import RadioState, radio_states
-from .privacy import awaits_privacy, records
 
 
 def approved_device(world: World, request: PairingRequest) -> Address | None:

@@ -13,17 +13,7 @@ from bluezclient import Address, Device
 from ..names import HID_OVER_GATT
 from ..world import World
 from .keys.ownership import Controller, controllers, foreign_bonds
-
-
-def is_untrusted(world: World, address: Address) -> bool:
-    """Whether a user has set `spec.trusted` of a device to false.
-
-    A restore can create the Secret before the Peripheral.
-    """
-    peripheral, stored = world.objects.peripherals.get(address), world.objects.bonds.get(address)
-    if peripheral is None:
-        return stored is not None and stored.is_blocked
-    return not peripheral.spec.trusted
+from .trust import is_untrusted
 
 
 def awaits_restart(world: World, controller: Controller) -> bool:

@@ -12,9 +12,9 @@ from bluezclient import Address, Device, classify
 
 from ..world import Missing, World
 from .actions import Call, Reconnect
-from .blocking import is_untrusted
 from .keys.ownership import controllers
 from .switching_off import is_paused
+from .trust import is_untrusted
 from .unpairing import is_being_unpaired
 
 REPORT_AFTER = 10.0  # seconds without an input node

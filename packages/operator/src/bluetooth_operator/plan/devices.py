@@ -19,7 +19,6 @@ from ..claims.classes import input_classes
 from ..kinds.alias import as_typed
 from ..kinds.metadata import parse_address
 from ..world import World
-from .blocking import is_untrusted
 from .claim_nodes import reason_to_evict
 from .descriptions import description_of, input_kind_of
 from .input_ready import sends_nothing
@@ -27,6 +26,7 @@ from .keys.ownership import Controller, controllers
 from .keys.snapshots import snapshots_of
 from .preference import is_connected, preferred
 from .tolerations import DISCONNECTED, EXPIRED, has_expired
+from .trust import is_untrusted
 from .unpairing import is_being_unpaired
 
 # The names of the class of device's service bits 16 to 23, which are published.

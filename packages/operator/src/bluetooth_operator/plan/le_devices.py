@@ -17,11 +17,11 @@ from ..claims.input_kind import ANNOUNCED_GAMEPADS
 from ..names import HID_OVER_GATT
 from ..settings.values import GAMEPAD, Timing, resolves_addresses, timing
 from ..world import World
-from .blocking import is_untrusted
 from .devices import classes_of
 from .keys.host_bonds import host_bonds
 from .keys.ownership import controllers
 from .switching_off import is_paused
+from .trust import is_untrusted
 from .unpairing import is_being_unpaired
 
 _LARGEST = 0xFFFF  # of a connection parameter

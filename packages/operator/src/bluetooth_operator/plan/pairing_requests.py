@@ -27,12 +27,12 @@ from .adapters import MAX_LISTED, operator_gone, radio_problem
 from .approval import refusal
 from .events import PROGRESS, request_events
 from .keys.ownership import paired_device
+from .keys.privacy import awaits_privacy
 from .keys.radios import is_starting
 from .keys.saving import saving_problem
 from .keys.tickets import open_requests
 from .pairing_window import MAX_OPEN, expires_at, has_expired, has_to_wait
 from .passkeys import passkey, required_step
-from .privacy import awaits_privacy
 from .restarts import waiting_restart
 from .retention import delete
 from .seen_devices import seen_devices, warning

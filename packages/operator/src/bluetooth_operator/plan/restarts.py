@@ -12,8 +12,8 @@ from ..world import World, derived
 from .blocking import awaits_restart
 from .keys.ownership import controllers
 from .keys.players import players, players_of, waiting_for
+from .keys.privacy import awaits_privacy
 from .keys.radios import to_load
-from .privacy import awaits_privacy
 
 
 @derived

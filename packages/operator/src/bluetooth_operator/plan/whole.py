@@ -24,7 +24,6 @@ from . import (
     pairing_requests,
     pairing_window,
     peripherals,
-    privacy,
     radio_faults,
     relay,
     repairs,
@@ -36,7 +35,7 @@ from . import (
 )
 from .actions import Action, BluezCall, SwitchOff, TakeDown, Unpair, UpdateClaimNodes
 from .health import Health, health
-from .keys import records, removed_bonds, saving, steps
+from .keys import privacy, records, removed_bonds, saving, steps
 from .keys.records import Storage
 from .le_devices import LeDevice
 from .pairing_window import DesiredWindow

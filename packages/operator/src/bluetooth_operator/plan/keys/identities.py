@@ -63,7 +63,7 @@ def identity_steps(world: World) -> Iterator[SaveBond | HoldBond]:
         if state is BondState.NEWER and not (stored and stored.problem):
             number = world.ledger.identities.get(radio, Pairing({})).number
             bond = StoredBond(radio, Address.ZERO, files, key=world.bond_key, pairing=number)
-            yield SaveBond(bond, stored and stored.version, reading=reading)
+            yield SaveBond(bond, stored.version if stored else None, reading=reading)
         elif state is BondState.DOUBTFUL:
             name = receipt((radio, Address.ZERO), _digests(world, radio), is_held=True)
             yield HoldBond(StoredBond(radio, Address.ZERO, files, held=name), reading)

@@ -12,8 +12,8 @@ from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import digests
 from ...world import World, derived
 from ..actions import LoadBonds, SetPowered
-from ..privacy import awaits_privacy, privacy_problem
 from .players import players
+from .privacy import awaits_privacy, privacy_problem
 from .removed_bonds import to_reload
 from .states import BondState, bond_states
 from .tickets import is_pairing

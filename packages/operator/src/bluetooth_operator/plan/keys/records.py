@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from ...kinds.ledger import BondKey, Ledger, digests, receipt
 from ...world import World
-from ..blocking import is_untrusted
+from ..trust import is_untrusted
 from .identities import identity_receipts, ledger_entries
 from .ownership import owned_bonds
 from .states import BondState, bond_states, held_receipts

@@ -23,9 +23,9 @@ from ..actions import (
     SetPrivacy,
     Unpair,
 )
-from ..privacy import awaits_privacy, desired, replaced_keys
 from .identities import identity_steps
 from .players import players
+from .privacy import awaits_privacy, desired, replaced_keys
 from .radios import to_load
 from .states import BondState, bond_states
 from .tickets import is_pairing, loaded_keys, local_keys, ticket_of

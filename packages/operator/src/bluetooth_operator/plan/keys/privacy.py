@@ -14,14 +14,14 @@ from collections.abc import Iterator
 
 from bluezclient import Address
 
-from ..kinds.adapter import NO_PRIVACY
-from ..kinds.conditions import Condition, condition
-from ..kinds.reasons import Reason
-from ..kinds.resources import ADAPTERS
-from ..names import FOLLOWED_PRIVACY_ANNOTATION
-from ..world import Privacy, World, derived
-from .actions import Annotate, SetPrivacy
-from .keys.identities import to_replace
+from ...kinds.adapter import NO_PRIVACY
+from ...kinds.conditions import Condition, condition
+from ...kinds.reasons import Reason
+from ...kinds.resources import ADAPTERS
+from ...names import FOLLOWED_PRIVACY_ANNOTATION
+from ...world import Privacy, World, derived
+from ..actions import Annotate, SetPrivacy
+from .identities import to_replace
 
 
 def _is_follower(world: World, radio: Address) -> bool:

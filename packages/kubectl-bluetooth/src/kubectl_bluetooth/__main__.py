@@ -67,10 +67,12 @@ class _CommandParser(argparse.ArgumentParser):
             if word == "--":
                 arguments += words
             elif word.startswith("-") and word != "-" and " " not in word.partition("=")[0]:
-                value = [next(words, None)] if self._takes_next_word(word) else []
-                if None in value:
-                    self.error(f"argument {word}: expected one argument")
-                options += [self._spelled_out(word), *value]
+                options.append(self._spelled_out(word))
+                if self._takes_next_word(word):
+                    value = next(words, None)
+                    if value is None:
+                        self.error(f"argument {word}: expected one argument")
+                    options.append(value)
             else:
                 arguments.append(word)
         separator = ["--"] if any(word.startswith("-") for word in arguments) else []

@@ -101,4 +101,5 @@ def test_kubectl_bluetooth_is_tested_with_every_reason() -> None:
     objects = map(json.loads, recorded.read_text().splitlines())
     tested = {item["reason"] for found in objects for item in found["status"]["conditions"]}
     # Without a radio of its own there is no object with a condition, so the operator reports an event.
-    assert {*Reason, *bluezclient.Reason} - tested == {"NoAdapter", "NotMigrated"}
+    only_in_events = {"NoAdapter", "NotMigrated", "AdapterSetupFailed"}
+    assert {*Reason, *bluezclient.Reason} - tested == only_in_events

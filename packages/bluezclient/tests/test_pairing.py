@@ -758,14 +758,14 @@ async def test_a_window_does_not_open_without_a_powered_adapter(
             pass
 
 
-async def test_opening_a_window_is_retried_every_second(
+async def test_opening_a_window_is_retried_after_waits_that_double(
     client: Client, fake_bluez: FakeBluez
 ) -> None:
     for _ in range(3):
         fake_bluez.fail_next("RegisterAgent", "NotPermitted")
     began = asyncio.get_running_loop().time()
     async with client.pairing_window(ADAPTER):
-        assert 3 <= asyncio.get_running_loop().time() - began < 4
+        assert asyncio.get_running_loop().time() - began == 1 + 2 + 4
     assert calls(fake_bluez, "RegisterAgent") == 4
 
 

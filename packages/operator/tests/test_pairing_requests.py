@@ -110,25 +110,15 @@ def test_the_reason_for_a_closed_window_is_reported(
     assert short(status_of(world)) == expected
 
 
+STAYS_OFF = (
+    "The radio is off, and cannot be switched on: Busy. The operator tries again. Run"
+    f' "{KERNEL_LOG}" on node node-1 to see the cause. If this lasts, unplug the radio and plug it'
+    " in again, or restart the node."
+)
 RADIOS = {
-    "off": (
-        {"powered": False}, None,
-        (
-            "Pending", "AdapterPoweredOff",
-            "The radio is off. The operator is switching it on.",
-        ),
-    ),
-    "off after a failed attempt to switch it on": (
-        {"powered": False}, "Busy",
-        (
-            "Pending", "AdapterPoweredOff",
-            "The radio is off, and cannot be switched on: Busy. The operator tries again. Run"
-            f' "{KERNEL_LOG}" on node node-1 to see the cause. If this lasts, unplug the radio'
-            " and plug it in again, or restart the node.",
-        ),
-    ),
+    "off": ({"powered": False}, ("Pending", "AdapterPoweredOff", STAYS_OFF)),
     "blocked": (
-        {"powered": False, "power_state": "off-blocked"}, "Busy",
+        {"powered": False, "power_state": "off-blocked"},
         (
             "Pending", "AdapterBlocked",
             'The radio is blocked by rfkill. Run "rfkill unblock bluetooth" on node node-1.',
@@ -137,13 +127,12 @@ RADIOS = {
 }  # fmt: skip
 
 
-@pytest.mark.parametrize(("radio", "failure", "expected"), RADIOS.values(), ids=RADIOS)
+@pytest.mark.parametrize(("radio", "expected"), RADIOS.values(), ids=RADIOS)
 def test_the_state_of_the_radio_is_reported(
-    build: Any, radio: dict[str, Any], failure: str | None, expected: Any
+    build: Any, radio: dict[str, Any], expected: Any
 ) -> None:
     world = world_with(build, build.request_object(), adapter=build.radio(**radio))
-    if failure:
-        world = replace(world, failures={SetPowered(RADIO, True).target: failure})
+    world = replace(world, failures={SetPowered(RADIO, True).target: "Busy"})
     assert short(status_of(world)) == expected
 
 

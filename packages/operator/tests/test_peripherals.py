@@ -26,11 +26,16 @@ from bluetooth_operator.plan.devices import devices
 from bluetooth_operator.plan.keys.ownership import controllers
 from bluetooth_operator.plan.links import connected_condition
 from bluetooth_operator.plan.peripherals import peripherals
+from bluetooth_operator.world import Loads
 from bluezclient import Address, Battery, Reason
 from draplugin.kube import SECRETS
 from uinputrelay import Observed, PeripheralState
 
+from .conftest import NOW
+
 RADIO, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")
+# With this the operator waits before it loads a missing bond again, and reports the bond meanwhile.
+JUST_LOADED = {(RADIO, PAD): Loads(1, NOW)}
 ADOPTED = Adopt(
     PERIPHERALS,
     "a0-ab-51-33-b7-12",
@@ -162,7 +167,7 @@ CONDITIONS: dict[str, tuple[dict[str, Any], tuple[str, ...]]] = {
         ("True Ready", "True Bonded", "True Stored", "True MirrorsReady", "False Unspecified"),
     ),
     "bluetoothd does not have the stored bond": (
-        {"stored": True},
+        {"stored": True, "loads": JUST_LOADED},
         (
             "False BondMissing", "False BondMissing", "True Stored", "True MirrorsReady",
             "False NeverConnected",
@@ -228,7 +233,7 @@ def test_a_bond_is_not_reported_as_missing_while_its_radio_is_being_unplugged(bu
     cluster = build.cluster(
         peripherals=[build.peripheral_object()], bonds=[build.stored(build.pad_node)]
     )
-    facts = {"adapter": build.radio(powered=False), "cluster": cluster}
+    facts = {"adapter": build.radio(powered=False), "cluster": cluster, "loads": JUST_LOADED}
     facts["failures"] = {SetPowered(RADIO, True).target: "Not Ready"}
     before = build.world(device=build.pad(connected=False), **facts)
     assert conditions(before)["Bonded"] == ("True", "Bonded")

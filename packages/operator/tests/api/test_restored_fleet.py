@@ -130,26 +130,46 @@ async def test_a_key_that_a_user_has_replaced_is_not_written_back(s, plugin, tmp
     assert (s.fleet.stored_key(s.pad), s.fleet.held()) == (old, {})
 
 
-async def test_a_snapshot_of_etcd_loses_no_key_also_twice(s, control_plane, plugin, tmp_path):
-    async def with_datastore(change):
-        await asyncio.get_running_loop().run_in_executor(None, control_plane.with_datastore, change)
-        for watch in s.server.watches:
+class Etcd:
+    """Takes and restores one snapshot of the real datastore."""
+
+    def __init__(self, story, control_plane, snapshot):
+        self.story = story
+        self.control_plane = control_plane
+        self.snapshot = snapshot
+
+    async def take_snapshot(self):
+        await self._while_stopped(partial(shutil.copytree, dst=self.snapshot))
+
+    async def restore_snapshot(self):
+        def put_back(folder):
+            shutil.rmtree(folder)
+            shutil.copytree(self.snapshot, folder)
+
+        await self._while_stopped(put_back)
+
+    async def _while_stopped(self, change):
+        await asyncio.to_thread(self.control_plane.with_datastore, change)
+        for watch in self.story.server.watches:
             watch.relist()
-        await settle(s)
+        await settle(self.story)
 
-    def put_back(folder):
-        shutil.rmtree(folder)
-        shutil.copytree(tmp_path / "snapshot", folder)
 
+@pytest.fixture
+def etcd(s, control_plane, tmp_path):
+    return Etcd(s, control_plane, tmp_path / "snapshot")
+
+
+async def test_a_snapshot_of_etcd_loses_no_key_also_twice(s, etcd, plugin):
     _, new, revoked = s.fleet.pads
     await s.fleet.pair(s.radio, revoked)
-    await with_datastore(partial(shutil.copytree, dst=tmp_path / "snapshot"))
+    await etcd.take_snapshot()
     assert message(s, "DatastoreRestored") == ""
     s.server.delete(PERIPHERALS, revoked.address.dashes)
     for pad in (new, s.pad):
         await s.fleet.pair(s.radio, pad)
     for _ in range(2):
-        await with_datastore(put_back)
+        await etcd.restore_snapshot()
         assert await until(lambda: new.address.dashes in message(s, "HeldKeys"), PATIENCE)
         await settle(s)
         s.check_pad_works()
@@ -159,3 +179,30 @@ async def test_a_snapshot_of_etcd_loses_no_key_also_twice(s, control_plane, plug
     assert f"adopt {new.address.dashes}" in await plugin("doctor", status=3)
     await plugin("adopt", new.address.colons)
     assert await until(lambda: s.fleet.is_usable(new) and not message(s, "HeldKeys"), PATIENCE)
+
+
+async def test_a_snapshot_with_a_waiting_unpairing_and_without_privacy_loses_no_key(s, etcd):
+    identity = s.home.bluetoothd.root / s.radio.colons / "identity"
+    claim = await allocate(s)
+    await s.home.kubelet.prepare(claim)
+    s.server.delete(PERIPHERALS, s.name)  # The unpairing waits for the claim.
+    await settle(s)
+    await etcd.take_snapshot()
+    await s.home.kubelet.unprepare(claim, 15)
+    assert await until(lambda: not s.fleet.has_peripheral(s.pad), PATIENCE)
+    s.server.update(ADAPTERS, s.radio.dashes, spec={"privacy": "device"})
+    assert await until(identity.exists, PATIENCE)
+    await settle(s)
+    await s.fleet.pair(s.radio, s.pad)
+    await settle(s)
+    key = identity.read_bytes()
+
+    await etcd.restore_snapshot()
+    assert await until(lambda: "privacy" in message(s, "DatastoreRestored"), PATIENCE)
+    assert await until(lambda: s.name in message(s, "HeldKeys"), PATIENCE)
+    s.server.update(ADAPTERS, s.radio.dashes, spec={"privacy": "device"})
+    assert await until(lambda: s.fleet.identity_in_use(s.radio), PATIENCE)
+    await settle(s)
+    assert list(s.fleet.held().values()) == [s.pad.key]
+    assert s.fleet.identity_in_use(s.radio) == key
+    assert list(s.fleet.stored_identities().values()) == [key]

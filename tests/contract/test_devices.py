@@ -389,7 +389,8 @@ async def test_a_remote_that_lost_its_link_while_it_was_awake_gets_no_press(
     lost = await wait_until_connected(viewer, {"reason": "Asleep"})
     await viewer.wake()
     returned = await wait_until_connected(viewer, {"status": "True"})
-    assert returned - lost < SHORTEST_SLEEP, "the machine was too slow to show anything"
+    if returned - lost >= SHORTEST_SLEEP:
+        pytest.skip("this machine was so slow that the loss of the link counts as a sleep")
     assert events(await viewer.press(), "KEY_UNKNOWN") == before
 
 

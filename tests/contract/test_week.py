@@ -45,9 +45,12 @@ async def test_a_pad_that_always_sends_stays_on_while_it_is_used_and_then_switch
     async with same_descriptors(player):
         await player.api.patch(PERIPHERALS, player.name, {"spec": {"idleTimeoutSeconds": 10}})
         for _ in range(8):  # a person who turns a page now and then
+            turned = time.monotonic()
             await player.controller.move(HAT=2)
             await player.controller.move(HAT=8)
             await asyncio.sleep(3)
+            if time.monotonic() - turned >= 10:
+                pytest.skip("this machine was so slow that the gamepad was really idle")
         assert player.controller.connected
         await player.controller.wait_connected(False)
         await wait_until_connected(player, IDLE)

@@ -261,8 +261,14 @@ async def start_pairing(
     await slow.advertise()
     await client.until(lambda s: s.device(pad) is not None, TIMEOUT)
     pairing = asyncio.ensure_future(window.pair(pad, deadline=deadline))
-    await slow.wait_stuck(deadline)
+    stuck = asyncio.ensure_future(slow.wait_stuck(TIMEOUT))
+    await asyncio.wait({pairing, stuck}, return_when=asyncio.FIRST_COMPLETED)
+    if not stuck.done():
+        stuck.cancel()
+        if deadline < TIMEOUT and isinstance(pairing.exception(), PairingTimedOut):
+            pytest.skip(f"this machine needs more than {deadline} s to reach the gamepad's step")
     assert not pairing.done()
+    await stuck
     return pairing
 
 

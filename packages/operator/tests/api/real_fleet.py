@@ -7,11 +7,62 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
 
+import pytest
+from bluetooth_operator.act import leadership, presence
 from draplugin.kube import Api, Change, Resource, Unavailable
 from draplugin.kube.transport import Endpoint, Transport
 
 from ..simulation.network import Network
 from ..simulation.server import Server
+
+
+class LeaseClock:
+    """The clock by which Leases expire. It counts rounds of renewals instead of seconds.
+
+    A round ends when every running operator has tried to renew its Lease. So the Lease of an
+    operator that reaches the server never expires, however slow the machine is.
+    """
+
+    ROUND, LEASE = 0.5, 8  # the shortest round in seconds, and the rounds that a Lease lasts
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.rounds = 0
+        self._has_tried: dict[presence.Presence, bool] = {}
+        run, renew = presence.Presence.run, presence.Presence._renew
+
+        async def watched_run(operator: presence.Presence) -> None:
+            self._has_tried[operator] = False
+            try:
+                await run(operator)
+            finally:
+                del self._has_tried[operator]
+
+        async def watched_renew(operator: presence.Presence) -> None:
+            try:
+                await renew(operator)
+            finally:
+                self._has_tried[operator] = True
+
+        monkeypatch.setattr(presence.Presence, "run", watched_run)
+        monkeypatch.setattr(presence.Presence, "_renew", watched_renew)
+        monkeypatch.setattr(presence, "RENEW_EVERY", self.ROUND)
+        monkeypatch.setattr(presence, "RETRY_AFTER", self.ROUND)
+        monkeypatch.setattr(leadership, "_now", lambda: self.rounds)
+        monkeypatch.setattr(leadership, "GONE_AFTER", self.LEASE)
+        monkeypatch.setattr(leadership, "LEAD_FOR", self.LEASE * 0.75)
+
+    async def run(self) -> None:
+        while True:
+            await asyncio.sleep(self.ROUND)
+            while not all(self._has_tried.values()):  # noqa: ASYNC110
+                await asyncio.sleep(0.02)
+            self._has_tried.update(dict.fromkeys(self._has_tried, False))
+            self.rounds += 1
+
+    async def wait_as_long_as_a_lease_lasts(self) -> None:
+        end = self.rounds + self.LEASE
+        while self.rounds < end:  # noqa: ASYNC110
+            await asyncio.sleep(0.1)
 
 
 class ServerCopy(Server):

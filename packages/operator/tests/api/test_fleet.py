@@ -1,4 +1,4 @@
-"""Three operators on a real API server. Their Leases expire after seconds instead of a minute."""
+"""Three operators on a real API server. Their Leases expire by a faster clock."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from bluetooth_operator.act import leadership, presence
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin import ClaimRef
 from draplugin.kube import NODES, RESOURCECLAIMS, RESOURCESLICES, SECRETS, Api, Reflector
@@ -28,11 +27,11 @@ from ..simulation.fleet import Fleet, until
 from ..simulation.pods import allocated_claim
 from ..simulation.story import Story
 from .conftest import clean
-from .real_fleet import RealNetwork, ServerCopy
+from .real_fleet import LeaseClock, RealNetwork, ServerCopy
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(240)]
 
-GONE_AFTER, PATIENCE = 4.0, 60.0  # seconds
+PATIENCE = 60.0  # seconds
 KINDS = {"adapters", "peripherals", "pairingrequests", "secrets"}
 
 
@@ -41,13 +40,9 @@ async def s(
     api: Path, kubectl: Kubectl, namespace: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> AsyncIterator[Story]:
     install(kubectl)
-    for module, name, value in (
-        *((presence, name, GONE_AFTER / 8) for name in ("RENEW_EVERY", "RETRY_AFTER")),
-        (leadership, "GONE_AFTER", GONE_AFTER),
-        (leadership, "LEAD_FOR", GONE_AFTER * 0.75),
-    ):
-        monkeypatch.setattr(module, name, value)
+    clock = LeaseClock(monkeypatch)
     async with AsyncExitStack() as stack:
+        stack.callback(asyncio.create_task(clock.run()).cancel)
         admin = await stack.enter_async_context(await Api.connect(api, manager="test"))
         stack.push_async_callback(clean, admin)
         server, nodes = ServerCopy(admin), []
@@ -66,6 +61,7 @@ async def s(
         connect_models(monkeypatch)
         story = Story(Fleet(server, nodes, namespace))
         story.api = admin
+        story.clock = clock
         stack.push_async_callback(story.fleet.stop)
         await story.fleet.begin()
         await story.fleet.pair(story.radio, story.pad)
@@ -85,7 +81,7 @@ async def settle(s: Story) -> None:
     changes = -1
     while changes != len(s.server.log):
         changes = len(s.server.log)
-        await asyncio.sleep(GONE_AFTER)
+        await s.clock.wait_as_long_as_a_lease_lasts()
 
 
 @pytest.mark.parametrize("late", ["secrets", "peripherals"])
@@ -187,7 +183,7 @@ async def test_400_foreign_controllers_cost_an_operator_that_does_not_lead_nothi
         s.home.network.requests.clear()
         s.home.start()
         assert await until(lambda: s.fleet.is_usable(s.pad), PATIENCE)
-        await asyncio.sleep(GONE_AFTER)
+        await s.clock.wait_as_long_as_a_lease_lasts()
         return set(s.home.network.requests)
 
     for node in (s.fleet.nodes[0], s.other):

@@ -187,6 +187,11 @@ async def test_an_expired_resource_version_causes_a_new_list() -> None:
         pytest.param([secret("a", 1)], [], id="unchanged"),
         pytest.param([secret("a", 8)], ["modified ns/a@8"], id="changed meanwhile"),
         pytest.param(
+            [secret("a", 1) | {"data": {}}],
+            ["modified ns/a@1"],
+            id="changed with the same version, after a restore of the datastore",
+        ),
+        pytest.param(
             [secret("a", 8, "other")], ["deleted ns/a@1", "added ns/a@8"], id="replaced meanwhile"
         ),
     ],

@@ -236,7 +236,8 @@ class Reflector(BackgroundTask):
             # The object was deleted and created again while no watch was open.
             self._notify(Change("deleted", key, self._items.pop(key)))
             old = None
-        if old is not None and resource_version_of(old) == resource_version_of(item):
+        # Equal versions are not enough, because a restored datastore hands its numbers out again.
+        if old == item:
             return
         self._items[key] = item
         self._notify(Change("added" if old is None else "modified", key, item))

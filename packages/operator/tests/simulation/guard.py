@@ -104,9 +104,11 @@ class Guard:
         found = self.fleet.server.stored.get(("Peripheral", pad.address.dashes), {})
         ready = self.fleet.condition("Peripheral", pad.address.dashes, "Ready")
         status = found.get("status", {})
+        node = self.fleet.node_of(pad.radio)
         return pad.address in self.restored_blocked or (
             ready.get("reason") == "NotTrusted"
             and found["spec"].get("trusted") is False
             and status["observedGeneration"] == found["metadata"]["generation"]
-            and status["node"] == self.fleet.node_of(pad.radio).name
+            # While the radio is unplugged, the node that last had it has seen the block.
+            and (node is None or status["node"] == node.name)
         )

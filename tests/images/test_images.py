@@ -38,7 +38,7 @@ COMMANDS = {
         "dbus-daemon --version": "^D-Bus Message Bus Daemon",
         "xdg-dbus-proxy --version": "^xdg-dbus-proxy",
         "btmon --version": r"^5\.",
-        "cat /etc/bluetooth/image": r"^5\.\S+ \d{4}-\d\d-\d\d$",
+        "cat /etc/bluetooth/image": r"^5\.\S+ \d{4}-\d\d-\d\d( 5\.\d+)+$",
         "bash --version": "^GNU bash",
         "setpriv --version": "util-linux",
         "mount --version": "util-linux",

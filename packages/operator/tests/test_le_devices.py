@@ -79,10 +79,15 @@ def test_what_the_kernel_has_to_know(build, device, world, expected):
         (b"no key file", None),
     ],
 )
-def test_the_parameters_of_the_bond_are_known_for_the_next_pause(build, lines, expected):
-    files = {KEY: {"info": b"[ConnectionParameters]\n" + lines}}
-    (device,) = le_devices(world_of(build, bond_files=files))
-    assert (device.own_timing, device.timing) == (expected, None)
+def test_a_device_that_was_removed_from_the_kernel_gets_the_parameters_of_its_bond(
+    build, lines, expected
+):
+    world = world_of(build, bond_files={KEY: {"info": b"[ConnectionParameters]\n" + lines}})
+    blocked = build.cluster(peripherals=[build.peripheral_object(trusted=False)])
+    paused = replace(world, cluster=blocked)
+    refused = replace(world, le_faults=LeFaults(returns_after_refusal={KEY: 1}))
+    timings = [device.timing for state in (world, paused, refused) for device in le_devices(state)]
+    assert timings == [None, expected, expected]
 
 
 def test_the_kernel_is_told_again_when_a_device_works_after_it_has_refused_its_key(build):
@@ -145,16 +150,10 @@ COMMANDS = {
     "also BR/EDR": ({"is_le_only": False}, (15, 7), ["4f"]),
     "paused": ({"is_paused": True}, (15, 7), ["4f", "34", "33 00", "50 07000000"]),
     "paused with its own interval": (
-        {"is_paused": True, "own_timing": Timing(7, 9, 0, 300)},
+        {"is_paused": True, "timing": Timing(7, 9, 0, 300)},
         (15, 7),
         ["4f", "34", "33 00", "50 07000000", "35 0700090000002c01"],
     ),
-    "added again after a refused key": (
-        {"returns_after_refusal": 1, "own_timing": Timing(7, 9, 0, 300)},
-        (15, 7),
-        ["4f", *WAIT, "35 0700090000002c01"],
-    ),
-    "the kernel still has its own interval": ({"own_timing": Timing(7, 9)}, (15, 7), ["4f", *WAIT]),
     "blocked": ({"is_blocked": True}, (15, 7), ["34"]),
     "stuck": ({"is_stuck": True}, (15, 7), ["14", "4f", *WAIT]),
     "a gamepad": ({"timing": Timing(7, 9)}, (15, 7), ["4f", *WAIT, "35 0700090000002a00"]),

@@ -112,13 +112,9 @@ class LeCommands:
                 (_IF_DIRECTED, _ALWAYS) if device.is_le_only and not device.is_paused else ()
             ):
                 await self._command(device, _ADD_DEVICE, action)
-        # Remove Device frees the connection parameters, and bluetoothd loads those of a bond only
-        # when it starts (net/bluetooth/mgmt.c, remove_device).
-        was_removed = device.is_paused or device.returns_after_refusal > 0
-        timing = device.timing or (device.own_timing if was_removed else None)
-        if timing is not None:
+        if device.timing is not None:
             # Since Linux 6.11 this also changes a connection that exists.
-            values = struct.pack("<4H", *timing)
+            values = struct.pack("<4H", *device.timing)
             await self._command(device, _LOAD_PARAMETERS, values, count=b"\1\0")
 
     async def _pause(self, device: LeDevice) -> None:

@@ -8,7 +8,7 @@ src/adapter.c, add_device_complete). And it has one connection interval for all 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from bluezclient import Address, Device, classify
 from bluezclient.storage import keyfile
@@ -37,7 +37,6 @@ class LeDevice:
     `is_paused`: the kernel must not connect it although it advertises.
     `is_le_only`: otherwise bluetoothd may prefer BR/EDR, and not want LE connections.
     `timing`: None leaves that of its connections as it is.
-    `own_timing`: the parameters in its bond, which it gets back whenever it is added again.
     """
 
     radio: str
@@ -50,11 +49,9 @@ class LeDevice:
     is_stuck: bool = False
     is_paused: bool = False
     is_le_only: bool = True
-    # A change needs no command: the kernel has it from the device before bluetoothd stores it.
-    own_timing: Timing | None = field(default=None, compare=False)
-    returns_after_refusal: int = 0
-    # These two only make the kernel be told again. Only a radio that is on shows that bluetoothd
+    # These three only make the kernel be told again. Only a radio that is on shows that bluetoothd
     # has sent all its own commands for the device.
+    returns_after_refusal: int = 0
     is_powered: bool = True
     failures: int = 0
 
@@ -66,6 +63,10 @@ def le_devices(world: World) -> Iterator[LeDevice]:
         radio = world.radios().get(device.adapter_address)
         is_input = device.bonded and HID_OVER_GATT in device.uuids
         if radio is not None and is_input and device.key not in host_bonds(world):
+            # An untrusted one could return between its disconnection and its block. A pause,
+            # unlike the removal, can be undone if the user trusts it again before the block.
+            pauses = device.address in paused or is_untrusted(world, device.address)
+            returns = world.le_faults.returns_after_refusal.get(device.key, 0)
             yield LeDevice(
                 radio.path.rpartition("/")[2],
                 device.address,
@@ -73,14 +74,11 @@ def le_devices(world: World) -> Iterator[LeDevice]:
                 is_blocked=device.blocked or is_being_unpaired(world, device.address),
                 resolved=resolves_addresses(world.settings),
                 device_privacy=not world.privacy.mode.endswith("network"),
-                timing=_timing(world, device),
+                timing=_timing(world, device, was_removed=pauses or returns > 0),
                 is_stuck=device.key in world.le_faults.stuck,
-                # An untrusted one could return between its disconnection and its block. A pause,
-                # unlike the removal, can be undone if the user trusts it again before the block.
-                is_paused=device.address in paused or is_untrusted(world, device.address),
+                is_paused=pauses,
                 is_le_only=device.class_of_device is None,
-                own_timing=_own_timing(world.files_of(device.key).get("info", b"")),
-                returns_after_refusal=world.le_faults.returns_after_refusal.get(device.key, 0),
+                returns_after_refusal=returns,
                 is_powered=radio.powered,
                 failures=world.le_faults.failures.get(radio.address, 0),
             )
@@ -100,12 +98,18 @@ def _own_timing(info: bytes) -> Timing | None:
     return found if found.shortest and all(0 <= value <= _LARGEST for value in found) else None
 
 
-def _timing(world: World, device: Device) -> Timing | None:
-    """Only gamepads get a short interval: the kernel lets no device ask for a longer one in the
-    link layer (net/bluetooth/hci_event.c, hci_le_remote_conn_param_req_evt).
+def _timing(world: World, device: Device, *, was_removed: bool) -> Timing | None:
+    """Return the connection parameters to give the kernel, or None if it has the right ones.
+
+    A device that has chosen its own keeps them. The kernel frees them when the device is removed
+    from it (net/bluetooth/mgmt.c, remove_device), and bluetoothd loads them only when it starts.
+
+    Of the other devices only gamepads get a short interval: the kernel lets no device ask for a
+    longer one in the link layer (net/bluetooth/hci_event.c, hci_le_remote_conn_param_req_evt).
     """
-    if b"[ConnectionParameters]" in world.files_of(device.key).get("info", b""):
-        return None  # the device has chosen
+    info = world.files_of(device.key).get("info", b"")
+    if b"[ConnectionParameters]" in info:
+        return _own_timing(info) if was_removed else None
     own = (each for each in controllers(world) if each.address == device.address)
     is_gamepad = classify.kind(
         device.class_of_device, device.appearance

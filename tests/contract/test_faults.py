@@ -140,30 +140,6 @@ def bond_files(device):
     return Path(f"/proc/{bluetoothd()}/root/var/lib/bluetooth").glob(f"*/{device.address}/info")
 
 
-@contextmanager
-def stopped(process):
-    os.kill(process, signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        os.kill(process, signal.SIGCONT)
-
-
-async def test_a_remote_that_refuses_its_key_once_and_returns_at_once_survives_its_next_sleep(
-    remote,
-):
-    await remote.sleep()
-    await remote.controller.hold_key()
-    # So the kernel connects the remote again before bluetoothd has learnt of the refusal.
-    with stopped(bluetoothd()):
-        await remote.controller.refuse_key()
-        await remote.controller.wait_connected()
-    await remote.controller.wait_usable()
-    await remote.sleep()
-    await remote.wake()
-    await remote.press("remote")
-
-
 async def test_a_bond_that_another_program_removes_returns_when_the_player_has_left(pad, remote):
     process = bluetoothd()
     async with playing(pad, "pad"), Bluetoothctl() as other:
@@ -247,3 +223,28 @@ async def test_doctor_and_the_installer_name_a_radio_without_firmware(pad, produ
     assert f"could not set up radio hci{index}. Usually its firmware is missing" in problem
     assert f"works, but the kernel could not set up the radio hci{index}." in said
     await pad.press("pad")
+
+
+@contextmanager
+def stopped(process):
+    os.kill(process, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(process, signal.SIGCONT)
+
+
+async def test_a_remote_that_refuses_its_key_once_and_returns_at_once_survives_its_next_sleep(
+    remote, product
+):
+    await remote.sleep()
+    with Trace(product.logs, "refused-key"):
+        await remote.controller.hold_key()
+        # So the kernel connects the remote again before bluetoothd has learnt of the refusal.
+        with stopped(bluetoothd()):
+            await remote.controller.refuse_key()
+            await remote.controller.wait_connected()
+        await remote.controller.wait_usable()
+    await remote.sleep()
+    await remote.wake()
+    await remote.press("remote")

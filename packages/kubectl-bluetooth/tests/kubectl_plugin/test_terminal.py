@@ -114,7 +114,9 @@ def test_the_first_output_comes_before_any_slow_import(start: Start) -> None:
     after_start = before_output.rpartition("import 'site'")[2]
     modules = re.findall(r"^import '([\w.]+)'", after_start, re.MULTILINE)
     packages = {module.partition(".")[0] for module in modules}
-    assert packages - sys.stdlib_module_names == {"kubectl_bluetooth"}
+    # Python 3.15 generates this module when it is built, and does not list it as a standard one.
+    standard = sys.stdlib_module_names | {"_missing_stdlib_info"}
+    assert packages - standard == {"kubectl_bluetooth"}
     assert packages.isdisjoint(SLOW_STANDARD_PACKAGES), modules
     own = [module for module in modules if module.startswith("kubectl_bluetooth")]
     assert len(own) <= MOST_OWN_MODULES, own

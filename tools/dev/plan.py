@@ -50,6 +50,9 @@ class Request(NamedTuple):
 
 ANY_TIER = "any"
 _UNITS = {"checks": ["-s", "lint", "types"], "units": ["-s", "units"]}
+# The API tests mostly wait. Each worker has a control plane of its own, and gets whole files, whose
+# tests share expensive fixtures.
+_API_WORKERS = ("--numprocesses=3", "--dist=loadfile")
 # The virtual machine has a stage of its own, because on a busy host the guest is too slow: its
 # kernel gives up a Bluetooth radio that does not answer within 2 s.
 _STAGES = {
@@ -64,7 +67,7 @@ _STAGES = {
                 "builds": ["-s", "builds", "image-tests", "--", "--tier=full"],
                 "checks": ["-s", "lint", "types", "docs", "repository"],
                 "wheels": ["-s", "tests", "tests-oldest"],
-                "api": ["-s", "api"],
+                "api": ["-s", "api", "--", *_API_WORKERS],
             }
         ),
         Stage({"vm": ["-s", "e2e"]}),

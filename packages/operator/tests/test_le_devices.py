@@ -29,6 +29,7 @@ from .test_peripherals import conditions
 KEY = RADIO, PAD
 LE = {"uuids": frozenset({HID_OVER_GATT}), "class_of_device": None, "address_type": "random"}
 GAMEPAD, REMOTE, CHOSEN = 0x03C4, 0x0180, {KEY: {"info": b"[ConnectionParameters]\n"}}
+PRIVATE = {KEY: {"info": b"[IdentityResolvingKey]\n"}}
 PLAIN = LeDevice("hci0", PAD, is_random=True)
 # The device, the World -> how it differs from PLAIN.
 DEVICES = {
@@ -39,6 +40,10 @@ DEVICES = {
         {"appearance": GAMEPAD},
         {"settings": check({"main.conf": b"MaxConnectionInterval=12\nConnectionLatency=1"})},
         {"timing": Timing(7, 12, 1)},
+    ),
+    "a remote with an identity key": ({}, {"bond_files": PRIVATE}, {"needs_unfiltered_scan": True}),
+    "a gamepad with an identity key": (
+        {"appearance": GAMEPAD}, {"bond_files": PRIVATE}, {"timing": Timing(7, 9)}
     ),
     "blocked": ({"blocked": True}, {}, {"is_blocked": True}),
     "also BR/EDR": ({"class_of_device": 0x0540}, {}, {"is_le_only": False}),
@@ -171,6 +176,27 @@ async def test_the_commands_are_sent_once_for_each_change(
             commands.set_desired(frozenset(desired))
             await commands._task
     assert received == expected * 2
+
+
+@pytest.mark.parametrize(
+    ("release", "supported", "is_needed", "added"),
+    [
+        pytest.param("6.14.0-15-generic", 1, True, 128, id="a radio without LL Privacy"),
+        pytest.param("7.2.12", 7, True, 0, id="the radio resolves addresses"),
+        pytest.param("6.12.47+rpt-rpi-v8", 1, True, 0, id="the kernel does not use the list"),
+        pytest.param("7.2.12", 1, False, 0, id="the device has one address"),
+    ],
+)
+async def test_the_accept_list_is_filled_only_if_it_would_hide_a_private_address(
+    tmp_path_factory, monkeypatch, release, supported, is_needed, added
+):
+    monkeypatch.setattr("platform.release", lambda: release)
+    folder = tmp_path_factory.mktemp("b")
+    async with kernel(folder, (supported, supported)) as received:
+        commands = LeCommands(folder)
+        commands.set_desired(frozenset({replace(PLAIN, needs_unfiltered_scan=is_needed)}))
+        await commands._task
+    assert received == ["4f", *WAIT, *["33"] * added]
 
 
 async def test_a_device_is_paused_before_the_commands_for_others(tmp_path_factory):

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import platform
+import re
 import socket
 import struct
 from pathlib import Path
@@ -29,6 +31,14 @@ _DEVICE_PRIVACY, _ADDRESS_RESOLUTION = 1 << 1, 1 << 2
 # When the kernel connects a device that advertises.
 _NEVER, _IF_DIRECTED, _ALWAYS = b"\0", b"\1", b"\2"
 _STATUS = 8  # its place in a reply
+# The number of addresses that fills the accept list of a radio. Broadcom's radios hold this many.
+_LONGEST_ACCEPT_LIST = 128
+
+
+def _always_uses_accept_list() -> bool:
+    """Return whether this kernel lets even a radio without LL Privacy filter by address."""
+    release = tuple(int(number) for number in re.findall(r"\d+", platform.release())[:2])
+    return release >= (6, 14)
 
 
 def _urgency(device: LeDevice) -> tuple[bool, bool, Address]:
@@ -112,10 +122,25 @@ class LeCommands:
                 (_IF_DIRECTED, _ALWAYS) if device.is_le_only and not device.is_paused else ()
             ):
                 await self._command(device, _ADD_DEVICE, action)
+            is_filtered = _always_uses_accept_list() and not supported & _ADDRESS_RESOLUTION
+            if device.needs_unfiltered_scan and is_filtered:
+                await self._fill_accept_list(device.radio)
         if device.timing is not None:
             # Since Linux 6.11 this also changes a connection that exists.
             values = struct.pack("<4H", *device.timing)
             await self._command(device, _LOAD_PARAMETERS, values, count=b"\1\0")
+
+    async def _fill_accept_list(self, radio: str) -> None:
+        """Make the kernel scan for all devices, so that it can resolve private addresses itself.
+
+        A radio without LL Privacy drops each advertisement from a private address, because its
+        accept list contains only the identity address of that device. Since Linux 6.14 the kernel
+        stops using that list only when it is full (net/bluetooth/hci_sync.c,
+        hci_le_add_accept_list_sync). bluetoothd removes the added addresses when it starts.
+        """
+        for number in range(_LONGEST_ACCEPT_LIST):
+            unused = LeDevice(radio, Address(f"FE:ED:00:00:00:{number:02X}"), is_random=True)
+            await self._command(unused, _ADD_DEVICE, _NEVER)
 
     async def _pause(self, device: LeDevice) -> None:
         """Add it anew, which loses its flags. The kernel keeps explicit_connect from the pairing,

@@ -36,6 +36,7 @@ class LeDevice:
     `is_stuck`: the kernel has to end its attempt to connect the device.
     `is_paused`: the kernel must not connect it although it advertises.
     `is_le_only`: otherwise bluetoothd may prefer BR/EDR, and not want LE connections.
+    `needs_unfiltered_scan`: if its radio cannot resolve private addresses, the kernel has to.
     `timing`: None leaves that of its connections as it is.
     """
 
@@ -49,6 +50,7 @@ class LeDevice:
     is_stuck: bool = False
     is_paused: bool = False
     is_le_only: bool = True
+    needs_unfiltered_scan: bool = False
     # These three only make the kernel be told again. Only a radio that is on shows that bluetoothd
     # has sent all its own commands for the device.
     returns_after_refusal: int = 0
@@ -78,6 +80,7 @@ def le_devices(world: World) -> Iterator[LeDevice]:
                 is_stuck=device.key in world.le_faults.stuck,
                 is_paused=pauses,
                 is_le_only=device.class_of_device is None,
+                needs_unfiltered_scan=radio.powered and _may_use_private_address(world, device),
                 returns_after_refusal=returns,
                 is_powered=radio.powered,
                 failures=world.le_faults.failures.get(radio.address, 0),
@@ -110,10 +113,21 @@ def _timing(world: World, device: Device, *, was_removed: bool) -> Timing | None
     info = world.files_of(device.key).get("info", b"")
     if b"[ConnectionParameters]" in info:
         return _own_timing(info) if was_removed else None
-    own = (each for each in controllers(world) if each.address == device.address)
-    is_gamepad = classify.kind(
-        device.class_of_device, device.appearance
-    ) in ANNOUNCED_GAMEPADS or any(
-        "joystick" in classes_of(world, controller) for controller in own
-    )
-    return timing(world.settings, GAMEPAD) if is_gamepad else None
+    return timing(world.settings, GAMEPAD) if _is_gamepad(world, device) else None
+
+
+def _may_use_private_address(world: World, device: Device) -> bool:
+    """Return whether a device has an identity key, and is not a gamepad.
+
+    A bond does not show whether the device uses that key. Gamepads are left out because the
+    known ones keep one address, and a constant scan would take air time from their games.
+    """
+    info = world.files_of(device.key).get("info", b"")
+    return b"[IdentityResolvingKey]" in info and not _is_gamepad(world, device)
+
+
+def _is_gamepad(world: World, device: Device) -> bool:
+    if classify.kind(device.class_of_device, device.appearance) in ANNOUNCED_GAMEPADS:
+        return True
+    own = (controller for controller in controllers(world) if controller.address == device.address)
+    return any("joystick" in classes_of(world, controller) for controller in own)

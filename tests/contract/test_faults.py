@@ -244,7 +244,11 @@ async def test_a_remote_that_refuses_its_key_once_and_returns_at_once_survives_i
         with stopped(bluetoothd()):
             await remote.controller.refuse_key()
             await remote.controller.wait_connected()
-        await remote.controller.wait_usable()
+        # bluetoothd can see the new ATT channel before the end of the old one, and then closes it
+        # (BlueZ, src/device.c, device_attach_att). The kernel ends such a link, so a user presses again.
+        link = remote.controller
+        await waiting.until(lambda: link.usable or not link.connected, "a working link, or none")
+        await awake(remote)
     await remote.sleep()
     await remote.wake()
     await remote.press("remote")

@@ -51,7 +51,7 @@ async def test_each_device_that_the_radio_supports_reaches_its_pod_and_returns(
 
 async def test_pair_says_whether_the_radio_cannot_see_le_devices(generation, plugin, stage, room):
     with plugin.start("pair", f"--namespace={room}") as terminal:
-        await expect(terminal, "Hold the pairing buttons")
+        await expect(terminal, "The window closes in")
         if generation == "classic":
             await expect(terminal, "This radio does not support Bluetooth Low Energy")
         else:

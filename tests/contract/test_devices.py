@@ -270,6 +270,7 @@ async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact
         "touchpad": True,
         "rumble": True,
         "lights": True,
+        "inputKind": "gamepad",
     }
     of_remote = {
         "address": remote.address,
@@ -283,6 +284,7 @@ async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact
         "battery": True,
         "key": True,
         "mouse": True,
+        "inputKind": "remote",
     }
     await wait_for_attributes(sleeping_gamepad, of_gamepad)
     await wait_for_attributes(remote, of_remote)

@@ -244,8 +244,8 @@ async def test_a_remote_that_refuses_its_key_once_and_returns_at_once_survives_i
         with stopped(bluetoothd()):
             await remote.controller.refuse_key()
             await remote.controller.wait_connected()
-        # bluetoothd can see the new ATT channel before the end of the old one, and then closes it
-        # (BlueZ, src/device.c, device_attach_att). The kernel ends such a link, so a user presses again.
+        # bluetoothd may never encrypt this link. The kernel or the operator then ends it, and a user
+        # presses a button again.
         link = remote.controller
         await waiting.until(lambda: link.usable or not link.connected, "a working link, or none")
         await awake(remote)

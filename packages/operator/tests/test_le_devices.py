@@ -239,13 +239,30 @@ async def test_the_radio_is_switched_on_although_the_helper_has_ended(
 
 
 OFF, SILENT = {"connected": False}, {"services_resolved": False}
-LINK, ATTEMPT = Links(established=frozenset({PAD})), Links(connecting=frozenset({PAD}))
+UNENCRYPTED = Links(established=frozenset({PAD}))
+LINK = replace(UNENCRYPTED, encrypted=frozenset({PAD}))
+ATTEMPT = Links(connecting=frozenset({PAD}))
 # The device, the kernel's links, for how many seconds -> the reason of Ready, and the repair.
 FAULTS = {
     "a sleeper": (OFF, Links(), 86_400, "Ready", []),
     "a link": (SILENT, LINK, 86_400, "Ready", []),
     "a link that is just ending": (SILENT, Links(), 0.9, "Ready", []),
     "a forgotten link": (SILENT, Links(), 1, "ConnectionFailed", [Disconnect(*KEY)]),
+    "a link that is being encrypted": (SILENT, UNENCRYPTED, 14.9, "Ready", []),
+    "a link that is never encrypted": (
+        SILENT,
+        UNENCRYPTED,
+        15,
+        "ConnectionFailed",
+        [Disconnect(*KEY)],
+    ),
+    "a link that works without encryption": (
+        {"services_resolved": True},
+        UNENCRYPTED,
+        86_400,
+        "Ready",
+        [],
+    ),
     "an attempt": (OFF, ATTEMPT, 4.9, "Ready", []),
     "a stuck attempt": (OFF, ATTEMPT, 5, "ConnectionFailed", []),
     "the gentle step has not helped": (OFF, ATTEMPT, 45, "ConnectionFailed", [Reset(RADIO)]),

@@ -136,8 +136,9 @@ class Privacy:
 class LeFaults:
     """What failed LE connections have left behind: see `observe.le_faults`.
 
-    `dead`: devices that are connected only for bluetoothd. `stuck`: devices that the kernel has
-    been connecting for too long. `deaf`: the radios on which that does not end.
+    `dead`: devices that are connected only for bluetoothd, or whose link is never encrypted.
+    `stuck`: devices that the kernel has been connecting for too long.
+    `deaf`: the radios on which that does not end.
     `failures`: for each radio a number that rises when the kernel may have stopped scanning.
     `look_at`: when any of this may change without an event.
     """

@@ -17,8 +17,9 @@ from .hci import COMMAND_COMPLETE, COMMAND_STATUS, open_replies
 
 _HCIGETCONNLIST, _MAX_LINKS = 0x800448D4, 64
 # struct hci_conn_list_req and struct hci_conn_info of include/net/bluetooth/hci_sock.h
-_REQUEST, _LINK = struct.Struct("=HH"), struct.Struct("=2x6sBxH4x")
+_REQUEST, _LINK = struct.Struct("=HH"), struct.Struct("=2x6sBxHI")
 _LE_LINK, _BT_CONNECT = 0x80, 5
+_HCI_LM_ENCRYPT = 0x04
 # LE Create Connection, its extended form, and LE Create Connection Cancel (Core, Vol 4 Part E 7.8).
 _ATTEMPTS, _CANCEL = (b"\x0d\x20", b"\x43\x20"), b"\x0e\x20"
 
@@ -28,11 +29,13 @@ class Links:
     """The devices to which a radio has a link, and the LE devices that it is still connecting.
 
     `cancelled` counts the attempts to connect an LE device that the kernel has given up.
+    `encrypted` are the devices whose link is encrypted.
     """
 
     established: frozenset[Address] = frozenset()
     connecting: frozenset[Address] = frozenset()
     cancelled: int = 0
+    encrypted: frozenset[Address] = frozenset()
 
 
 class KernelLinks:
@@ -87,12 +90,14 @@ class KernelLinks:
         reply = bytearray(_REQUEST.pack(index, _MAX_LINKS) + bytes(_MAX_LINKS * _LINK.size))
         fcntl.ioctl(hci, _HCIGETCONNLIST, reply, True)
         _, count = _REQUEST.unpack_from(reply)
-        links = [
-            (Address.from_little_endian(address), (kind, state) == (_LE_LINK, _BT_CONNECT))
-            for address, kind, state in _LINK.iter_unpack(reply[_REQUEST.size :])
-        ][:count]
-        return Links(
-            frozenset(address for address, is_connecting in links if not is_connecting),
-            frozenset(address for address, is_connecting in links if is_connecting),
-            self._cancelled.get(radio, 0),
-        )
+        established, connecting, encrypted = set(), set(), set()
+        for raw, kind, state, mode in list(_LINK.iter_unpack(reply[_REQUEST.size :]))[:count]:
+            address = Address.from_little_endian(raw)
+            if (kind, state) == (_LE_LINK, _BT_CONNECT):
+                connecting.add(address)
+            else:
+                established.add(address)
+            if mode & _HCI_LM_ENCRYPT:
+                encrypted.add(address)
+        cancelled = self._cancelled.get(radio, 0)
+        return Links(frozenset(established), frozenset(connecting), cancelled, frozenset(encrypted))

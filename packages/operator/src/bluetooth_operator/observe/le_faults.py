@@ -7,6 +7,9 @@ After such a failure Linux 7.2 is in one of three states, and leaves none of the
   le_conn_complete_evt).
 * It has forgotten a link whose disconnection took too long, without telling bluetoothd, and does
   not wait for that device any more (hci_sync.c, hci_abort_conn_sync).
+
+bluetoothd 5.87 adds a fourth state. If a device refuses its key and connects again before
+bluetoothd has learnt of that, the new link can stay open without encryption, and carries no input.
 """
 
 from __future__ import annotations
@@ -22,6 +25,7 @@ from ..world import LeFaults
 from .kernel_links import Links
 
 DEAD_AFTER = 1.0  # seconds; bluetoothd learns of each disconnection a moment after the kernel
+UNENCRYPTED_AFTER = 15.0  # bluetoothd encrypts a bonded device's link before anything else
 STUCK_AFTER = 5.0  # a device that has just advertised answers sooner
 # Longer than any attempt that works: the kernel's take up to 20 s, and bluetoothd's 40 s.
 DEAF_AFTER = 45.0
@@ -35,6 +39,7 @@ class LeFaultWatch:
     def __init__(self, read: Callable[[Set[Address]], Mapping[Address, Links]]) -> None:
         self._read = read
         self._lost: Mapping[BondKey, float] = {}
+        self._unencrypted: Mapping[BondKey, float] = {}
         self._connecting: Mapping[BondKey, float] = {}
         self._last = LeFaults()
         self._ended: Counter[Address] = Counter()  # dead links
@@ -54,9 +59,12 @@ class LeFaultWatch:
         shown = [(d, links[d.adapter_address]) for d in devices if d.adapter_address in links]
         lost = (d for d, of in shown if d.connected and d.address not in of.established)
         connecting = (d for d, of in shown if d.address in of.connecting)
+        unencrypted = (d for d, of in shown if _is_unencrypted(d, of))
         self._lost = _since(lost, self._lost, now)
+        self._unencrypted = _since(unencrypted, self._unencrypted, now)
         self._connecting = _since(connecting, self._connecting, now)
-        dead = frozenset(key for key, since in self._lost.items() if since + DEAD_AFTER <= now)
+        dead = _lasting(self._lost, DEAD_AFTER, now)
+        dead |= _lasting(self._unencrypted, UNENCRYPTED_AFTER, now)
         waits = {key: now - since for key, since in self._connecting.items()}
         deaf = frozenset(key[0] for key, wait in waits.items() if wait >= self._patience(key[0]))
         self._ended.update(radio for radio, _ in self._last.dead - dead)
@@ -90,6 +98,17 @@ class LeFaultWatch:
 
     def _patience(self, radio: Address) -> float:
         return DEAF_AFTER * (1 << min(self._cured[radio], MOST_DOUBLINGS))
+
+
+def _is_unencrypted(device: Device, links: Links) -> bool:
+    """Return whether a device has a link that is neither encrypted nor in use by bluetoothd."""
+    is_unused = device.connected and not device.services_resolved
+    return is_unused and device.address in links.established - links.encrypted
+
+
+def _lasting(since: Mapping[BondKey, float], seconds: float, now: float) -> frozenset[BondKey]:
+    """Return the devices that have been in a state for at least this many seconds."""
+    return frozenset(key for key, began in since.items() if began + seconds <= now)
 
 
 def _since(

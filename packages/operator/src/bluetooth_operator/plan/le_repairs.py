@@ -18,7 +18,7 @@ from .keys.tickets import is_pairing
 
 
 def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
-    """End the links that only bluetoothd has, and reset the deaf radios that nobody uses."""
+    """End the links that carry nothing, and reset the deaf radios that nobody uses."""
     faults, of_host = world.le_faults, host_bonds(world)
     dead = sorted(faults.dead - of_host.keys())
     yield from (Disconnect(*key) for key in dead if key[0] in world.radios())

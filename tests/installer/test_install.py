@@ -58,7 +58,8 @@ def test_an_untested_bluez_is_named_with_the_way_back_before_anything_is_replace
     (earlier,) = {name.rpartition(":")[2] for name in node.running()}
     node.write("bluez", "5.99-1 2027-01-01\n5.87\n")
     output = node.succeed("./install --rebuild")
-    assert output.index("BlueZ 5.99, but this release was tested only") < output.index("Preparing")
+    warning = "BlueZ 5.99-1, but this release was tested only"
+    assert output.index(warning) < output.index("Preparing")
     assert f"sudo ./install --tag {earlier}\n" in output
     node.succeed(f"./install --tag {earlier}")
     assert {name.rpartition(":")[2] for name in node.running()} == {earlier}

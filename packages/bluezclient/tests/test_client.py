@@ -25,6 +25,7 @@ from bluezclient import (
     Reason,
     State,
 )
+from bluezclient._connection.bus import Connection
 from bluezclient.properties import ADAPTER as ADAPTER1
 from bluezclient.properties import BATTERY, DEVICE, INPUT
 from bluezclient.testing import FakeBluez, LoopbackBroker
@@ -293,6 +294,26 @@ async def test_the_client_waits_for_bluetoothd_to_start(
         await client.until(
             lambda state: state.adapter(ADAPTER) is not None, 1, allow_unavailable=True
         )
+        fake.crash()
+
+
+async def test_bluetoothd_is_found_if_it_starts_right_after_the_client_has_asked_for_it(
+    broker: LoopbackBroker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    fake = FakeBluez(await broker.connect())
+    fake.add_adapter(ADAPTER)
+    ask = Connection.owner
+
+    async def ask_and_start(connection: Connection, name: str) -> str | None:
+        owner = await ask(connection, name)
+        broker.own(fake.bus, "org.bluez")  # type: ignore[arg-type]
+        await settle()
+        return owner
+
+    monkeypatch.setattr(Connection, "owner", ask_and_start)
+    async with Client.open(connect=broker.connect) as client:
+        await settle()
+        assert client.state.availability is Availability.AVAILABLE
         fake.crash()
 
 

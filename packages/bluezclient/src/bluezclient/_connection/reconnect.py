@@ -63,6 +63,7 @@ class ReconnectingClient(LiveState):
         self.links = links
         self._connection: Connection | None = None
         self._owner: str | None = None
+        self._owner_signals = 0
         self._cache: ObjectCache | None = None
         self._snapshot_serial = 0
         self._recheck: asyncio.TimerHandle | None = None
@@ -142,7 +143,11 @@ class ReconnectingClient(LiveState):
             connection.on_message(self._receive)
             for rule in _MATCHES:
                 await connection.match(rule)
-            self._new_owner(await connection.owner(BLUEZ))
+            signals = self._owner_signals
+            owner = await connection.owner(BLUEZ)
+            # A signal that follows the reply closely is handled before this task continues.
+            if self._owner_signals == signals:
+                self._new_owner(owner)
             await connection.ended()
         finally:
             self._connection, self._owner, self._cache = None, None, None
@@ -198,6 +203,7 @@ class ReconnectingClient(LiveState):
         elif message.message_type is MessageType.SIGNAL:
             if message.sender == DAEMON and message.path == DAEMON_PATH:
                 if message.member == "NameOwnerChanged" and message.body[0] == BLUEZ:
+                    self._owner_signals += 1
                     self._new_owner(message.body[2] or None)
             elif message.sender == self._owner and self._cache is not None:
                 self._signal(message, self._cache)

@@ -6,6 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from bluetooth_operator.names import KERNEL_LOG
 
 from harness.advice import suggested_commands
 from harness.scenario.installation import OPERATOR, RELAY
@@ -25,6 +26,9 @@ NOT_RUN = {
     "./install": "test_install_pages.py and the tests of the installer run it",
     "btmgmt ": "a virtual radio cannot get another address",
     "aa-status": "its exit status is not 0 in a guest without an AppArmor policy",
+    "lsof ": "the guest does not have that program",
+    "cat /var/lib/bluetooth.liken.sh/tags": "only ./install writes that file",
+    "{authorization.REMEDY}": "it needs MicroK8s",
     "pip install ": "the guest cannot reach a registry",
     "--feature-gates=": "it is an option of Kubernetes' own programs",
     "kubectl bluetooth ": "test_plugin.py and test_operation.py run it on a terminal",
@@ -55,6 +59,7 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
         "kind": "peripheral",
         **dict.fromkeys(("module", "device[1]"), "uhid"),
         "name": RELAY,
+        **dict.fromkeys(("KERNEL_LOG", "names.KERNEL_LOG"), KERNEL_LOG),
     }
     (pod,) = await product.pods(OPERATOR)
     in_operator = f"kubectl exec -n {NAMESPACE} {pod['metadata']['name']} -c operator -- "

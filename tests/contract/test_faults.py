@@ -95,7 +95,13 @@ async def scanning(*services):
         await program.call(program.adapter, f"{RADIO}.SetDiscoveryFilter", "a{sv}", wanted)
         await program.call(program.adapter, f"{RADIO}.StartDiscovery")
         yield program
-        await program.call(program.adapter, f"{RADIO}.StopDiscovery")
+        try:
+            await program.call(program.adapter, f"{RADIO}.StopDiscovery")
+        except BluezError as error:
+            # When another program has just ended its scan, bluetoothd restarts the kernel's scan with
+            # the remaining filters, and refuses this call meanwhile. Leaving the bus ends the scan too.
+            if "InProgress" not in str(error):
+                raise
 
 
 async def test_a_player_loses_no_event_while_programs_scan_with_and_without_a_service(pad, logs):

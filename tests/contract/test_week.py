@@ -140,6 +140,8 @@ async def test_a_remote_keeps_its_low_charge_while_it_sleeps_and_warns_once(
         await wait_for_charge(4, has_time=False)
         await remote.sleep()
         await wait_for_charge(None, has_time=True)
+        asleep = condition(await remote.api.get(PERIPHERALS, remote.name), "Connected")
+        assert asleep["message"].startswith("The battery is probably empty: it was at 4 %")
         with plugin.start("list") as terminal:
             await expect(terminal, r"4 % \(low")
         await controller.set_battery(0)

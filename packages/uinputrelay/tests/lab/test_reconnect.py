@@ -55,6 +55,31 @@ def test_an_open_reader_gets_events_after_each_of_ten_reconnects(
         assert reader.events() == []
 
 
+RUDDER, WHEEL = 7, 8
+
+
+@pytest.mark.parametrize(
+    ("codes", "expected"),
+    [
+        pytest.param((RUDDER,), 200, id="a dial keeps its position"),
+        pytest.param((RUDDER, WHEEL), 128, id="a wheel and its rudder return to their centre"),
+    ],
+)
+def test_only_axes_with_a_spring_move_when_the_device_disconnects(
+    bench: Bench, plug: Plug, read: Read, codes: tuple[int, ...], expected: int
+) -> None:
+    ranges = dict.fromkeys(codes, AbsInfo(128, 0, 255))
+    pad = replace(gamepad(), types={0: (), 1: (BTN_SOUTH,), 3: codes}, absinfo=ranges)
+    bench.apply(desired(pad))
+    source = plug(pad)
+    (node,) = bench.wait_connected()
+    source.frame(*(axis(code, 200) for code in codes))
+    bench.step_until_idle()
+    source.unplug()
+    bench.wait_disconnected()
+    assert read(node.path or "").state()[1] == dict.fromkeys(codes, expected)
+
+
 def test_axes_return_to_the_positions_of_the_released_device_also_after_a_restart(
     bench: Bench, plug: Plug, read: Read
 ) -> None:

@@ -98,8 +98,8 @@ async def scanning(*services):
         try:
             await program.call(program.adapter, f"{RADIO}.StopDiscovery")
         except BluezError as error:
-            # When another program has just ended its scan, bluetoothd restarts the kernel's scan with
-            # the remaining filters, and refuses this call meanwhile. Leaving the bus ends the scan too.
+            # The kernel refuses to stop a scan that bluetoothd is just restarting, as it does after
+            # another program has ended its own (BlueZ issue 807). The session has ended anyway.
             if "InProgress" not in str(error):
                 raise
 

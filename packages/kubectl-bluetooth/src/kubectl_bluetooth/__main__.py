@@ -79,7 +79,7 @@ class _CommandParser(argparse.ArgumentParser):
         return super().parse_known_args([*options, *separator, *arguments], namespace)
 
     def _spelled_out(self, word: str) -> str:
-        """Replace the beginning of an option with the one older option that it can mean."""
+        """Expand an abbreviated option if it matches exactly one option of release 0.3.0."""
         start, sign, value = word.partition("=")
         if start in self._option_string_actions:
             return word

@@ -45,7 +45,7 @@ def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
 
 
 class _DamagedError(ValueError):
-    """Its text has no part of a key."""
+    """A backup is damaged. The message never contains a part of a key."""
 
 
 def _text(file: str) -> str:

@@ -38,7 +38,7 @@ class Bond:
 
     @property
     def label(self) -> str:
-        """Its name and its address."""
+        """The name and the address of the device, for messages."""
         return f"{self.alias or self.name or 'A device'} ({self.device})"
 
 
@@ -129,13 +129,19 @@ def _bond(folder: Path) -> Bond:
 
 
 def _is_folder(path: Path) -> bool:
-    """bluetoothd names those of radios and devices by their addresses, in upper case."""
+    """Return whether a path is the folder of a radio or a device.
+
+    bluetoothd names these folders by their addresses, in upper case.
+    """
     is_named = re.fullmatch("([0-9A-F]{2}:){5}[0-9A-F]{2}", path.name) and path.name.strip("0:")
     return bool(is_named) and path.is_dir() and not path.is_symlink()
 
 
 def _content(path: Path) -> bytes:
-    """Not through a link: this runs as root, perhaps on a copy that another user has made."""
+    """Return the content of a file, or nothing if it is missing or is reached through a link.
+
+    Links are not followed because this runs as root, perhaps on a copy that another user has made.
+    """
     if path.is_symlink() or path.parent.is_symlink() or not path.is_file():
         return b""
     with path.open("rb") as file:

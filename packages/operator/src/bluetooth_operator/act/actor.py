@@ -174,7 +174,10 @@ class Actor:
                 await call_bluez(self._bluez, self._storage, action)
 
     def _remove_files(self, adapter: Address, device: Address) -> None:
-        """Not under a bluetoothd that has loaded them: its next start would lose the bond."""
+        """Delete the files of a bond, unless bluetoothd has loaded that bond.
+
+        A loaded bond would go on working without its files, and be lost at bluetoothd's next start.
+        """
         known = self._bluez.state.device(device, adapter)
         if known is None or not known.bonded:
             self._storage.remove((adapter, device))

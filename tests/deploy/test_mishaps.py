@@ -303,9 +303,26 @@ def diagnosis(den, status, pattern):
     )
 
 
+def has_its_new_pod(deployment):
+    """Return whether a Deployment has created the pod of its current template, or is refused."""
+    status = deployment["status"]
+    if status.get("observedGeneration") != deployment["metadata"]["generation"]:
+        return False
+    conditions = {condition["type"] for condition in status.get("conditions", ())}
+    return status.get("updatedReplicas") == 1 or "ReplicaFailure" in conditions
+
+
 @pytest.mark.parametrize("mishap", MISHAPS, ids=lambda mishap: mishap.happen.__name__)
 def test_doctor_names_the_cause_and_its_advice_repairs_it(den, mishap):
     mishap.happen(den)
+    # Between the old pod and the new one, doctor already finds a wrong mount in the template. The
+    # new pod is then Pending for a moment, and doctor reports that earlier step instead.
+    wait_until(
+        lambda: json.loads(den.kubectl("get", "deployment/game", "-o=json")),
+        "the new pod of the game",
+        accept=has_its_new_pod,
+        seconds=90,
+    )
     diagnosis(den, "problem", mishap.cause)
     (finding,) = about_the_game(den.findings(), "problem", mishap.cause)
     mishap.repair(den, finding)

@@ -36,7 +36,7 @@ VERBS = {
     "Selection": "list watch",
     "_get": "get",
     "_remove_finalizer": "patch",
-    # Actions of bluetooth_operator.plan, which act.actor executes.
+    # Actions of bluetooth_operator.plan, which act.action_handler executes.
     "Adopt": "create patch",
     "Annotate": "patch",
     "Delete": "delete",
@@ -45,7 +45,7 @@ VERBS = {
     # The constructors of Witness.
     "of": "get",
     "cls": "get",
-    # draplugin.driver.claims only parses the objects, and act.actor only names them in events.
+    # draplugin.driver.claims only parses the objects, and the operator only names them in events.
     "_read": "",
     "regarding": "",
     "_object_key": "",

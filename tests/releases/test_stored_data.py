@@ -24,7 +24,7 @@ from bluetooth_operator.kinds.ledger import Ledger, Pairing, Ticket, digests
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.plan.actions import RepairStatus, SaveBond, UpdateClaimNodes, WriteStatus
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
 from draplugin import cdi
 from inputid import Capabilities
 from kubectl_bluetooth.shared.objects import Request

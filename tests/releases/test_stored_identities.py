@@ -6,12 +6,12 @@ from dataclasses import replace
 from unittest import mock
 
 import pytest
-from bluetooth_operator.act.storage import BondStorage
+from bluetooth_operator.act.bluez.storage import BondStorage
 from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
 from bluetooth_operator.bonds.identity import read_privacy, stored_identity
 from bluetooth_operator.plan.actions import SetPowered, SetPrivacy
-from bluetooth_operator.plan.adapters import radio_problem
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.plan.radios.adapters import radio_problem
 from bluetooth_operator.world import Privacy
 from draplugin.kube import SECRETS
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.kinds.peripheral import Peripheral as OfOperator
-from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_web.views import Controller
 from kubectl_bluetooth.devices.finding import matching
 from kubectl_bluetooth.shared.objects import Peripheral

@@ -11,7 +11,7 @@ import bluezclient
 import inputid
 from bluetooth_operator.claims.parameters import DISCOVERY, FEEDBACK, Parameters
 from bluetooth_operator.kinds.reasons import Reason
-from bluetooth_operator.plan import devices
+from bluetooth_operator.plan.claims import resource_slice
 from bluetooth_operator.world import World
 from bluezclient import classify
 
@@ -49,7 +49,7 @@ def attributes() -> set[str]:
         name="x", class_of_device=0xFF0508, appearance=1, modalias="x", icon="x",
         address_type="public", uuids=uuids,
     )  # fmt: skip
-    found = devices._description_attributes(description, alias="")
+    found = resource_slice._description_attributes(description, alias="")
     return {"address", "connected", *found, *inputid.CLASSES, "inputKind", "rumble", "lights"}
 
 
@@ -57,7 +57,7 @@ def test_the_page_lists_every_attribute_and_no_other() -> None:
     assert first_column("Attributes of a paired device") == attributes() | MAJORS
     world, radio = World(now=0, node="", namespace=""), bluezclient.Address.ZERO
     assert first_column("Attributes of a media bus") == set(
-        devices._media_bus(world, radio).attributes
+        resource_slice._media_bus(world, radio).attributes
     )
 
 
@@ -73,7 +73,7 @@ def test_the_page_lists_every_class_of_device() -> None:
 
 def test_the_page_lists_every_taint_with_its_effect() -> None:
     world, address = World(now=0, node="", namespace=""), bluezclient.Address.ZERO
-    listed = [devices._moved_away(address), devices._media_bus(world, address)]
+    listed = [resource_slice._moved_away(address), resource_slice._media_bus(world, address)]
     assert {(*words(taint), effect) for taint, effect, *_ in rows("Taints")[1:]} == {
         (taint.key, taint.effect) for device in listed for taint in device.taints
     }

@@ -26,15 +26,15 @@ import bluezclient
 import draplugin
 from bluetooth_operator.kinds.adapter import AdapterStatus
 from bluetooth_operator.kinds.conditions import condition
+from bluetooth_operator.kinds.liken_status import liken_reason
 from bluetooth_operator.kinds.pairing_request import ListedDevice, PairingRequestStatus
 from bluetooth_operator.kinds.peripheral import LastBattery, PeripheralStatus
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from bluetooth_operator.liken.shape import liken_reason
 from bluetooth_operator.metrics.exporter import Metrics
 from bluetooth_operator.plan import events
 from bluetooth_operator.plan.actions import Action, IfAbandoned, NoAnswer, WriteStatus
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.world import PairingFailure, WindowState, World
 from draplugin.kube import ApiError, Conflict
 from draplugin.parameters import ParameterError

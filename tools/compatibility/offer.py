@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from bluetooth_operator.kinds.reasons import Reason
-from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.claims.resource_slice import devices
 
 from . import chart, cluster_names, commands, installer, json_keys, metric_labels, page, samples
 from .listing import Item

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.actor import Actor
-from bluetooth_operator.act.blocking import HID_OVER_GATT
+from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.bluez.blocking import HID_OVER_GATT
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.kinds.adapter import AdapterStatus

@@ -16,9 +16,9 @@ from bluetooth_operator.plan.actions import (
     SetPowered,
     WriteStatus,
 )
-from bluetooth_operator.plan.adapters import READ_BLOCKS_EVERY, adapters
 from bluetooth_operator.plan.leader import leader
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.plan.radios.adapters import READ_BLOCKS_EVERY, adapters
 
 FINALIZER = "bluetooth.liken.sh/adapter-present"
 

@@ -5,13 +5,13 @@ from dataclasses import replace
 import pytest
 from bluetooth_operator import names
 from bluetooth_operator.plan.actions import Adopt, FinishUnpairing, SetBlocked, SetPowered
-from bluetooth_operator.plan.adapters import adapters
-from bluetooth_operator.plan.approval import approved_device
-from bluetooth_operator.plan.blocking import unwanted
-from bluetooth_operator.plan.devices import devices
-from bluetooth_operator.plan.pairing_window import MAX_OPEN, desired_windows, has_to_wait
+from bluetooth_operator.plan.claims.relay import desired_state
+from bluetooth_operator.plan.claims.resource_slice import devices
+from bluetooth_operator.plan.controllers.blocking import unwanted
+from bluetooth_operator.plan.pairing.approval import approved_device
+from bluetooth_operator.plan.pairing.window import MAX_OPEN, desired_windows, has_to_wait
 from bluetooth_operator.plan.peripherals import peripherals
-from bluetooth_operator.plan.relay import desired_state
+from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.world import Uninstall
 from draplugin import ClaimRef
 

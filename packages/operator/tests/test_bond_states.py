@@ -4,15 +4,15 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.kinds.ledger import digests
+from bluetooth_operator.plan.controllers.controller import controllers
 from bluetooth_operator.plan.keys.ownership import (
-    controllers,
     foreign_bonds,
     is_first_to_approve,
     owned_bonds,
     paired_device,
 )
+from bluetooth_operator.plan.keys.pairing_records import ticket_of
 from bluetooth_operator.plan.keys.states import BondState, bond_states
-from bluetooth_operator.plan.keys.tickets import ticket_of
 
 from .bond_worlds import (
     A_THIRD,

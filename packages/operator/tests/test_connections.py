@@ -8,9 +8,9 @@ import pytest
 from bluetooth_operator.kinds.peripheral import PeripheralStatus
 from bluetooth_operator.observe.missing_nodes import MissingNodes
 from bluetooth_operator.plan.actions import Call, Reconnect
-from bluetooth_operator.plan.connections import connections, instants
+from bluetooth_operator.plan.controllers.connecting import connections, instants
 from bluetooth_operator.plan.events import peripheral_events
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.world import Missing
 
 from .test_peripherals import conditions, status_of

@@ -6,8 +6,8 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from bluetooth_operator.plan.adapters import radio_problem
-from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.claims.resource_slice import devices
+from bluetooth_operator.plan.radios.adapters import radio_problem
 from bluetooth_operator.world import Uninstall
 from bluezclient import Address
 from draplugin import Device, Taint

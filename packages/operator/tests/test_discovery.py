@@ -5,10 +5,10 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from bluetooth_operator.act.kubelet import ControllerHandler
+from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.claims.requests import folder_of, parameters_of
-from bluetooth_operator.plan.relay import desired_state
+from bluetooth_operator.plan.claims.relay import desired_state
 from draplugin import Allocation, ClaimRef, PreparedClaim, Refused
 from draplugin.api import ResourceClaim, codec
 from draplugin.driver.cdi import Store

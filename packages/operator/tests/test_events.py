@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.act.event_recorder import INTERVAL, EventRecorder
-from bluetooth_operator.act.pace import BURST
+from bluetooth_operator.act.api.event_recorder import INTERVAL, EventRecorder
+from bluetooth_operator.act.rate_limiter import BURST
 from bluetooth_operator.kinds.adapter import AdapterStatus
 from bluetooth_operator.kinds.conditions import Condition, condition
 from bluetooth_operator.kinds.pairing_request import ListedDevice, PairingRequestStatus

@@ -99,7 +99,7 @@ async def test_a_mark_that_cannot_be_written_does_not_delay_the_taint(story, mon
     assert s.fleet.status("Peripheral", s.name)["pods"] == ["games/player"]
 
     with monkeypatch.context() as patch:
-        patch.setattr("bluetooth_operator.act.api_calls.marks_manifest", lambda *_: 1 / 0)
+        patch.setattr("bluetooth_operator.act.api.calls.marks_manifest", lambda *_: 1 / 0)
         s.server.delete(PERIPHERALS, s.name)
         await asyncio.sleep(1)
         assert "node-moved" in state(s)[0]

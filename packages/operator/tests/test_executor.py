@@ -7,7 +7,7 @@ from collections import Counter
 from itertools import pairwise
 
 import pytest
-from bluetooth_operator.act.executor import Executor
+from bluetooth_operator.act.retrying_runner import Executor
 from bluetooth_operator.plan.actions import Action, SetTrusted
 from bluezclient import Address
 from draplugin.kube import Conflict, Unavailable

@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 import uinputrelay
-from bluetooth_operator.act.kubelet import ControllerHandler
+from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.parameters import Lights, Parameters
-from bluetooth_operator.plan.devices import devices
-from bluetooth_operator.plan.relay import desired_state
+from bluetooth_operator.plan.claims.relay import desired_state
+from bluetooth_operator.plan.claims.resource_slice import devices
 from draplugin import Refused
 
 from .conftest import PAD_NODE, REMOTE_NODE, mirror

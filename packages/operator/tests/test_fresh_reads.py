@@ -6,12 +6,12 @@ from unittest import mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.actor import Actor
+from bluetooth_operator.act.action_handler import Actor
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_name
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import Adopt, Reading, RemoveFiles
-from bluetooth_operator.plan.trust import is_untrusted
+from bluetooth_operator.plan.controllers.trust import is_untrusted
 from draplugin.kube import Conflict
 
 from .conftest import PAD, RADIO

@@ -11,7 +11,7 @@ from bluetooth_operator.kinds.ledger import Ledger, Pairing
 from bluetooth_operator.observe.adverts import without_adverts
 from bluetooth_operator.plan.actions import Disconnect, Reset, SetBlocked
 from bluetooth_operator.plan.keys.host_bonds import host_bonds
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.world import LeFaults
 from bluezclient import Address
 

@@ -8,8 +8,8 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.actor import Actor
-from bluetooth_operator.act.api_calls import ApiCalls
+from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.api.calls import ApiCalls
 from bluetooth_operator.bonds import restore
 from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
 from bluetooth_operator.bonds.identity import read_privacy, stored_identity, write_privacy

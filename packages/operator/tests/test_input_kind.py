@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.plan.devices import devices
-from bluetooth_operator.plan.keys.ownership import controllers
-from bluetooth_operator.plan.switching_off import idle_timeout
+from bluetooth_operator.plan.claims.resource_slice import devices
+from bluetooth_operator.plan.controllers.controller import controllers
+from bluetooth_operator.plan.controllers.switching_off import idle_timeout
 from bluezclient import classify
 from uinputrelay import AbsInfo, Snapshot
 

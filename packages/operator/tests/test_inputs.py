@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.claims.parameters import Parameters
-from bluetooth_operator.plan import relay
-from bluetooth_operator.plan.devices import devices
+from bluetooth_operator.plan.claims import relay
+from bluetooth_operator.plan.claims.resource_slice import devices
 
 from .conftest import PAD_NODE, REMOTE_NODE
 from .test_kubelet import PAD, claim, prepared

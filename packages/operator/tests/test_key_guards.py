@@ -6,7 +6,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.actor import Actor
+from bluetooth_operator.act.action_handler import Actor
 from bluetooth_operator.bonds.identity import read_identities, write_privacy
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret, secret_manifest
 from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests, receipt
@@ -20,15 +20,15 @@ from bluetooth_operator.plan.actions import (
     SetPrivacy,
     Unpair,
 )
-from bluetooth_operator.plan.keys.identities import (
+from bluetooth_operator.plan.controllers.controller import controllers
+from bluetooth_operator.plan.controllers.unpairing import unpair
+from bluetooth_operator.plan.keys.identity_keys import (
     identity_receipts,
     identity_steps,
     ledger_entries,
 )
-from bluetooth_operator.plan.keys.ownership import controllers
-from bluetooth_operator.plan.keys.removed_bonds import removed_bonds
-from bluetooth_operator.plan.keys.steps import local_bonds
-from bluetooth_operator.plan.unpairing import unpair
+from bluetooth_operator.plan.storage.loading_and_removal import local_bonds
+from bluetooth_operator.plan.storage.removed_bonds import removed_bonds
 from bluetooth_operator.world import Privacy
 from bluezclient import Address
 from draplugin.kube import Conflict, Unavailable

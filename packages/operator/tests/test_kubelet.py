@@ -7,8 +7,8 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from bluetooth_operator.act.kubelet import ControllerHandler
-from bluetooth_operator.plan.claim_nodes import claim_nodes, reason_to_evict
+from bluetooth_operator.act.kubelet.prepare import ControllerHandler
+from bluetooth_operator.plan.claims.cdi_updates import claim_nodes, reason_to_evict
 from draplugin import (
     Allocation,
     Claim,

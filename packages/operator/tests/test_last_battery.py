@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.kinds.peripheral import LastBattery, PeripheralStatus
-from bluetooth_operator.plan.battery import WAKING
+from bluetooth_operator.plan.controllers.battery import WAKING
+from bluetooth_operator.plan.controllers.connected_condition import connected_condition
+from bluetooth_operator.plan.controllers.controller import controllers
 from bluetooth_operator.plan.events import peripheral_events
-from bluetooth_operator.plan.keys.ownership import controllers
-from bluetooth_operator.plan.links import connected_condition
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
 from bluezclient import Battery, Reason
 
 from .conftest import NOW, PAD

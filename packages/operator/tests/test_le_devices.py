@@ -8,16 +8,16 @@ from dataclasses import replace
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.actor import Actor
-from bluetooth_operator.act.le_commands import LeCommands
+from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.bluez.le_commands import LeCommands
 from bluetooth_operator.names import HID_OVER_GATT
 from bluetooth_operator.observe.kernel_links import Links
 from bluetooth_operator.observe.le_faults import LeFaultWatch
 from bluetooth_operator.plan.actions import Disconnect, Reset, SetPowered
-from bluetooth_operator.plan.keys.players import players
-from bluetooth_operator.plan.le_devices import LeDevice, le_devices
-from bluetooth_operator.plan.le_repairs import le_repairs
-from bluetooth_operator.plan.restarts import pending
+from bluetooth_operator.plan.controllers.in_use import players
+from bluetooth_operator.plan.controllers.le_kernel_entries import LeDevice, le_devices
+from bluetooth_operator.plan.controllers.le_repairs import le_repairs
+from bluetooth_operator.plan.radios.restart_pending import pending
 from bluetooth_operator.settings.lines import check
 from bluetooth_operator.settings.values import Timing
 from bluetooth_operator.world import LeFaults, Privacy
@@ -231,7 +231,7 @@ async def test_a_blocked_device_is_removed_first_and_before_the_radio_is_on(
 async def test_the_radio_is_switched_on_although_the_helper_has_ended(
     tmp_path_factory, monkeypatch
 ):
-    monkeypatch.setattr("bluetooth_operator.act.le_commands.RETRY_AFTER", 0.01)
+    monkeypatch.setattr("bluetooth_operator.act.bluez.le_commands.RETRY_AFTER", 0.01)
     folder, set_powered = tmp_path_factory.mktemp("b"), AsyncMock()
     (folder / "le-commands").touch()
     await switch_on(folder, [replace(PLAIN, is_blocked=True)], set_powered)

@@ -3,12 +3,12 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.act.kubelet import ControllerHandler
+from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.kinds.reasons import Reason
-from bluetooth_operator.plan.adapters import _conditions
-from bluetooth_operator.plan.connections import connections
-from bluetooth_operator.plan.devices import devices
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.claims.resource_slice import devices
+from bluetooth_operator.plan.controllers.connecting import connections
+from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.plan.radios.adapters import _conditions
 from bluetooth_operator.world import Missing, PairingFailure
 from bluezclient import Address, SeenDevice
 from draplugin import Refused

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.kinds.form import render
+from bluetooth_operator.kinds.liken_status import joined
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from bluetooth_operator.liken.metrics import METRICS
-from bluetooth_operator.liken.shape import joined
-from bluetooth_operator.liken.status import shaped_plan
 from bluetooth_operator.metrics.exporter import Metrics
+from bluetooth_operator.metrics.liken import METRICS
+from bluetooth_operator.plan.liken_status import shaped_plan
 from bluezclient import Battery, Reason
 
 

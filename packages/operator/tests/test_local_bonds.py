@@ -13,11 +13,11 @@ from bluetooth_operator.plan.actions import (
     SetPrivacy,
     Unpair,
 )
-from bluetooth_operator.plan.keys.radios import RadioState, radio_states
-from bluetooth_operator.plan.keys.records import receipts, storage
-from bluetooth_operator.plan.keys.saving import secrets
-from bluetooth_operator.plan.keys.steps import local_bonds
-from bluetooth_operator.plan.whole import Plan, plan
+from bluetooth_operator.plan.plan import Plan, plan
+from bluetooth_operator.plan.storage.ledger_and_receipts import receipts, storage
+from bluetooth_operator.plan.storage.loading_and_removal import local_bonds
+from bluetooth_operator.plan.storage.radio_readiness import RadioState, radio_states
+from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluetooth_operator.world import Privacy
 
 from .bond_worlds import ANOTHER, ELSEWHERE, ON_DISK, OTHER_RADIO, THEIRS, TICKET, world_with

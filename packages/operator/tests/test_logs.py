@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import logs
-from bluetooth_operator.act.executor import Executor
+from bluetooth_operator.act.retrying_runner import Executor
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from bluetooth_operator.plan.actions import (
     Action,

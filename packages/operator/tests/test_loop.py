@@ -10,10 +10,10 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from bluetooth_operator.act.reconciler import Reconciler
+from bluetooth_operator.act.plan_dispatcher import Reconciler
 from bluetooth_operator.act.services import supervise
 from bluetooth_operator.loop import SETTLE, Loop
-from bluetooth_operator.plan.whole import Plan, plan
+from bluetooth_operator.plan.plan import Plan, plan
 from uinputrelay import DesiredState
 
 pytestmark = [pytest.mark.looptime, pytest.mark.asyncio]

@@ -19,7 +19,7 @@ from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.metrics.exporter import Metrics, serving
 from bluetooth_operator.plan.actions import Disconnect, IfAbandoned, WriteStatus
 from bluetooth_operator.plan.events import Event
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
 from bluezclient import Address, Battery, Reason
 from draplugin.kube import Conflict
 

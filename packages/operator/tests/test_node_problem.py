@@ -7,9 +7,9 @@ import logging
 from typing import Any
 
 import pytest
-from bluetooth_operator.act.node_events import NodeEvents
+from bluetooth_operator.act.api.node_events import NodeEvents
 from bluetooth_operator.kinds.reasons import Reason
-from bluetooth_operator.plan.node_problem import node_problem
+from bluetooth_operator.plan.radios.node_problem import node_problem
 
 REFUSAL = 'bluetoothd was not started: /dev/uhid is missing. Run "modprobe uhid" on this node.'
 

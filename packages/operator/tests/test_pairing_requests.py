@@ -12,9 +12,9 @@ from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
 from bluetooth_operator.names import KERNEL_LOG
 from bluetooth_operator.plan.actions import Delete, SetPowered, WriteStatus, secret_target
 from bluetooth_operator.plan.leader import leader
-from bluetooth_operator.plan.pairing_requests import pairing_requests
-from bluetooth_operator.plan.pairing_window import DesiredWindow, desired_windows
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.pairing.phases import pairing_requests
+from bluetooth_operator.plan.pairing.window import DesiredWindow, desired_windows
+from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.world import PairingFailure
 from bluezclient import Address, Prompt, PromptKind, SeenDevice
 

@@ -10,7 +10,6 @@ from bluetooth_operator import names
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.kinds.peripheral import LastBattery, PeripheralStatus
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
-from bluetooth_operator.plan import relay
 from bluetooth_operator.plan.actions import (
     Adopt,
     Disconnect,
@@ -22,9 +21,10 @@ from bluetooth_operator.plan.actions import (
     Witness,
     WriteStatus,
 )
-from bluetooth_operator.plan.devices import devices
-from bluetooth_operator.plan.keys.ownership import controllers
-from bluetooth_operator.plan.links import connected_condition
+from bluetooth_operator.plan.claims import relay
+from bluetooth_operator.plan.claims.resource_slice import devices
+from bluetooth_operator.plan.controllers.connected_condition import connected_condition
+from bluetooth_operator.plan.controllers.controller import controllers
 from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.world import Loads
 from bluezclient import Address, Battery, Reason

@@ -5,11 +5,11 @@ import json
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.act.health import HealthReports
-from bluetooth_operator.act.kubelet import ControllerHandler
+from bluetooth_operator.act.kubelet.health import HealthReports
+from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.parameters import Lights, Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers
-from bluetooth_operator.plan.devices import devices as published
+from bluetooth_operator.plan.claims.resource_slice import devices as published
 from bluetooth_operator.plan.health import health
 from bluezclient import Address, Reason
 from draplugin import Allocation, Claim, ClaimRef, OpaqueConfig, PreparedClaim

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.presence import Presence
+from bluetooth_operator.act.api.node_lease import Presence
 from bluetooth_operator.names import LEADER_LEASE
 from bluezclient import Address
 from draplugin.kube import LEASES, Api, Conflict, Forbidden, Unavailable
@@ -25,7 +25,7 @@ async def start(monkeypatch: pytest.MonkeyPatch):
     """Starts the presence of an operator. All have the same server."""
     server, started = Server(), []
 
-    monkeypatch.setattr("bluetooth_operator.act.presence.time", SimpleNamespace(time=now))
+    monkeypatch.setattr("bluetooth_operator.act.api.node_lease.time", SimpleNamespace(time=now))
 
     def make(node: str, *radios: Address) -> Operator:
         started.append(Operator(server, node, *radios))

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.plan.actions import SetPowered, SetPrivacy
-from bluetooth_operator.plan.adapters import radio_problem
 from bluetooth_operator.plan.keys.privacy import conflict
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.plan.radios.adapters import radio_problem
 from bluetooth_operator.world import Privacy
 from bluezclient import Address
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from bluetooth_operator.act.publication import Publication
+from bluetooth_operator.act.api.slice_publication import Publication
 from draplugin import Device, Taint
 
 AWAY = (Taint("bluetooth.liken.sh/disconnected", "NoExecute"),)

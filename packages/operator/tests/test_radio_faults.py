@@ -6,18 +6,18 @@ from itertools import count
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.actor import Actor
-from bluetooth_operator.act.le_commands import LeCommands
+from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.bluez.le_commands import LeCommands
 from bluetooth_operator.doctor import checks
 from bluetooth_operator.doctor.facts import Facts
 from bluetooth_operator.observe import hci, radio_faults
 from bluetooth_operator.observe.hci import KernelRadio, parse_radio
 from bluetooth_operator.observe.liveness import Liveness, next_liveness
-from bluetooth_operator.plan import pairing_hints
 from bluetooth_operator.plan.actions import SetPowered, TakeDown
-from bluetooth_operator.plan.adapters import radio_problem
-from bluetooth_operator.plan.node_problem import node_problem
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.pairing import hints
+from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.plan.radios.adapters import radio_problem
+from bluetooth_operator.plan.radios.node_problem import node_problem
 from bluetooth_operator.settings.lines import check
 from bluetooth_operator.world import RadioFaults
 from bluezclient import Availability, State
@@ -212,7 +212,7 @@ def test_the_adapter_of_a_radio_that_has_lost_its_firmware_names_the_firmware(bu
 )
 def test_a_pairing_says_why_the_radio_cannot_see_le_devices(build, facts, words):
     world = build.world(cluster=build.cluster(requests=[build.request_object()]), **facts)
-    hint = pairing_hints.without_le(world, world.objects.requests[0])
+    hint = hints.without_le(world, world.objects.requests[0])
     assert (bool(hint), words in hint) == (bool(words), True)
 
 

@@ -8,7 +8,7 @@ import asyncio
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.presence import RENEW_EVERY, Presence
+from bluetooth_operator.act.api.node_lease import RENEW_EVERY, Presence
 from draplugin.kube import LEASES, Api
 
 from .simulation.network import Connection, Network

@@ -8,13 +8,13 @@ from typing import Any
 import pytest
 from bluetooth_operator.claims.demand import event_types
 from bluetooth_operator.claims.parameters import AxisFilter, Parameters
-from bluetooth_operator.plan import relay
 from bluetooth_operator.plan.actions import UpdateClaimNodes
-from bluetooth_operator.plan.claim_nodes import claim_nodes, reason_to_evict
-from bluetooth_operator.plan.devices import devices
-from bluetooth_operator.plan.keys.saving import secrets
-from bluetooth_operator.plan.relay import desired_state
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.claims import relay
+from bluetooth_operator.plan.claims.cdi_updates import claim_nodes, reason_to_evict
+from bluetooth_operator.plan.claims.relay import desired_state
+from bluetooth_operator.plan.claims.resource_slice import devices
+from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluezclient import Link, Reason
 from draplugin import Taint
 from uinputrelay import Axis, DesiredNode, ReservedNumber

@@ -4,12 +4,12 @@ from dataclasses import replace
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.storage import BondStorage
+from bluetooth_operator.act.bluez.storage import BondStorage
 from bluetooth_operator.kinds.bond_secret import StoredBond
 from bluetooth_operator.plan.actions import LoadBonds
-from bluetooth_operator.plan.keys.ownership import controllers
+from bluetooth_operator.plan.controllers.controller import controllers
 from bluetooth_operator.plan.peripherals import conditions_of
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.world import Loads
 from bluezclient import Address, Reason
 

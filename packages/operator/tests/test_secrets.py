@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret, secret_manifest
 from bluetooth_operator.kinds.form import MalformedObject
-from bluetooth_operator.plan.keys.saving import secrets
+from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluezclient import Address
 
 RADIO, OTHER_RADIO = Address("04:4A:69:66:92:27"), Address("04:4A:69:66:92:28")

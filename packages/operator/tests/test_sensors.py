@@ -4,7 +4,7 @@ from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.sensors import release
+from bluetooth_operator.act.bluez.sensors import release
 
 BATTERY, HOGP = (f"0000{short}-0000-1000-8000-00805f9b34fb" for short in ("180f", "1812"))
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from bluetooth_operator.doctor import checks
 from bluetooth_operator.doctor.facts import Facts, NodeFiles
-from bluetooth_operator.plan.adapters import adapters
+from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.settings import files
 from bluetooth_operator.settings.lines import Settings, check
 from bluetooth_operator.settings.values import GAMEPAD, content, timing

@@ -5,17 +5,17 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.tickets import Tickets
+from bluetooth_operator.act.bluez.pairing_recorder import Tickets
 from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_manifest
 from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.plan.actions import HoldBond, WriteStatus
-from bluetooth_operator.plan.keys.records import storage
-from bluetooth_operator.plan.keys.saving import secrets
-from bluetooth_operator.plan.keys.steps import local_bonds
-from bluetooth_operator.plan.pairing_requests import step
-from bluetooth_operator.plan.pairing_window import DesiredWindow
+from bluetooth_operator.plan.pairing.phases import step
+from bluetooth_operator.plan.pairing.window import DesiredWindow
+from bluetooth_operator.plan.storage.ledger_and_receipts import storage
+from bluetooth_operator.plan.storage.loading_and_removal import local_bonds
+from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from draplugin.kube import Conflict
 
 from .bond_worlds import ELSEWHERE, ON_DISK, THEIRS, TICKET, world_with

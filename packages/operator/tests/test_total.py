@@ -18,7 +18,7 @@ from bluetooth_operator.kinds.form import MalformedObject, render
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.plan.actions import WriteStatus
-from bluetooth_operator.plan.whole import Plan, plan
+from bluetooth_operator.plan.plan import Plan, plan
 from bluetooth_operator.world import Cluster, World
 from draplugin.driver.cdi import Store
 from hypothesis import HealthCheck, given, settings

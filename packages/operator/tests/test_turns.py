@@ -6,8 +6,8 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from aiohttp import test_utils, web
-from bluetooth_operator.act._turns import Turns
-from bluetooth_operator.act.actor import Actor
+from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.api.write_limiter import Turns
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import Delete, IfAbandoned, MarkClaim, SetPowered
 from bluezclient import Address

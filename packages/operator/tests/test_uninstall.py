@@ -13,7 +13,7 @@ from bluetooth_operator.plan.actions import (
     SetTrusted,
     WriteStatus,
 )
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.world import Uninstall
 
 RELEASE_ADAPTER = RemoveFinalizer(ADAPTERS, ANY, "bluetooth.liken.sh/adapter-present")

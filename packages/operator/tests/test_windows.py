@@ -9,9 +9,9 @@ from typing import Any
 from unittest.mock import AsyncMock, Mock
 
 import pytest
-from bluetooth_operator.act.windows import Windows
+from bluetooth_operator.act.bluez.pairing_windows import Windows
 from bluetooth_operator.kinds.reasons import Reason
-from bluetooth_operator.plan.pairing_window import DesiredWindow
+from bluetooth_operator.plan.pairing.window import DesiredWindow
 from bluetooth_operator.world import WindowState
 from bluezclient import Address, AgentRegistration, Client, PromptKind
 from bluezclient.testing import FakeBluez, LoopbackBroker, Peer

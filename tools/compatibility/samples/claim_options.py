@@ -14,7 +14,7 @@ from typing import Any
 from unittest import mock
 
 from bluetooth_operator import names
-from bluetooth_operator.act.udev_entries import deliver
+from bluetooth_operator.act.kubelet.udev_entries import deliver
 from bluetooth_operator.claims.delivery import delivery
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import (
@@ -23,8 +23,8 @@ from bluetooth_operator.claims.prepared import (
     prepared_controllers,
     record,
 )
-from bluetooth_operator.plan.descriptions import input_kind_of
-from bluetooth_operator.plan.relay import desired_state
+from bluetooth_operator.plan.claims.relay import desired_state
+from bluetooth_operator.plan.controllers.descriptions import input_kind_of
 from draplugin import Prepared, cdi
 from draplugin.parameters import decode
 from uinputrelay import PeripheralState, protocol

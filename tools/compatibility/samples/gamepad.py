@@ -27,7 +27,7 @@ from bluetooth_operator.kinds.ledger import Ledger, Ticket, digests
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.plan.actions import WriteStatus
-from bluetooth_operator.plan.whole import plan
+from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.world import Cluster, WindowState, World
 from draplugin import Prepared, PreparedClaim, cdi
 from draplugin.parameters import decode

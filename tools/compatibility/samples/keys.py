@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from bluetooth_operator.act.presence import Presence
+from bluetooth_operator.act.api.node_lease import Presence
 from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.bonds.found import found_bonds
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest

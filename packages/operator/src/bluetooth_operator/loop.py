@@ -13,7 +13,7 @@ from contextlib import AbstractContextManager, nullcontext
 
 from draplugin.kube import Backoff
 
-from .plan.whole import Plan, plan
+from .plan.plan import Plan, plan
 from .world import World
 
 _log = logging.getLogger(__name__)

@@ -36,7 +36,7 @@ SYNC_MARKS = (
     "objectset.rio.cattle.io/id",
 )
 
-# On a Peripheral: disconnect the device once; see plan/switching_off.py.
+# On a Peripheral: disconnect the device once; see plan.controllers.switching_off.
 DISCONNECT_ANNOTATION = f"{GROUP}/disconnect"
 
 ADAPTER_LABEL = f"{GROUP}/adapter"
@@ -67,7 +67,7 @@ NODES_KEY = "nodes.json"
 TAINT_DISCONNECTED = f"{DRIVER}/disconnected"
 TAINT_NO_INPUT_NODE = f"{DRIVER}/no-input-node"
 TAINT_NODE_MOVED = f"{DRIVER}/node-moved"
-# The condition of a device in the status of a claim whose pods are evicted: plan/evictions.py.
+# The condition of a device in the status of a claim whose pods are evicted: plan.claims.evictions.
 EVICTING = "Evicting"
 # On a pod: the name of a ResourceClaimTemplate; see deploy/components/claim-by-annotation.
 CLAIM_ANNOTATION = f"{GROUP}/claim"

@@ -208,7 +208,7 @@ class World:
     `failures`: the error of each action that keeps failing, by its target.
     `batteries`: those of connected devices that only the kernel knows.
     `missing_nodes`: the connected input devices that have no input node.
-    `switched_off`: see `plan.switching_off`.
+    `switched_off`: see `plan.controllers.switching_off`.
     `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
     `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
     `privacy`, `settings`: what bluetoothd was started with.
@@ -254,7 +254,7 @@ class World:
     settings: Settings = field(default_factory=Settings)
     le_faults: LeFaults = field(default_factory=LeFaults)
     radio_faults: RadioFaults = field(default_factory=RadioFaults)
-    # The bonds that this process has loaded into bluetoothd: see `plan.keys.removed_bonds`.
+    # The bonds that this process has loaded into bluetoothd: see `plan.storage.removed_bonds`.
     loads: Mapping[BondKey, Loads] = field(default_factory=dict)
     receipts: frozenset[str] = frozenset()
     restore: Restore | None = None

@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 import pytest
-from bluetooth_operator.act import leadership, presence
+from bluetooth_operator.act.api import leadership, node_lease
 from draplugin.kube import Api, Change, Resource, Unavailable
 from draplugin.kube.transport import Endpoint, Transport
 
@@ -27,26 +27,26 @@ class LeaseClock:
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.rounds = 0
-        self._has_tried: dict[presence.Presence, bool] = {}
-        run, renew = presence.Presence.run, presence.Presence._renew
+        self._has_tried: dict[node_lease.Presence, bool] = {}
+        run, renew = node_lease.Presence.run, node_lease.Presence._renew
 
-        async def watched_run(operator: presence.Presence) -> None:
+        async def watched_run(operator: node_lease.Presence) -> None:
             self._has_tried[operator] = False
             try:
                 await run(operator)
             finally:
                 del self._has_tried[operator]
 
-        async def watched_renew(operator: presence.Presence) -> None:
+        async def watched_renew(operator: node_lease.Presence) -> None:
             try:
                 await renew(operator)
             finally:
                 self._has_tried[operator] = True
 
-        monkeypatch.setattr(presence.Presence, "run", watched_run)
-        monkeypatch.setattr(presence.Presence, "_renew", watched_renew)
-        monkeypatch.setattr(presence, "RENEW_EVERY", self.ROUND)
-        monkeypatch.setattr(presence, "RETRY_AFTER", self.ROUND)
+        monkeypatch.setattr(node_lease.Presence, "run", watched_run)
+        monkeypatch.setattr(node_lease.Presence, "_renew", watched_renew)
+        monkeypatch.setattr(node_lease, "RENEW_EVERY", self.ROUND)
+        monkeypatch.setattr(node_lease, "RETRY_AFTER", self.ROUND)
         monkeypatch.setattr(leadership, "_now", lambda: self.rounds)
         monkeypatch.setattr(leadership, "GONE_AFTER", self.LEASE)
         monkeypatch.setattr(leadership, "LEAD_FOR", self.LEASE * 0.75)

@@ -8,7 +8,7 @@ import pytest
 from bluetooth_operator.kinds.conditions import rfc3339
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
-from bluetooth_operator.plan.pairing_requests import RETRIED, step
+from bluetooth_operator.plan.pairing.phases import RETRIED, step
 from bluetooth_operator.world import PairingFailure
 from bluezclient import Address, Prompt, PromptKind, SeenDevice
 

@@ -6,7 +6,7 @@ import asyncio
 import shutil
 
 import pytest
-from bluetooth_operator.act.api_calls import ApiCalls
+from bluetooth_operator.act.api.calls import ApiCalls
 from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS

@@ -5,7 +5,7 @@ import subprocess
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.act import node_events
+from bluetooth_operator.act.api import node_events
 from bluetooth_operator.bonds import restore
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
 from bluezclient import Address

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act import node_events
+from bluetooth_operator.act.api import node_events
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin import ClaimRef

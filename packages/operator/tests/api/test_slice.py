@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.publication import QUIET
+from bluetooth_operator.act.api.slice_publication import QUIET
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
 from bluezclient import Address

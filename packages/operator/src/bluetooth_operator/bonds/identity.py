@@ -1,7 +1,7 @@
 """The identity key of a radio, with which LE devices recognise its private addresses.
 
 It is made once and kept in a Secret, because bluetoothd makes a new one whenever its file is
-missing (BlueZ src/adapter.c, load_irk). `plan.keys.identities` decides which copy of it is valid.
+missing (BlueZ src/adapter.c, load_irk). `plan.keys.identity_keys` decides which copy is valid.
 """
 
 from __future__ import annotations

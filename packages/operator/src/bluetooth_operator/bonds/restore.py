@@ -22,8 +22,8 @@ from ..config import Config
 from ..kinds.adapter import Adapter
 from ..kinds.bond_secret import StoredBond
 from ..kinds.form import MalformedObject, RawObject
+from ..kinds.liken_takeover import is_unmigrated, unmigrated_message
 from ..kinds.resources import ADAPTERS
-from ..liken.takeover import is_unmigrated, unmigrated_message
 from ..settings import files as settings
 from .encryption import Keyring
 from .found import found_bonds

@@ -8,9 +8,9 @@ from typing import Self
 from bluezclient import Address
 
 from .. import names
-from ..liken.shape import LikenAdapter, split_adapter
 from .conditions import Condition
 from .form import RawObject, renamed, section, status_of
+from .liken_status import LikenAdapter, split_adapter
 from .metadata import Metadata, address_named, parse_metadata
 from .reasons import Reason
 
@@ -49,7 +49,7 @@ class Adapter:
     """One Adapter.
 
     `problem` names the invalid field of its spec, which then has its default values. `malformed`
-    names the members of its status that have the wrong type. `liken`: see `liken.shape`.
+    names the members of its status that have the wrong type. `liken`: see `kinds.liken_status`.
     """
 
     address: Address

@@ -8,9 +8,9 @@ from typing import Self
 from bluezclient import Address
 
 from .. import names
-from ..liken.shape import LikenPeripheral, split_peripheral
 from .conditions import Condition
 from .form import RawObject, renamed, section, status_of
+from .liken_status import LikenPeripheral, split_peripheral
 from .metadata import Metadata, address_named, parse_address, parse_metadata
 
 
@@ -68,7 +68,7 @@ class Peripheral:
     """One Peripheral. `adapter` is the radio in its label, None without a valid label.
 
     `problem` names the invalid field of its spec, which then has its default values. `malformed`
-    names the members of its status that have the wrong type. `liken`: see `liken.shape`.
+    names the members of its status that have the wrong type. `liken`: see `kinds.liken_status`.
     """
 
     address: Address

@@ -16,10 +16,9 @@ from prometheus_client.registry import Collector
 
 from ..kinds.conditions import seconds
 from ..kinds.peripheral import LastBattery
-from ..plan.battery import battery, last_battery
-from ..plan.keys.ownership import Controller, controllers
-from ..plan.node_problem import node_problem
-from ..plan.preference import is_connected
+from ..plan.controllers.battery import battery, last_battery
+from ..plan.controllers.controller import Controller, controllers, is_connected
+from ..plan.radios.node_problem import node_problem
 from ..world import World
 
 # The values of a metric: those of its labels, and the number.

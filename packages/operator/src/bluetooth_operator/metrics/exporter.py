@@ -21,15 +21,15 @@ from prometheus_client import (
 
 from .. import names
 from ..config import Config
-from ..liken.metrics import LikenCollector
 from ..plan.actions import Action, IfAbandoned, NoAnswer, WriteStatus
-from ..plan.keys.ownership import Controller, controllers
-from ..plan.links import last_disconnection
-from ..plan.wake_press import is_awake
+from ..plan.controllers.connected_condition import last_disconnection
+from ..plan.controllers.controller import Controller, controllers
+from ..plan.controllers.wake_press import is_awake
 from ..world import World
 from . import Execute, Measurements, Observe
 from .bonds import BondCollector
 from .collector import WorldCollector
+from .liken import LikenCollector
 
 _log = logging.getLogger(__name__)
 

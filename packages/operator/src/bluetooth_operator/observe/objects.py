@@ -16,10 +16,10 @@ from ..kinds.adapter import Adapter
 from ..kinds.bond_secret import StoredBond
 from ..kinds.form import MalformedObject, RawObject
 from ..kinds.ledger import BondKey
+from ..kinds.liken_takeover import is_unmigrated
 from ..kinds.pairing_request import PairingRequest
 from ..kinds.peripheral import Peripheral
 from ..kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from ..liken.takeover import is_unmigrated
 from ..world import Cluster
 from .selections import (
     WHOLE_CLUSTER,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ..world import World
-from .keys.ownership import controllers
+from .controllers.controller import controllers
 from .peripherals import conditions_of
 
 # By the name of a device: whether it is healthy, and a message.

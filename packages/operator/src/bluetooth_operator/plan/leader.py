@@ -14,10 +14,12 @@ from ..kinds.pairing_request import PairingRequest
 from ..kinds.peripheral import Peripheral
 from ..kinds.resources import ADAPTERS
 from ..world import World
-from . import adapters, pairing_requests, peripherals
+from . import peripherals
 from .actions import Action, Annotate, FinishUnpairing, IfAbandoned
-from .battery import kept_battery
-from .unpairing import is_being_unpaired
+from .controllers.battery import kept_battery
+from .controllers.unpairing import is_being_unpaired
+from .pairing import phases
+from .radios import adapters
 
 
 def leader(world: World) -> Iterator[Action]:
@@ -50,7 +52,7 @@ def _for_abandoned(world: World) -> Iterator[tuple[Address, Action]]:
     for request in objects.requests:
         if _is_unserved(world, request):
             radio = request.adapter or Address.ZERO
-            yield from ((radio, action) for action in pairing_requests.step(world, request))
+            yield from ((radio, action) for action in phases.step(world, request))
 
 
 def _is_unserved(world: World, request: PairingRequest) -> bool:
@@ -70,7 +72,7 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
     if peripheral.metadata.deleting:
         # A request that is still open would let the node store its key again.
         is_pairing = any(
-            request.adapter == radio and pairing_requests.is_revoked(world, request)
+            request.adapter == radio and phases.is_revoked(world, request)
             for request in world.objects.requests
         )
         if is_being_unpaired(world, peripheral.address) and not is_pairing:

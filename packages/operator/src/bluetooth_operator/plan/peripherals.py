@@ -28,27 +28,25 @@ from .actions import (
     Witness,
     WriteStatus,
 )
-from .adapters import radio_problem
-from .battery import battery, kept_battery, last_battery
-from .blocking import awaits_restart
-from .claim_nodes import reason_to_evict
-from .descriptions import input_kind_of
-from .devices import classes_of
+from .claims.cdi_updates import reason_to_evict
+from .claims.input_ready import input_ready
+from .claims.tolerations import has_expired
+from .controllers.battery import battery, kept_battery, last_battery
+from .controllers.blocking import awaits_restart
+from .controllers.connected_condition import connected_condition
+from .controllers.controller import Controller, controllers, is_connected, last_connected_at
+from .controllers.descriptions import classes_of, input_kind_of
+from .controllers.in_use import players
+from .controllers.le_repairs import has_failed
+from .controllers.unpairing import is_being_unpaired, unpair
 from .events import peripheral_events
-from .input_ready import input_ready
-from .keys.ownership import Controller, controllers
-from .keys.players import players
-from .keys.radios import is_starting, to_load
-from .keys.removed_bonds import missing_bond_message
-from .keys.saving import saving_problem
-from .keys.tickets import is_pairing, open_requests, ticket_of
-from .le_repairs import has_failed
-from .links import connected_condition
-from .preference import is_connected, last_connected_at
-from .radio_faults import not_responding
-from .restarts import waiting_reset, waiting_restart
-from .tolerations import has_expired
-from .unpairing import is_being_unpaired, unpair
+from .keys.pairing_records import is_pairing, open_requests, ticket_of
+from .radios.adapters import radio_problem
+from .radios.faults import not_responding
+from .radios.restart_pending import waiting_reset, waiting_restart
+from .storage.radio_readiness import is_starting, to_load
+from .storage.removed_bonds import missing_bond_message
+from .storage.saving_to_secrets import saving_problem
 
 MAX_PODS = 256  # as in the CRD
 

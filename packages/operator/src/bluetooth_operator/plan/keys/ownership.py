@@ -8,33 +8,16 @@ asking the agent.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping
 
 from bluezclient import Address, Device
 
-from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import BondKey
 from ...kinds.pairing_request import PairingRequest
 from ...world import World, derived
 from .host_bonds import host_bonds
+from .pairing_records import candidate, loaded_keys, ticket_of
 from .states import BondState, bond_states
-from .tickets import candidate, loaded_keys, ticket_of
-
-
-@dataclass(frozen=True, slots=True)
-class Controller:
-    """One bonded device of a radio that this operator serves, connected or not."""
-
-    adapter: Address
-    address: Address
-    device: Device | None
-    stored: StoredBond | None
-
-    @property
-    def bonded(self) -> bool | None:
-        """Whether bluetoothd has its keys; None while bluetoothd does not show the device."""
-        return None if self.device is None else self.device.bonded
 
 
 @derived
@@ -116,31 +99,3 @@ def foreign_bonds(world: World, adapter: Address) -> tuple[Device, ...]:
         and owned.get(device.address, Address.ZERO) not in (None, adapter)
     )
     return tuple(sorted(foreign, key=lambda device: device.address))
-
-
-@derived
-def controllers(world: World) -> tuple[Controller, ...]:
-    """The bonded devices that this operator serves, by address.
-
-    While bluetoothd is unavailable or the radio is unplugged, the stored bonds are used instead, so
-    that no controller disappears.
-    """
-    return tuple(_controllers(world))
-
-
-def _controllers(world: World) -> Iterator[Controller]:
-    served = world.owned_adapters()
-    # A device that was reset has two objects; see `bluezclient.State.device`.
-    bonded = [device for device in reversed(list(world.bluez.devices.values())) if device.bonded]
-    bonded.sort(key=lambda device: not device.connected)
-    here = (item for item in owned_bonds(world).items() if item[1] is None or item[1] in served)
-    for address, radio in sorted(here):
-        devices = (device for device in bonded if device.address == address)
-        device = next((dev for dev in devices if radio in (None, dev.adapter_address)), None)
-        adapter = radio or (device.adapter_address if device else None)
-        stored = world.objects.bonds.get(address)
-        if adapter is None or adapter not in served:
-            continue
-        if device is not None or (stored is not None and stored.adapter == adapter):
-            shown = device or world.bluez.device(address, adapter)
-            yield Controller(adapter, address, shown, stored)

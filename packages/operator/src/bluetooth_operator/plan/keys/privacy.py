@@ -21,7 +21,7 @@ from ...kinds.resources import ADAPTERS
 from ...names import FOLLOWED_PRIVACY_ANNOTATION
 from ...world import Privacy, World, derived
 from ..actions import Annotate, SetPrivacy
-from .identities import to_replace
+from .identity_keys import to_replace
 
 
 def _is_follower(world: World, radio: Address) -> bool:

@@ -17,7 +17,7 @@ from bluezclient.storage import same_digests
 from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import BondKey, Digests, Ticket, digests, receipt
 from ...world import World, derived
-from .tickets import local_keys, open_requests, ticket_of
+from .pairing_records import local_keys, open_requests, ticket_of
 
 
 class BondState(Enum):

@@ -1,0 +1,214 @@
+"""Executes actions against the API server, bluetoothd and the CDI files."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import cast
+
+from bluezclient import Address, Client
+from draplugin import Prepared
+from draplugin.driver.cdi import DEFAULT_DIRECTORY
+from draplugin.kube import CRDS, NAMESPACES, Api, Conflict, NotFound
+
+from ..bonds.encryption import NO_KEYS, Keyring
+from ..bonds.identity import encrypt_identity, stored_identity
+from ..claims.delivery import delivery
+from ..claims.prepared import ADDRESS, discovery_record, place_record, record
+from ..kinds.bond_secret import identity_key
+from ..kinds.form import RawObject
+from ..kinds.metadata import parse_metadata
+from ..kinds.resources import ADAPTERS, PERIPHERALS
+from ..plan.actions import (
+    Action,
+    ApiCall,
+    CheckUninstall,
+    HoldBond,
+    IfAbandoned,
+    LoadBonds,
+    RemoveFiles,
+    SetPowered,
+    SetPrivacy,
+    SwitchOff,
+    TakeDown,
+    Unpair,
+    UpdateClaimNodes,
+    Witness,
+    log_keys,
+)
+from ..plan.events import NEW_IDENTITY_KEY
+from ..world import Uninstall
+from .api.calls import ApiCalls
+from .api.event_recorder import EventRecorder, regarding
+from .api.leadership import Leadership
+from .api.write_limiter import Turns
+from .bluez.calls import call_bluez
+from .bluez.le_commands import NEEDS_POD, LeCommands
+from .bluez.storage import BondStorage
+from .bluez.switching_off import SwitchOffs
+from .kubelet.udev_entries import deliver
+
+_log = logging.getLogger(__name__)
+
+UpdateClaim = Callable[[str, Callable[[Prepared], Prepared]], Awaitable[bool]]
+
+
+class Actor:
+    """Executes single actions of a plan. `update_claim` is `draplugin.Plugin.update_claim`.
+
+    `uninstall` is the result of the last `CheckUninstall`.
+    """
+
+    def __init__(
+        self,
+        api: Api,
+        bluez: Client,
+        update_claim: UpdateClaim,
+        storage: BondStorage,
+        leadership: Leadership,
+        namespace: str,
+        keyring: Keyring = NO_KEYS,
+        cdi: Path = DEFAULT_DIRECTORY,
+        le_commands: LeCommands | None = None,
+    ) -> None:
+        self._api, self._bluez, self._namespace = api, bluez, namespace
+        self._update_claim, self._storage, self._leadership = update_claim, storage, leadership
+        self._keyring, self._cdi, self._le_commands = keyring, cdi, le_commands
+        self._events = EventRecorder(api)
+        self._calls = ApiCalls(api, namespace, keyring, self._events)
+        self._turns = Turns()
+        self.uninstall = Uninstall()
+        self.switch_offs = SwitchOffs(api, bluez)
+
+    async def execute(self, action: Action) -> None:
+        """Execute one action; raises what the call raises."""
+        # Before its turn, so that all actions of a plan share one list of the Leases.
+        if isinstance(action, IfAbandoned) and not await self._leadership.is_abandoned(
+            action.node, action.adapter
+        ):
+            return
+        async with self._turns.of(action):
+            await self._execute(action)
+
+    async def _execute(self, action: Action) -> None:
+        match action:
+            case IfAbandoned(inner):
+                await self._calls.check_node(action)
+                await self._execute(inner)
+                return
+            case LoadBonds() | HoldBond() | RemoveFiles() | Unpair():
+                await self._change_keys(action)
+            case SetPrivacy():
+                await self._set_privacy(action)
+            case CheckUninstall(deleted):
+                self.uninstall = Uninstall(deleted, await self._is_being_uninstalled())
+            case UpdateClaimNodes():
+                await self._update_claim_nodes(action)
+            case SwitchOff():
+                await self.switch_offs.execute(action)
+            case SetPowered() | TakeDown():
+                await self._change_power(action)
+            case _ if isinstance(action, ApiCall):
+                await self._calls.execute(action)
+            case _:
+                await call_bluez(self._bluez, self._storage, action)
+        _log.info("done: %s", action.target, extra=log_keys(action))
+
+    async def _set_privacy(self, action: SetPrivacy) -> None:
+        """Apply the setting. Raises Conflict if that would overwrite a key that is not saved."""
+        identities = {}
+        for radio in sorted(action.privacy.radios):
+            own = self._storage.identities.get(radio, b"")
+            stored = await stored_identity(
+                self._api, self._namespace, self._keyring, radio, own, self._report_new_identity
+            )
+            if own and identity_key(own) != identity_key(stored):
+                if radio not in action.replaced:
+                    raise Conflict(f"the identity key of radio {radio} differs from its Secret")
+                await self._calls.confirm(action.reading)
+            identities[radio] = stored
+        await self._storage.set_privacy(action.privacy, identities)
+
+    async def _report_new_identity(self, radio: Address) -> None:
+        _log.warning("radio %s: %s", radio, NEW_IDENTITY_KEY.note, extra={"adapter": str(radio)})
+        with suppress(NotFound):
+            uid = (await self._api.get(ADAPTERS, radio.dashes))["metadata"]["uid"]
+            about = regarding(ADAPTERS, radio.dashes, "", uid)
+            await self._events.record(about, [NEW_IDENTITY_KEY])
+
+    async def _change_power(self, action: SetPowered | TakeDown) -> None:
+        if isinstance(action, TakeDown):
+            if self._le_commands is None:
+                raise OSError(NEEDS_POD)
+            message = "radio %s does not answer, and is reset"
+            _log.warning(message, action.adapter, extra=log_keys(action))
+            await self._le_commands.take_down(action.name)
+            return
+        if action.powered and self._le_commands is not None:
+            await self._le_commands.wait_for_blocks()
+        await call_bluez(self._bluez, self._storage, action)
+
+    async def _change_keys(self, action: LoadBonds | HoldBond | RemoveFiles | Unpair) -> None:
+        """Each of these can destroy a key, so each begins with a fresh read."""
+        if isinstance(action, LoadBonds):
+            for bond in action.bonds:
+                await self._calls.check(Witness.secret(bond))
+            for reading in action.readings:
+                await self._calls.confirm(reading)
+            await self._storage.load(action.bonds)
+            for radio in {bond.adapter for bond in action.bonds}:
+                await encrypt_identity(self._api, self._namespace, self._keyring, radio)
+            return
+        await self._calls.confirm(action.reading)
+        match action:
+            case HoldBond(bond, _, is_removed):
+                await self._calls.hold(bond)
+                if is_removed:
+                    self._remove_files(bond.adapter, bond.device)
+            case RemoveFiles(adapter, device):
+                self._remove_files(adapter, device)
+            case Unpair():
+                await call_bluez(self._bluez, self._storage, action)
+
+    def _remove_files(self, adapter: Address, device: Address) -> None:
+        """Delete the files of a bond, unless bluetoothd has loaded that bond.
+
+        A loaded bond would go on working without its files, and be lost at bluetoothd's next start.
+        """
+        known = self._bluez.state.device(device, adapter)
+        if known is None or not known.bonded:
+            self._storage.remove((adapter, device))
+
+    async def _is_being_uninstalled(self) -> bool:
+        """Whether a kind that has finalizers, or the namespace, is being deleted or is gone."""
+        crds = [f"{kind.plural}.{kind.group}" for kind in (ADAPTERS, PERIPHERALS)]
+        try:
+            found = [await self._api.get(CRDS, name) for name in crds]
+        except NotFound:
+            return True  # a kind without objects is gone at once, while the other one still waits
+        found.append(await self._api.get(NAMESPACES, self._namespace))
+        return any(parse_metadata(cast("RawObject", raw)).deleting for raw in found)
+
+    async def _update_claim_nodes(self, action: UpdateClaimNodes) -> None:
+        claimed, mirrors = action.claimed, action.mirrors
+        folders = claimed.folder, claimed.numbered_folder
+        given = delivery(mirrors, claimed.parameters, action.input_kind, *folders)
+        annotations = {
+            **record(claimed.address, claimed.parameters, mirrors, claimed.nodes),
+            **discovery_record(given, mirrors, claimed.folder, claimed.joysticks),
+            **place_record(claimed.place, claimed.numbered_folder),
+        }
+
+        def change(device: Prepared) -> Prepared:
+            if device.annotations.get(ADDRESS) != claimed.address.colons:
+                return device
+            return deliver(replace(device, annotations=annotations), given, self._cdi)
+
+        if not await self._update_claim(claimed.claim.uid, change):
+            return
+        end = " and is evicted" if action.is_evicted else ". Delete it"
+        note = f"{action.why} The pod has the old ones{end}."
+        await self._events.warn(claimed.claim, "NodeMoved", note)

@@ -1,0 +1,1 @@
+"""Writes to the API server: objects, events, the ResourceSlice and the Leases."""

@@ -1,0 +1,67 @@
+"""Creates an Adapter or a Peripheral, or gives one the operator's metadata."""
+
+from __future__ import annotations
+
+import base64
+import json
+import logging
+from typing import Any
+
+from draplugin.kube import SECRETS, Api, Invalid, NotFound, Object
+
+from ... import names
+from ...kinds.formats import format_problem
+from ...kinds.metadata import precondition
+from ...kinds.resources import ADAPTERS
+from ...plan.actions import Adopt
+
+_log = logging.getLogger(__name__)
+
+
+async def adopt(api: Api, namespace: str, action: Adopt) -> None:
+    """Execute the action; raises what the calls raise. `namespace` is that of the Secrets."""
+    metadata = {
+        "name": action.name,
+        "labels": dict(action.labels),
+        "finalizers": [action.finalizer],
+        "annotations": names.KEEP_ANNOTATIONS,
+    }
+    saved = await _saved(api, namespace, action) if action.over is None else None
+    if saved is None and not action.is_blocked:
+        body = {"metadata": metadata | precondition(action.over), "spec": {}}
+        await api.apply(action.resource, body)
+        return
+    # Not with an apply, because the next one would remove the spec.
+    kind = {"apiVersion": action.resource.api_version, "kind": action.resource.kind}
+    bare: Object = {
+        **kind,
+        "metadata": metadata,
+        "spec": {"trusted": False} if action.is_blocked else {},
+    }
+    try:
+        await api.create(action.resource, _with(saved, bare) if saved else bare)
+    except (Invalid, ValueError, LookupError, TypeError) as error:
+        _log.error("the restored settings of %s are not used: %r", action.target, error)
+        await api.create(action.resource, bare)
+        return  # the Secret may be their only copy
+    if saved is not None:
+        await api.delete(SECRETS, saved["metadata"]["name"], namespace)
+
+
+async def _saved(api: Api, namespace: str, action: Adopt) -> Object | None:
+    """The Secret in which `kubectl bluetooth restore` has left the object before the install."""
+    prefix = names.IDENTITY_PREFIX if action.resource is ADAPTERS else names.SECRET_PREFIX
+    try:
+        return await api.get(SECRETS, f"{prefix}{action.name}{names.SPEC_SUFFIX}", namespace)
+    except NotFound:
+        return None
+
+
+def _with(secret: Object, bare: Object) -> Object:
+    marker = (secret["metadata"].get("annotations") or {}).get(names.FORMAT_ANNOTATION)
+    if problem := format_problem(marker):
+        raise ValueError(problem)
+    saved: Any = json.loads(base64.b64decode(secret["data"]["object"]))
+    own = bare["metadata"]
+    marks = {part: {**saved["metadata"][part], **own[part]} for part in ("labels", "annotations")}
+    return {**bare, "metadata": own | marks, "spec": {**saved["spec"], **bare["spec"]}}

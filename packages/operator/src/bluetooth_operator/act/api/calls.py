@@ -1,0 +1,234 @@
+"""Executes actions against the API server.
+
+A plan is made from copies, which can be outdated at any time. So each write has the version of the
+object as a precondition, and what depends on a second object reads that one first. Either raises
+Conflict if the copy was outdated.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import Any, assert_never, cast
+
+from bluezclient import Address
+from draplugin.kube import (
+    LEASES,
+    RESOURCECLAIMS,
+    SECRETS,
+    AlreadyExists,
+    Api,
+    Conflict,
+    NotFound,
+    Object,
+    Resource,
+)
+
+from ... import names
+from ...bonds.encryption import Keyring
+from ...kinds.adapter import Adapter
+from ...kinds.bond_secret import StoredBond, parse_secret, secret_manifest, secret_name
+from ...kinds.form import MalformedObject, RawObject, render
+from ...kinds.lease import parse_lease
+from ...kinds.liken_status import joined
+from ...kinds.metadata import Metadata, Version, parse_metadata, precondition
+from ...kinds.resource_claim import marks_manifest
+from ...kinds.resources import ADAPTERS, PERIPHERALS
+from ...plan.actions import (
+    Adopt,
+    Annotate,
+    ApiCall,
+    Delete,
+    FinishUnpairing,
+    IfAbandoned,
+    MarkClaim,
+    Reading,
+    RemoveFinalizer,
+    RepairStatus,
+    SaveBond,
+    Witness,
+    WriteStatus,
+)
+from .adoption import adopt
+from .event_recorder import EventRecorder, regarding
+
+_OPTIONAL_LABELS = (names.KEY_LABEL, names.NAMESPACE_LABEL)
+_OPTIONAL_ANNOTATIONS = (names.REQUEST_ANNOTATION, names.PAIRING_ANNOTATION)
+
+
+class ApiCalls:
+    """`namespace` is that of the Secrets."""
+
+    def __init__(self, api: Api, namespace: str, keyring: Keyring, events: EventRecorder) -> None:
+        self._api, self._namespace, self._keyring, self._events = api, namespace, keyring, events
+
+    async def execute(self, action: ApiCall) -> None:
+        """Execute one action; raises what the call raises."""
+        api = self._api
+        match action:
+            case Adopt():
+                await self.check(action.witness)
+                await adopt(api, self._namespace, action)
+            case WriteStatus():
+                await self._write_status(action)
+            case MarkClaim(claim, devices):
+                await api.apply_status(RESOURCECLAIMS, marks_manifest(claim, devices, time.time()))
+            case RepairStatus(resource, known, members):
+                await self._patch(resource, known, {"status": members}, "status")
+            case Annotate(resource, known, name, value):
+                await self._patch(resource, known, {"metadata": {"annotations": {name: value}}})
+            case SaveBond(bond, over, witness, reading):
+                await self.check(witness)
+                await self.confirm(reading)
+                await self._save(bond, over)
+            case Delete(resource, name, namespace, uid):
+                await api.delete(resource, name, namespace, uid=uid)
+            case RemoveFinalizer(resource, known, finalizer):
+                await self._remove_finalizer(resource, known, finalizer)
+            case FinishUnpairing(known):
+                await self._finish_unpairing(known)
+            case _:
+                assert_never(action)
+
+    async def check(self, witness: Witness | None) -> None:
+        """Raise Conflict unless the object is still as the plan needs it."""
+        if witness is None:
+            return
+        namespace = self._namespace if witness.resource is SECRETS else witness.namespace or None
+        found = await self._get(witness.resource, witness.name, namespace)
+        metadata = _metadata(found)
+        if (
+            metadata.uid != witness.uid
+            or metadata.deleting
+            or witness.resource_version not in ("", metadata.resource_version)
+            or (found.get("status") or {}).get("phase", "Open") != "Open"
+        ):
+            raise Conflict(f"{witness.resource.kind} {witness.name} has changed")
+
+    async def confirm(self, reading: Reading | None) -> None:
+        """Raise Conflict unless the server has what the plan has read.
+
+        The Lease is last, so that it shows a restore that has changed one of the others.
+        """
+        if reading is None:
+            return
+        raw = await self._get(SECRETS, secret_name(reading.device), self._namespace)
+        secret = Version()
+        with suppress(MalformedObject):  # plans ignore it too
+            secret = parse_secret(cast("RawObject", raw)).version
+        peripheral = _metadata(await self._get(PERIPHERALS, reading.device.dashes))
+        lease = await self._get(LEASES, reading.node, self._namespace)
+        receipts = parse_lease(cast("RawObject", lease)).receipts if lease else frozenset()
+        if (
+            secret != reading.secret
+            or (peripheral.uid, peripheral.deleting) != reading.peripheral
+            or not reading.receipts <= receipts
+        ):
+            raise Conflict(f"the objects of {reading.device} have changed")
+
+    async def _save(self, bond: StoredBond, over: Version | None) -> None:
+        """An apply removes nothing that a restore has written, such as the name of an old key."""
+        manifest = self._keyring.encrypt(bond, secret_manifest(bond, self._namespace))
+        metadata = manifest["metadata"] = manifest["metadata"] | precondition(over)
+        found = await self._get(SECRETS, bond.name, self._namespace) if over else {}
+        data = dict.fromkeys((found.get("data") or {}).keys() - manifest["data"].keys())
+        labels, annotations = (
+            {name: None for name in own if name in (present or {}) and name not in metadata[part]}
+            for part, present, own in (
+                ("labels", _metadata(found).labels, _OPTIONAL_LABELS),
+                ("annotations", _metadata(found).annotations, _OPTIONAL_ANNOTATIONS),
+            )
+        )
+        if not (data or labels or annotations):
+            await self._api.apply(SECRETS, manifest)
+            return
+        metadata["labels"] |= labels
+        metadata["annotations"] |= annotations
+        manifest["data"] |= data
+        await self._api.patch(SECRETS, bond.name, manifest, self._namespace)
+
+    async def hold(self, bond: StoredBond) -> None:
+        """Create the Secret for a key in doubt. One that has its name has the same key."""
+        manifest = self._keyring.encrypt(bond, secret_manifest(bond, self._namespace))
+        with suppress(AlreadyExists):
+            await self._api.create(SECRETS, manifest)
+
+    async def check_node(self, action: IfAbandoned) -> None:
+        """Raise Conflict unless the Adapter still names the node, or is still absent."""
+        found = await self._get(ADAPTERS, action.adapter.dashes)
+        node = Adapter.parse(cast("RawObject", found)).status.node if found else None
+        if node != (action.node if action.has_object else None):
+            raise Conflict(f"Adapter {action.adapter.dashes} has changed")
+
+    async def _write_status(self, action: WriteStatus) -> None:
+        resource, known = action.resource, action.metadata
+        status = joined(render(action.status), action.liken)
+        if action.marks_block:
+            mark = {"metadata": {"annotations": {names.BLOCKED_ANNOTATION: "true"}}}
+            with suppress(NotFound):
+                await self._api.patch(
+                    SECRETS, secret_name(Address(known.name)), mark, self._namespace
+                )
+        if action.reshapes_battery:  # an apply cannot turn a number into an object
+            known = _metadata(
+                await self._patch(resource, known, {"status": {"battery": None}}, "status")
+            )
+        place = {"name": known.name, **precondition(known.version)}
+        if known.namespace:
+            place["namespace"] = known.namespace
+        written = await self._api.apply_status(resource, {"metadata": place, "status": status})
+        # An apply removes nothing that another program has written, such as the Go operator.
+        if leftovers := _leftovers(written.get("status") or {}, status):
+            await self._patch(resource, _metadata(written), {"status": leftovers}, "status")
+        about = regarding(resource, known.name, known.namespace, known.uid)
+        await self._events.record(about, action.events)
+
+    async def _finish_unpairing(self, known: Metadata) -> None:
+        # The Secret is read first. If the Peripheral exists after that, it is not of a new pairing.
+        name = secret_name(Address(known.name))
+        secret = await self._get(SECRETS, name, self._namespace)
+        peripheral = _metadata(await self._get(PERIPHERALS, known.name))
+        if peripheral.uid != known.uid:
+            raise Conflict(f"Peripheral {known.name} is already gone")
+        if secret.get("type") == names.SECRET_TYPE:
+            await self._api.delete(SECRETS, name, self._namespace, uid=_metadata(secret).uid)
+        await self._remove_finalizer(PERIPHERALS, peripheral, names.PERIPHERAL_FINALIZER)
+
+    async def _remove_finalizer(self, resource: Resource, known: Metadata, finalizer: str) -> None:
+        if known.has_finalizer(finalizer):
+            remaining = list(known.finalizers_without(finalizer))
+            with suppress(NotFound):
+                await self._patch(resource, known, {"metadata": {"finalizers": remaining}})
+
+    async def _patch(
+        self,
+        resource: Resource,
+        known: Metadata,
+        patch: Mapping[str, Any],
+        subresource: str | None = None,
+    ) -> Object:
+        metadata = {**patch.get("metadata", {}), "resourceVersion": known.resource_version}
+        body, namespace = {**patch, "metadata": metadata}, known.namespace or None
+        return await self._api.patch(resource, known.name, body, namespace, subresource=subresource)
+
+    async def _get(self, resource: Resource, name: str, namespace: str | None = None) -> Object:
+        """An object; an empty one if it does not exist."""
+        try:
+            return await self._api.get(resource, name, namespace)
+        except NotFound:
+            return {}
+
+
+def _leftovers(stored: Mapping[str, Any], desired: Mapping[str, Any]) -> dict[str, Any]:
+    """The merge patch that removes the members of `stored` which are not desired."""
+    inner = {
+        name: _leftovers(value, desired[name])
+        for name, value in stored.items()
+        if isinstance(value, Mapping) and isinstance(desired.get(name), Mapping)
+    }
+    return dict.fromkeys(stored.keys() - desired.keys()) | {k: v for k, v in inner.items() if v}
+
+
+def _metadata(found: Object) -> Metadata:
+    return parse_metadata(cast("RawObject", found)) if found else Metadata()

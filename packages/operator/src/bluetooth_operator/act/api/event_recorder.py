@@ -1,0 +1,62 @@
+"""Creates events for the objects that changed, at a limited rate.
+
+Anyone in range can make a radio report new devices all the time. Each reason has its own limit, so
+that these events do not displace those that matter.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Mapping
+
+from draplugin import ClaimRef
+from draplugin.kube import RESOURCECLAIMS, Api, Resource
+
+from ...plan.events import Event
+from ..rate_limiter import Pace
+
+# As client-go allows for one object (tools/record/events_cache.go), here for one of its reasons.
+INTERVAL = 300.0  # seconds
+MAX_KNOWN = 1024
+
+
+def regarding(resource: Resource, name: str, namespace: str, uid: str) -> Mapping[str, str]:
+    """The reference to an object in its events."""
+    place = {"namespace": namespace} if namespace else {}
+    return {
+        "apiVersion": resource.api_version,
+        "kind": resource.kind,
+        "name": name,
+        "uid": uid,
+        **place,
+    }
+
+
+class EventRecorder:
+    """Creates events. The API server counts equal ones in one object (`draplugin.kube.Api`)."""
+
+    def __init__(self, api: Api) -> None:
+        self._api = api
+        self._paces: dict[tuple[str, str], Pace] = {}
+
+    async def record(self, about: Mapping[str, str], events: Iterable[Event]) -> None:
+        """Create the events about one object; errors are logged and not raised."""
+        for event in events:
+            if self._may_record(about["uid"], event.reason):
+                kind = "Warning" if event.warning else "Normal"
+                await self._api.event(about, reason=event.reason, note=event.note, type=kind)
+
+    async def warn(self, claim: ClaimRef, reason: str, note: str) -> None:
+        """Create a warning about a claim."""
+        about = regarding(RESOURCECLAIMS, claim.name, claim.namespace, claim.uid)
+        await self.record(about, [Event(reason, note, warning=True)])
+
+    def _may_record(self, uid: str, reason: str) -> bool:
+        now = asyncio.get_running_loop().time()
+        pace = self._paces.setdefault((uid, reason), Pace(INTERVAL))
+        if len(self._paces) > MAX_KNOWN:
+            self._paces.pop(next(iter(self._paces)))
+        if pace.next(now) > now:
+            return False
+        pace.count(now)
+        return True

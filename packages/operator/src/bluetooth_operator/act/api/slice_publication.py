@@ -1,0 +1,58 @@
+"""Decides when a changed slice is published.
+
+Changed taints, such as those of a lost or restored connection, are published immediately, because
+pods wait for them, unless they change all the time. Other changes wait until nothing has changed
+for a while, so that a controller whose properties arrive one by one does not flood the API server.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from draplugin import Device
+
+from ..rate_limiter import Pace
+
+QUIET = 1.5  # seconds without a change
+LONGEST_DELAY = 10.0
+
+
+def is_urgent(published: Sequence[Device], desired: Sequence[Device]) -> bool:
+    """Whether a device that is in both has other taints now."""
+    before = {device.name: device.taints for device in published}
+    return any(before[dev.name] != dev.taints for dev in desired if dev.name in before)
+
+
+class Publication:
+    """Decides when devices are published; times are seconds of one monotonic clock."""
+
+    def __init__(self) -> None:
+        self._published: tuple[Device, ...] | None = None
+        self._desired: tuple[Device, ...] = ()
+        self._first_change: float | None = None
+        self._last_change = 0.0
+        self._pace = Pace()
+
+    def offer(self, devices: Sequence[Device], now: float) -> tuple[Device, ...] | None:
+        """Take the desired devices; returns them when they have to be published now."""
+        devices = tuple(devices)
+        if devices != self._desired:
+            self._desired, self._last_change = devices, now
+        if devices == self._published:
+            self._first_change = None
+            return None
+        if self._first_change is None:
+            self._first_change = now
+        if now < self.due(now):
+            return None
+        self._pace.count(now)
+        self._published, self._first_change = devices, None
+        return devices
+
+    def due(self, now: float) -> float:
+        """When the changed devices have to be published; `now` when there are none."""
+        if self._first_change is None:
+            return now
+        if is_urgent(self._published or (), self._desired):
+            return self._pace.next(now)
+        return min(self._last_change + QUIET, self._first_change + LONGEST_DELAY)

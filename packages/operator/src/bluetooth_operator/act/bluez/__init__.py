@@ -1,0 +1,1 @@
+"""Calls to bluetoothd, and changes to its storage directory."""

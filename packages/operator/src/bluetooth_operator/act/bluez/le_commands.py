@@ -1,0 +1,174 @@
+"""Tells the kernel about LE devices, through the program le-commands in bluetoothd's container.
+
+The commands are those of BlueZ's doc/mgmt-protocol.rst. The program also closes a radio that has
+stopped answering.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import platform
+import re
+import socket
+import struct
+from pathlib import Path
+
+from bluezclient import Address
+from draplugin.kube import Backoff
+
+from ...plan.controllers.le_kernel_entries import LeDevice
+
+_log = logging.getLogger(__name__)
+
+SOCKET = "le-commands"
+RETRY_AFTER, LONGEST_WAIT = 5.0, 60.0  # seconds
+NEEDS_POD = "that needs the bluetoothd of the operator's pod"
+_DISCONNECT, _ADD_DEVICE, _REMOVE_DEVICE, _LOAD_PARAMETERS = 0x14, 0x33, 0x34, 0x35
+_GET_FLAGS, _SET_FLAGS = 0x4F, 0x50
+_TAKE_DOWN = 0xFF01
+_DEVICE_PRIVACY, _ADDRESS_RESOLUTION = 1 << 1, 1 << 2
+# When the kernel connects a device that advertises.
+_NEVER, _IF_DIRECTED, _ALWAYS = b"\0", b"\1", b"\2"
+_STATUS = 8  # its place in a reply
+# The number of addresses that fills the accept list of a radio. Broadcom's radios hold this many.
+_LONGEST_ACCEPT_LIST = 128
+
+
+def _always_uses_accept_list() -> bool:
+    """Return whether this kernel lets even a radio without LL Privacy filter by address."""
+    release = tuple(int(number) for number in re.findall(r"\d+", platform.release())[:2])
+    return release >= (6, 14)
+
+
+def _urgency(device: LeDevice) -> tuple[bool, bool, Address]:
+    """A stuck attempt holds up all other commands, and an unwanted device can connect meanwhile."""
+    return not device.is_stuck, not (device.is_blocked or device.is_paused), device.address
+
+
+class LeCommands:
+    """`root` is bluetoothd's storage directory. That of a host has no socket, and needs none."""
+
+    def __init__(self, root: Path) -> None:
+        self._path = root / SOCKET
+        self._desired: frozenset[LeDevice] = frozenset()
+        self._told: frozenset[LeDevice] = frozenset()
+        self._task: asyncio.Task[None] | None = None
+
+    def set_desired(self, devices: frozenset[LeDevice]) -> None:
+        """Tell the kernel about each device that was not in the last call."""
+        self._desired = devices if devices and self._path.exists() else frozenset()
+        self._told &= self._desired
+        if self._desired - self._told and (self._task is None or self._task.done()):
+            self._task = asyncio.create_task(self._run(), name="the LE devices")
+
+    async def wait_for_blocks(self) -> None:
+        """Return when a radio can be switched on without connecting a blocked device.
+
+        The wait is limited, so that a helper that does not answer keeps no other device away.
+        """
+        if self._task is not None and any(device.is_blocked for device in self._desired):
+            await asyncio.wait([self._task], timeout=RETRY_AFTER)
+
+    async def take_down(self, radio: str) -> None:
+        """Close a radio such as hci0, which ends its connections. Raises OSError."""
+        if not self._path.exists():
+            raise OSError(NEEDS_POD)
+        reply = await self._send(radio, _TAKE_DOWN)
+        if reply[_STATUS]:
+            raise OSError(f"the kernel refuses to close {radio}")
+
+    async def stop(self) -> None:
+        """End the commands that are running."""
+        if self._task is not None:
+            self._task.cancel()
+            await asyncio.gather(self._task, return_exceptions=True)
+
+    async def _run(self) -> None:
+        """One device after the other, and none by half."""
+        backoff = Backoff(RETRY_AFTER, LONGEST_WAIT)
+        while due := self._desired - self._told:
+            device = min(due, key=_urgency)
+            self._told |= {device}
+            try:
+                await self._tell(device)
+            except OSError as error:
+                self._told -= {device}
+                message = "the kernel cannot be told about %s; retrying in %.0f s: %s"
+                keys = {"peripheral": str(device.address)}
+                wait = backoff.next()
+                _log.warning(message, device.address, wait, error, extra=keys)
+                await asyncio.sleep(wait)
+
+    async def _tell(self, device: LeDevice) -> None:
+        if device.is_stuck:
+            await self._command(device, _DISCONNECT)
+        if device.is_blocked:
+            await self._command(device, _REMOVE_DEVICE)
+            return
+        # Without a reply bluetoothd does not want the device connected.
+        if reply := await self._command(device, _GET_FLAGS):
+            supported, present = struct.unpack_from("<7xII", reply)
+            wanted = _ADDRESS_RESOLUTION * device.resolved | _DEVICE_PRIVACY * device.device_privacy
+            flags = present | wanted & supported
+            if device.is_paused and device.is_le_only:
+                await self._pause(device)
+                present = 0
+            if flags != present:
+                await self._command(device, _SET_FLAGS, struct.pack("<I", flags))
+            # Only a change puts it back on the kernel's list (mgmt.c, hci_conn_params_set). Each of
+            # these commands also renews the lists of the radio, and its scan.
+            for action in (
+                (_IF_DIRECTED, _ALWAYS) if device.is_le_only and not device.is_paused else ()
+            ):
+                await self._command(device, _ADD_DEVICE, action)
+            is_filtered = _always_uses_accept_list() and not supported & _ADDRESS_RESOLUTION
+            if device.needs_unfiltered_scan and is_filtered:
+                await self._fill_accept_list(device.radio)
+        if device.timing is not None:
+            # Since Linux 6.11 this also changes a connection that exists.
+            values = struct.pack("<4H", *device.timing)
+            await self._command(device, _LOAD_PARAMETERS, values, count=b"\1\0")
+
+    async def _fill_accept_list(self, radio: str) -> None:
+        """Make the kernel scan for all devices, so that it can resolve private addresses itself.
+
+        A radio without LL Privacy drops each advertisement from a private address, because its
+        accept list contains only the identity address of that device. Since Linux 6.14 the kernel
+        stops using that list only when it is full (net/bluetooth/hci_sync.c,
+        hci_le_add_accept_list_sync). bluetoothd removes the added addresses when it starts.
+        """
+        for number in range(_LONGEST_ACCEPT_LIST):
+            unused = LeDevice(radio, Address(f"FE:ED:00:00:00:{number:02X}"), is_random=True)
+            await self._command(unused, _ADD_DEVICE, _NEVER)
+
+    async def _pause(self, device: LeDevice) -> None:
+        """Add it anew, which loses its flags. The kernel keeps explicit_connect from the pairing,
+        and would connect it in spite of _NEVER (hci_event.c, le_conn_complete_evt).
+
+        Both commands are sent at once: a device that was only removed would never connect again.
+        """
+        removing = self._command(device, _REMOVE_DEVICE)
+        await asyncio.gather(removing, self._command(device, _ADD_DEVICE, _NEVER))
+
+    async def _command(
+        self, device: LeDevice, code: int, values: bytes = b"", count: bytes = b""
+    ) -> bytes:
+        """Returns the values of the reply, or nothing if the kernel refuses. Raises OSError."""
+        address = bytes.fromhex(device.address.colons.replace(":", ""))[::-1]
+        body = count + address + bytes([2 if device.is_random else 1]) + values
+        reply = await self._send(device.radio, code, body)
+        return b"" if reply[_STATUS] else reply[_STATUS + 1 :]
+
+    async def _send(self, radio: str, code: int, body: bytes = b"") -> bytes:
+        """Send one command and return the whole reply. Raises OSError."""
+        header = struct.pack("<3H", code, int(radio.removeprefix("hci")), len(body))
+        loop = asyncio.get_running_loop()
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as connection:
+            connection.setblocking(False)
+            await loop.sock_connect(connection, str(self._path))
+            await loop.sock_sendall(connection, header + body)
+            reply = await loop.sock_recv(connection, 64)
+        if len(reply) <= _STATUS:
+            raise OSError(f"no reply to the command {code:#x}")
+        return reply

@@ -1,0 +1,67 @@
+"""Takes the ticket for each attempt to pair; see `plan.keys.states` for its use."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import cast
+
+from bluezclient import Address
+from draplugin.kube import SECRETS, Api, Conflict
+
+from ... import names
+from ...bonds.ledger_file import LedgerFile
+from ...kinds.bond_secret import secret_name
+from ...kinds.form import RawObject
+from ...kinds.ledger import Ticket
+from ...kinds.metadata import parse_metadata
+from ...plan.keys.pairing_records import local_keys
+from ...plan.pairing.window import DesiredWindow
+from ...world import World
+
+
+class Tickets:
+    """`observe` returns the World at this instant. `relist` is called if its Secret is outdated."""
+
+    def __init__(
+        self,
+        api: Api,
+        ledger: LedgerFile,
+        observe: Callable[[], World],
+        relist: Callable[[], None],
+    ) -> None:
+        self._api, self._ledger, self._observe, self._relist = api, ledger, observe, relist
+
+    async def take(self, request: DesiredWindow, device: Address) -> None:
+        """Raises ApiError or OSError, and then no pairing may begin: its keys would be lost."""
+        query = [("fieldSelector", f"metadata.name={secret_name(device)}")]
+        namespace = self._observe().namespace
+        # Unlike an object, a list has the present resource version of the whole server.
+        found, version = await self._api.list_with_version(SECRETS, namespace, query)
+        world = self._observe()
+        known = world.objects.bonds.get(device)
+        secrets = [parse_metadata(cast("RawObject", raw)) for raw in found]
+        owners = [(secret.uid, secret.label(names.NAMESPACE_LABEL)) for secret in secrets]
+        if owners != ([(known.version.uid, known.namespace)] if known else []):
+            self._relist()
+            raise Conflict(f"Secret {secret_name(device)} has just changed, or is not a bond")
+        before = {
+            bonded: keys
+            for (adapter, bonded), keys in local_keys(world).items()
+            if adapter == request.adapter
+        }
+        over = known.pairing if known else 0
+        ticket = Ticket(request.uid, request.namespace, int(version), bool(found), before, over)
+        self._ledger.write(self._ledger.value.with_ticket((request.adapter, device), ticket))
+
+    def paired(self, request: DesiredWindow, identity: Address) -> None:
+        """Record that the bond is new, whatever its key is. Raises OSError.
+
+        `identity` differs from the approved address if the device has advertised a private one.
+        """
+        ledger = self._ledger.value
+        ticket = ledger.tickets.get((request.adapter, request.device or identity))
+        if ticket is not None:
+            before = {device: keys for device, keys in ticket.before.items() if device != identity}
+            ticket = replace(ticket, before=before)
+            self._ledger.write(ledger.with_ticket((request.adapter, identity), ticket))

@@ -1,0 +1,1 @@
+"""Answers the kubelet: prepares claims, and reports the health of their controllers."""

@@ -1,0 +1,296 @@
+"""Prepares claims for the kubelet: decides which device nodes and mounts their containers get.
+
+The claim's parameters are checked here and recorded in its CDI file. The desired state of the relay
+is derived from these files.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
+from functools import partial
+from pathlib import Path
+from typing import NamedTuple
+
+from bluezclient import Address, AddressError
+from draplugin import Allocation, Claim, ClaimRef, DeviceHealth, Mount, Prepared, Refused
+from draplugin.driver.cdi import DEFAULT_DIRECTORY
+from draplugin.parameters import parameters_for
+
+from ... import names
+from ...claims.classes import input_classes
+from ...claims.delivery import delivery, joysticks
+from ...claims.parameters import PAIRED, RUMBLE, Parameters
+from ...claims.prepared import discovery_record, place_record, record
+from ...claims.requests import (
+    folder_of,
+    in_order,
+    numbered_folder_of,
+    parameters_of,
+    place_of,
+    sdl_order,
+)
+from ...claims.unmet import unmet
+from ...kinds.reasons import Reason
+from ...plan.claims.input_ready import relay_error, sends_nothing
+from ...plan.claims.resource_slice import devices
+from ...plan.claims.slice_order import connected_first, preferred
+from ...plan.controllers.descriptions import input_kind_of
+from ...plan.controllers.trust import is_untrusted
+from ...plan.controllers.unpairing import is_being_unpaired
+from ...world import World
+from .health import HealthReports
+from .udev_entries import deliver
+
+REPLACEMENT_TIMEOUT = 5.0  # seconds; it takes a fraction of one
+REPLACEMENT_INTERVAL = 0.05  # seconds
+RECORD_TIMEOUT = 60.0  # seconds; a claim that has no record by then has failed
+
+
+Warn = Callable[[ClaimRef, str, str], Awaitable[None]]
+
+
+class _Begun(NamedTuple):
+    """A claim that gets the present mirrors. The plugin writes its record only after `prepare`."""
+
+    since: float
+    rumble: Mapping[Address, bool]
+
+
+class ControllerHandler:
+    """The driver's half of the kubelet plugin; `observe` returns the World at this instant.
+
+    Calls `changed` when `awaited` or `awaiting_rumble` may have changed. `cdi` is the folder of the
+    CDI files, and `warn` creates an event with a reason and a note.
+    """
+
+    def __init__(
+        self,
+        observe: Callable[[], World],
+        changed: Callable[[], None] = lambda: None,
+        cdi: Path = DEFAULT_DIRECTORY,
+        warn: Warn | None = None,
+        health: HealthReports | None = None,
+    ) -> None:
+        self._health = health or HealthReports("")
+        self._observe, self._changed, self._cdi, self._warn = observe, changed, cdi, warn
+        self._refused: dict[str, frozenset[str]] = {}
+        self._begun: dict[str, _Begun] = {}
+
+    def health(self) -> AsyncIterator[Sequence[DeviceHealth]]:
+        """The reports for the status of pods."""
+        return self._health.reports()
+
+    def awaited(self) -> frozenset[str]:
+        """The devices of refused claims. After a restart, the kubelet soon asks for them again."""
+        return frozenset[str]().union(*self._refused.values())
+
+    def awaiting_rumble(self) -> frozenset[Address]:
+        """The controllers whose mirrors need force feedback, even if no record says so yet."""
+        wishes = (item for begun in self._begun.values() for item in begun.rumble.items())
+        return frozenset(address for address, rumble in wishes if rumble)
+
+    async def prepare(self, claim: Claim) -> Sequence[Prepared]:
+        """Return the devices of the claim, with the mirrors that exist now.
+
+        The relay replaces the mirrors of a controller after its last claim has ended, so that no
+        mirror was ever in another pod, and again for a claim with rumble. This waits for both.
+        """
+        try:
+            world = await self._with_new_mirrors(claim)
+            claim = in_order(claim, partial(_places, world, claim))
+            prepared = [_prepare(world, claim, each, self._cdi) for each in claim.allocations]
+        except Refused:
+            self._refused[claim.uid] = frozenset(each.device for each in claim.allocations)
+            self._begun.pop(claim.uid, None)
+            self._changed()
+            raise
+        self._refused.pop(claim.uid, None)
+        is_new = all(claimed.claim.uid != claim.uid for claimed in world.prepared)
+        if self._warn and is_new and (note := " ".join(_unmet(world, claim))):
+            await self._warn(claim.ref, "ParameterWithoutEffect", note)
+        return prepared
+
+    async def unprepare(self, ref: ClaimRef) -> None:
+        """Forget a claim. The plugin deletes the CDI file of a prepared one."""
+        self._refused.pop(ref.uid, None)
+        if self._begun.pop(ref.uid, None):
+            self._changed()
+
+    async def _with_new_mirrors(self, claim: Claim) -> World:
+        controllers = {_address(each): each for each in _controllers(claim)}
+        world = self._observe()
+        self._begun = {k: v for k, v in self._begun.items() if world.now < v.since + RECORD_TIMEOUT}
+        world = await self._until(
+            world,
+            lambda world: not any(self._is_used(world, claim, address) for address in controllers),
+            "The relay has not replaced the input nodes of the last claim yet.",
+        )
+        for allocation in controllers.values():
+            _refuse_unusable(world, claim, allocation)
+        wishes = {
+            address: RUMBLE in parameters_of(claim, allocation).feedback
+            for address, allocation in controllers.items()
+        }
+        self._begun[claim.uid] = _Begun(world.now, wishes)
+        if any(wishes.values()):
+            self._changed()
+        return await self._until(
+            world,
+            lambda world: not any(_changes_rumble(world, *wish) for wish in wishes.items()),
+            "The relay has not replaced the input nodes for rumble yet.",
+        )
+
+    async def _until(self, world: World, is_done: Callable[[World], bool], refusal: str) -> World:
+        end = world.now + REPLACEMENT_TIMEOUT
+        while not is_done(world):
+            if world.now > end:
+                raise Refused(refusal, Reason.RELAY_ERROR)
+            await asyncio.sleep(REPLACEMENT_INTERVAL)
+            world = self._observe()
+        return world
+
+    def _is_used(self, world: World, claim: Claim, address: Address) -> bool:
+        """Whether the mirrors belong to claims that have ended, or to one without a record yet."""
+        recorded = {claimed.claim.uid for claimed in world.claims_on(address)}
+        begun = {uid for uid, each in self._begun.items() if address in each.rumble}
+        is_released = not recorded and any(node.reserved for node in world.mirrors(address))
+        return is_released or bool(begun - recorded - {claim.uid})
+
+
+def _places(world: World, claim: Claim, order: str | None) -> list[str]:
+    """Return the names of the devices in the order of their player numbers.
+
+    The kubelet can ask again for a claim, whose devices then keep their recorded places.
+    """
+    recorded = (each for each in world.prepared if each.claim.uid == claim.uid)
+    earlier = sorted(recorded, key=lambda each: each.place or 0)
+    present = preferred(world) if order == PAIRED else connected_first(world)
+    return [each.address.dashes for each in earlier] + [each.address.dashes for each in present]
+
+
+def _changes_rumble(world: World, address: Address, rumble: bool) -> bool:
+    """Whether the relay is about to replace a mirror. It never replaces those of another claim."""
+    mirrors = () if world.claims_on(address) else world.mirrors(address)
+    return any(mirror.can_rumble and mirror.rumble != rumble for mirror in mirrors)
+
+
+def _controllers(claim: Claim) -> list[Allocation]:
+    return [each for each in claim.allocations if not each.device.endswith(names.MEDIA_SUFFIX)]
+
+
+def _unmet(world: World, claim: Claim) -> Iterator[str]:
+    for allocation in _controllers(claim):
+        address, asked = _address(allocation), parameters_for(claim, allocation, Parameters)
+        facts = world.mirrors(address), input_kind_of(world, address)
+        yield from unmet(address, asked, *facts, admin_access=bool(allocation.admin_access))
+
+
+def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> Prepared:
+    if allocation.device.endswith(names.MEDIA_SUFFIX):
+        return _media_bus(world, allocation)
+    _refuse_unusable(world, claim, allocation)
+    address, parameters = _address(allocation), parameters_of(claim, allocation)
+    mirrors, folder = world.mirrors(address), folder_of(claim, allocation)
+    numbered = numbered_folder_of(claim, allocation)
+    given = delivery(mirrors, parameters, input_kind_of(world, address), folder, numbered)
+    place = place_of(claim, allocation) if parameters.puts_connected_first else None
+    device = Prepared(
+        device=allocation.device,
+        pool=allocation.pool,
+        requests=(allocation.request,),
+        env=sdl_order(claim, _gamepads(world, claim)) if parameters.order else {},
+        annotations={
+            **record(address, parameters, mirrors),
+            **discovery_record(given, mirrors, folder),
+            **place_record(place, numbered),
+        },
+    )
+    return deliver(device, given, cdi)
+
+
+def _gamepads(world: World, claim: Claim) -> set[str]:
+    addresses = map(_address, _controllers(claim))
+    return {it.dashes for it in addresses if joysticks(world.mirrors(it), input_kind_of(world, it))}
+
+
+def _refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
+    address, parameters = _address(allocation), parameters_of(claim, allocation)
+    mirrors = world.mirrors(address)
+    if is_being_unpaired(world, address):
+        message = f"Controller {address} is being unpaired. Claim another controller."
+        raise Refused(message, Reason.UNPAIRING)
+    if is_untrusted(world, address) and not world.claims_on(address):
+        message = f"Controller {address} is blocked. Set spec.trusted of its Peripheral to true."
+        raise Refused(message, Reason.NOT_TRUSTED)
+    if world.relay is None:
+        message = "The relay on this node does not answer. Its pod is probably starting."
+        raise Refused(message, Reason.RELAY_UNAVAILABLE)
+    if not mirrors and (error := relay_error(world, address)):
+        raise Refused(error, Reason.RELAY_ERROR)
+    if not mirrors:
+        raise Refused(
+            f"Controller {address} has no input node on node {world.node} yet. Switch it on once"
+            " while the operator runs, or claim another controller.",
+            Reason.NO_INPUT_NODE,
+        )
+    _refuse_silent(world, address, parameters)
+    if not world.taints_kept:
+        _refuse_untolerated(world, allocation)
+
+
+def _address(allocation: Allocation) -> Address:
+    try:
+        return Address(allocation.device)
+    except AddressError:
+        raise Refused(
+            f"{allocation.device!r} is not a device of this driver.", "UnknownDevice"
+        ) from None
+
+
+def _refuse_silent(world: World, address: Address, parameters: Parameters) -> None:
+    """Refuse a claim that would never receive an event."""
+    mirrors = world.mirrors(address)
+    if sends_nothing(mirrors):
+        raise Refused(
+            f"Controller {address} sends no events, because its HID descriptor is missing. Pair it"
+            " again.",
+            Reason.NO_EVENTS,
+        )
+    present = input_classes((each.snapshot for each in mirrors), input_kind_of(world, address))
+    if parameters.inputs is not None and parameters.inputs.isdisjoint(present):
+        wanted = ", ".join(sorted(parameters.inputs))
+        raise Refused(
+            f"inputs: controller {address} has none of these classes: {wanted}. It has:"
+            f" {', '.join(present) or 'none'}.",
+            "NoMatchingInput",
+        )
+
+
+def _refuse_untolerated(world: World, allocation: Allocation) -> None:
+    """Refuse a device with a taint that the claim does not tolerate.
+
+    The scheduler does that, unless the API server drops taints, as 1.33 to 1.35 do by default.
+    1.35 then drops tolerations too (kubernetes #132927), so a controller may always be asleep.
+    """
+    device = next((dev for dev in devices(world) if dev.name == allocation.device), None)
+    for taint in device.taints if device else ():
+        if taint.key != names.TAINT_DISCONNECTED and not allocation.tolerates(taint):
+            raise Refused(
+                f"{allocation.device} is tainted {taint.key}:{taint.effect}. Run"
+                f' "kubectl describe peripheral {allocation.device}" to see why.',
+                "TaintNotTolerated",
+            )
+
+
+def _media_bus(world: World, allocation: Allocation) -> Prepared:
+    if allocation.device not in {device.name for device in devices(world)}:
+        message = f"Node {world.node} has no radio for {allocation.device!r}."
+        raise Refused(message, Reason.NO_ADAPTER)
+    return Prepared(
+        device=allocation.device,
+        pool=allocation.pool,
+        requests=(allocation.request,),
+        mounts=(Mount(host_path=names.BUS_DIRECTORY, container_path=names.BUS_DIRECTORY),),
+        env={"DBUS_SYSTEM_BUS_ADDRESS": f"unix:path={names.BUS_SOCKET}"},
+    )

@@ -1,0 +1,64 @@
+"""Passes each part of a plan to the component that applies it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from draplugin import Device, SlicePublisher
+
+from ..plan.health import Health
+from ..plan.plan import Plan
+from .api.node_events import NodeEvents
+from .api.slice_publication import Publication
+from .bluez.le_commands import LeCommands
+from .bluez.pairing_windows import Windows
+from .bluez.storage import BondStorage
+from .relay import RelayConnection
+from .retrying_runner import Executor
+
+
+@dataclass(slots=True)
+class Reconciler:
+    """Applies plans; each part reconciles on its own afterwards."""
+
+    executor: Executor
+    windows: Windows
+    relay: RelayConnection
+    slices: SlicePublisher
+    storage: BondStorage
+    events: NodeEvents
+    le_commands: LeCommands
+    set_receipts: Callable[[frozenset[str] | None], None] = lambda _: None
+    set_health: Callable[[Health | None], None] = lambda _: None
+    _publication: Publication = field(default_factory=Publication)
+
+    def apply(self, plan: Plan) -> float | None:
+        """Apply a plan; returns the seconds after which a delayed publication is due, if any."""
+        self.windows.set_desired(plan.windows)
+        self.le_commands.set_desired(plan.le_devices)
+        self.executor.submit(plan.actions)
+        self.set_receipts(plan.receipts)
+        self.set_health(plan.health)
+        self.events.set_problem(plan.problem)
+        if plan.relay is not None:
+            self.relay.apply(plan.relay)
+        if plan.storage is not None:
+            self.storage.apply(plan.storage)
+        return None if plan.devices is None else self._publish(plan.devices)
+
+    def _publish(self, devices: tuple[Device, ...]) -> float | None:
+        now = asyncio.get_running_loop().time()
+        publishable = self._publication.offer(devices, now)
+        if publishable is not None:
+            self.slices.set_devices(publishable or None)
+        due = self._publication.due(now)
+        return due - now if due > now else None
+
+    async def stop(self) -> None:
+        """End the calls that are running, and close the pairing windows."""
+        self.events.stop()
+        await self.executor.stop()
+        await self.le_commands.stop()
+        await self.windows.stop()

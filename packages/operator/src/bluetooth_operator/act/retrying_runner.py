@@ -1,0 +1,131 @@
+"""Runs the actions of a plan at the same time, and retries each failed one with back-off.
+
+There is no queue. An action that is still needed is in the next plan, so the executor remembers
+only what runs now, what failed and until when it waits, and what was done a moment ago.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import dataclass
+
+from draplugin.kube import ApiError, Conflict, NotFound, Unavailable
+
+from ..plan.actions import Action, NoAnswer, log_keys
+from .rate_limiter import Pace
+
+_log = logging.getLogger(__name__)
+
+FIRST_WAIT = 1.0  # seconds
+LONGEST_WAIT = 60.0
+LONGEST_RETRY_AFTER = 120.0
+# After a write it takes milliseconds until the watch reports the changed object. Until then the
+# action is still in each plan and must not run again.
+ECHO = 2.0
+
+
+@dataclass(slots=True)
+class _Attempt:
+    action: Action
+    wait_until: float
+    pace: Pace
+    failures: int = 0
+    error: Exception | None = None
+
+
+class Executor:
+    """Executes actions; calls `changed` when one has ended and when one may be tried again.
+
+    A conflict is normal, and the changed object leads to another action. If the same action
+    conflicts again, a watch has missed the change, and `relist` is called.
+    """
+
+    def __init__(
+        self,
+        execute: Callable[[Action], Awaitable[None]],
+        changed: Callable[[], None],
+        relist: Callable[[], None] = lambda: None,
+    ) -> None:
+        self._relist = relist
+        self._execute = execute
+        self._changed = changed
+        self._running: dict[str, asyncio.Task[None]] = {}
+        self._attempts: dict[str, _Attempt] = {}
+
+    def submit(self, actions: Iterable[Action]) -> None:
+        """Start every action, except on targets where one is running or has to wait."""
+        loop = asyncio.get_running_loop()
+        now = loop.time()
+        self._attempts = {
+            target: attempt
+            for target, attempt in self._attempts.items()
+            if attempt.wait_until + LONGEST_WAIT > now
+        }
+        for action in actions:
+            if action.target not in self._running and not self._has_to_wait(action, now):
+                task = loop.create_task(self._run(action), name=action.target)
+                self._running[action.target] = task
+
+    def failures(self) -> dict[str, str]:
+        """The last error of each target that keeps failing although the API server answers."""
+        return {
+            target: str(attempt.error).rstrip(".") or type(attempt.error).__name__
+            for target, attempt in self._attempts.items()
+            if attempt.failures > 2 and not isinstance(attempt.error, Unavailable)
+        }
+
+    def _has_to_wait(self, action: Action, now: float) -> bool:
+        attempt = self._attempts.get(action.target)
+        if attempt is None:
+            return False
+        if attempt.action == action or (attempt.error and not _is_outdated(attempt.error)):
+            return attempt.wait_until > now
+        return attempt.pace.next(now) > now
+
+    async def _run(self, action: Action) -> None:
+        loop = asyncio.get_running_loop()
+        before = self._attempts.get(action.target) or _Attempt(action, 0.0, Pace())
+        before.pace.count(loop.time())
+        try:
+            await self._execute(action)
+        except Exception as error:
+            attempt = self._failed(action, error, before)
+        else:
+            earliest = before.pace.next(loop.time())
+            attempt = _Attempt(action, max(loop.time() + ECHO, earliest), before.pace)
+        finally:
+            self._running.pop(action.target, None)
+        self._attempts[action.target] = attempt
+        loop.call_at(attempt.wait_until, self._changed)
+        self._changed()
+
+    def _failed(self, action: Action, error: Exception, before: _Attempt) -> _Attempt:
+        is_outdated = _is_outdated(error)
+        is_first_conflict = is_outdated and (before.action != action or before.error is None)
+        failures = 1 if is_first_conflict else 1 + before.failures
+        if is_outdated and not is_first_conflict:
+            self._relist()
+        asked = error.retry_after if isinstance(error, ApiError) else None
+        wait = min(FIRST_WAIT * 2 ** min(failures - 1, 16), LONGEST_WAIT)
+        wait = max(wait, min(asked or 0, LONGEST_RETRY_AFTER))
+        level = (
+            logging.DEBUG if is_first_conflict or isinstance(error, NoAnswer) else logging.WARNING
+        )
+        cause = f"{type(error).__name__}: {error}"
+        message = "%s failed; retrying in %.0f s: %s"
+        _log.log(level, message, action.target, wait, cause, extra=log_keys(action))
+        until = asyncio.get_running_loop().time() + wait
+        return _Attempt(action, until, before.pace, failures, error)
+
+    async def stop(self) -> None:
+        """Cancel what runs; the next plan contains it again."""
+        tasks = list(self._running.values())
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+
+def _is_outdated(error: Exception) -> bool:
+    return isinstance(error, Conflict | NotFound)

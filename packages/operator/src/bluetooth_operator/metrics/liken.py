@@ -1,0 +1,115 @@
+"""The metrics of liken's Go operator (its metrics.go), for the setting `--liken-status`.
+
+Its label `peripheral` is the name of the Peripheral. So that metrics can be joined, this operator's
+own metrics then have that value too.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+
+from bluezclient import Address
+from prometheus_client.core import Metric
+from prometheus_client.registry import Collector
+
+from .. import __version__
+from ..kinds.liken_status import liken_reason
+from ..plan.controllers.battery import battery
+from ..plan.controllers.controller import controllers
+from ..world import World
+from .collector import Samples, family
+
+_PERIPHERAL, _SOURCE = ("peripheral",), ("source",)
+# Name -> its labels, and what it says.
+METRICS = {
+    "liken_build_info": (("component", "version"), "1 with the version of the operator"),
+    "bluetooth_adapter_present": ((), "1 if bluetoothd shows a radio"),
+    "bluetooth_observation_valid": (_SOURCE, "1 if bluetoothd answers"),
+    "bluetooth_observation_last_success_timestamp_seconds": (_SOURCE, "When it last answered"),
+    "bluetooth_peripheral_bonded": (_PERIPHERAL, "1 if bluetoothd has the keys"),
+    "bluetooth_peripheral_claimed": (_PERIPHERAL, "1 if a claim is prepared"),
+    "bluetooth_peripheral_battery_percent": (_PERIPHERAL, "Charge of a connected controller"),
+    "bluetooth_input_events_total": (_PERIPHERAL, "Input events that were forwarded to pods"),
+    "bluetooth_disconnects_total": (("peripheral", "reason"), "Connections that ended"),
+    "bluetooth_wake_presses_total": (_PERIPHERAL, "Returns after a sleep"),
+    "bluetooth_pair_attempts_total": (("result",), "Pairings, paired or refused"),
+}
+
+
+class LikenCollector(Collector):
+    """Exports the metrics of `own`, and those of the Go operator."""
+
+    def __init__(self, own: Collector) -> None:
+        self._own = own
+        self._world: World | None = None
+        self._answered: float | None = None
+        self._disconnects: Counter[tuple[str, ...]] = Counter()
+        self._wakes: Counter[tuple[str, ...]] = Counter()
+        self._attempts: Counter[tuple[str, ...]] = Counter()
+
+    def follow(self, world: World) -> None:
+        """Export this World from now on, and count the pairings that have ended since the last."""
+        before = self._world.windows if self._world else {}
+        for uid, window in world.windows.items():
+            old = before.get(uid)
+            if window.paired and not (old and old.paired):
+                self._attempts["paired",] += 1
+            elif window.failure and window.failure != (old and old.failure):
+                self._attempts["refused",] += 1
+        self._world = world
+        self._answered = world.now if world.bluez.available else self._answered
+
+    def count_disconnection(self, address: Address, reason: str) -> None:
+        """Count one, with this operator's reason."""
+        self._disconnects[address.dashes, liken_reason(reason)] += 1
+
+    def count_wake(self, address: Address) -> None:
+        """Count one return after a sleep."""
+        self._wakes[address.dashes,] += 1
+
+    def collect(self) -> Iterator[Metric]:
+        """Return the metrics with their present values."""
+        for own in self._own.collect():
+            own.samples = [sample._replace(labels=_named(sample.labels)) for sample in own.samples]
+            yield own
+        for name, samples in self._samples(self._world) if self._world else ():
+            labels, help_ = METRICS[name]
+            metric = family(name, help_, labels)
+            for values, number in samples:
+                metric.add_metric(values, float(number))
+            yield metric
+
+    def _samples(self, world: World) -> Iterable[tuple[str, Samples]]:
+        served = {(each.address.dashes,): each for each in controllers(world)}
+        charges = ((key, battery(world, each.device)) for key, each in served.items())
+        answered = [] if self._answered is None else [(("bluez",), self._answered)]
+
+        def of_served(counts: Counter[tuple[str, ...]]) -> Samples:
+            # A copy, because the server of the metrics has a thread of its own.
+            return [(key, count) for key, count in dict(counts).items() if key[:1] in served]
+
+        def events(address: Address) -> int:
+            return sum(node.events for node in world.relay_state(address).nodes)
+
+        samples: dict[str, Samples] = {
+            "liken_build_info": [(("bluetooth-operator", __version__), 1)],
+            "bluetooth_adapter_present": [((), bool(world.bluez.adapters))],
+            "bluetooth_observation_valid": [(("bluez",), world.bluez.available)],
+            "bluetooth_observation_last_success_timestamp_seconds": answered,
+            "bluetooth_peripheral_bonded": [(k, bool(c.bonded)) for k, c in served.items()],
+            "bluetooth_peripheral_claimed": [
+                (key, bool(world.claims_on(each.address))) for key, each in served.items()
+            ],
+            "bluetooth_peripheral_battery_percent": [(k, n) for k, n in charges if n is not None],
+            "bluetooth_input_events_total": [(k, events(c.address)) for k, c in served.items()],
+            "bluetooth_disconnects_total": of_served(self._disconnects),
+            "bluetooth_wake_presses_total": of_served(self._wakes),
+            "bluetooth_pair_attempts_total": dict(self._attempts).items(),
+        }
+        return samples.items()
+
+
+def _named(labels: dict[str, str]) -> dict[str, str]:
+    address = labels.get("peripheral")
+    return {**labels, "peripheral": Address(address).dashes} if address else labels

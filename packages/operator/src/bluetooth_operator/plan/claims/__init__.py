@@ -1,0 +1,1 @@
+"""Decisions for claims: the ResourceSlice, the desired state of the relay, and evictions."""

@@ -1,0 +1,61 @@
+"""Updates the CDI files of prepared claims whose controller has other mirrors now.
+
+A running container keeps its device nodes, and the taint node-moved evicts its pod. If a container
+of the pod is restarted before that, it is created from the CDI file.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from bluezclient import Address
+from uinputrelay import NodeState
+
+from ...claims.prepared import PreparedController
+from ...world import World
+from ..actions import UpdateClaimNodes
+from ..controllers.descriptions import input_kind_of
+
+
+def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
+    """One update for each claim with a node that does not exist any more."""
+    for claimed in world.prepared:
+        mirrors = world.mirrors(claimed.address)
+        if claimed.outdated(mirrors):
+            why = _why_moved([claimed], mirrors)
+            kind = input_kind_of(world, claimed.address)
+            yield UpdateClaimNodes(claimed, mirrors, why, kind, world.taints_kept)
+
+
+def reason_to_evict(world: World, address: Address) -> str:
+    """Why pods with a claim on a controller have the taint node-moved; empty if none has it."""
+    mirrors, on_it = world.mirrors(address), world.claims_on(address)
+    end = "the pod is evicted" if world.taints_kept else "delete its pod"
+    if file := world.foreign_files.get(address.dashes):
+        return f"The Go operator has given the device to a claim in {file}, so {end}."
+    if world.corrupt_files and not on_it:
+        # That claim can have any controller that no other has. None is prepared meanwhile.
+        return (
+            f"{world.corrupt_files[0]} on node {world.node} cannot be read. If its claim has this"
+            f" device, {end}. No other claim is prepared until that pod is gone."
+        )
+    moved = [claimed for claimed in on_it if claimed.moved(mirrors)]
+    if not moved:
+        return ""
+    claims = ", ".join(sorted(str(each.claim) for each in moved))
+    if problem := next((claimed.problem for claimed in moved if claimed.problem), ""):
+        why = f"The record of a claim cannot be read: {problem}."
+        fate = "are evicted"
+    else:
+        why, fate = _why_moved(moved, mirrors), "have the old ones and are evicted"
+    if not world.taints_kept:
+        return f"{why} Delete the pods with these claims: {claims}."
+    return f"{why} Pods with these claims {fate}: {claims}."
+
+
+def _why_moved(moved: Sequence[PreparedController], mirrors: Sequence[NodeState]) -> str:
+    present = {mirror.snapshot.fingerprint for mirror in mirrors}
+    delivered = {node.fingerprint for claimed in moved for node in claimed.nodes}
+    if delivered <= present:
+        return "The relay had to create the input nodes again."
+    return "The device has other input nodes now, as after a firmware update or a remapped key."

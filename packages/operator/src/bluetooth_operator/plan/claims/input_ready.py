@@ -1,0 +1,125 @@
+"""The condition InputReady: whether pods can receive the events of a device."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bluezclient import Address, DeviceDescription, classify
+from bluezclient.storage import Bond
+from inputid.codes import EV_ABS, EV_KEY, EV_REL, EV_SW
+from uinputrelay import NodeState
+from uinputrelay.model import MAX_PERIPHERALS
+
+from ...kinds.conditions import Condition, condition
+from ...kinds.reasons import Reason
+from ...world import World
+from ..controllers.connected_condition import on_cable
+from ..controllers.connecting import lacks_input_node
+from ..controllers.controller import Controller, is_connected
+from ..controllers.descriptions import description_of
+from .cdi_updates import reason_to_evict
+from .relay import relayed_devices
+
+MAX_DIFFERENCES = 8  # in one message
+
+
+def input_ready(world: World, controller: Controller) -> Condition:
+    """The condition of one controller."""
+    if _is_no_input_device(world, controller):
+        message = "The device is paired. It has no keys or buttons that a pod could claim."
+        return condition("InputReady", False, Reason.NOT_AN_INPUT_DEVICE, message)
+    if controller.address not in relayed_devices(world):
+        message = (
+            f"Node {world.node} has more than {MAX_PERIPHERALS} devices, which is the most that a"
+            " relay serves. Unpair another one, or pair this one on another node."
+        )
+        return condition("InputReady", False, Reason.TOO_MANY_DEVICES, message)
+    if world.relay is None:
+        message = (
+            f"The relay on node {world.node} does not answer. If this lasts, look at the pods of"
+            " the DaemonSet uinputrelay."
+        )
+        return condition("InputReady", False, Reason.RELAY_UNAVAILABLE, message)
+    if lacks_input_node(world, controller.address):
+        if world.relay_state(controller.address).on_usb:
+            return condition("InputReady", False, Reason.ON_USB_CABLE, on_cable(world))
+        message = (
+            "The device is connected, but has no input node. The operator ends the connection; if"
+            ' it stays off then, press a button. If this lasts, run "dmesg" on node'
+            f" {world.node} to see why its driver has failed."
+        )
+        return condition("InputReady", False, Reason.INPUT_NODE_MISSING, message)
+    if sends_nothing(world.mirrors(controller.address)):
+        message = (
+            "The device sends no events, because its HID descriptor is missing. Pair it again."
+        )
+        return condition("InputReady", False, Reason.NO_EVENTS, message)
+    paths = [node.path for node in world.mirrors(controller.address) if node.path]
+    relayed = world.relay_state(controller.address)
+    unread = [node.error for node in world.mirrors(controller.address) if node.error]
+    if paths and not unread:
+        error = f"{relayed.error}." if relayed.error else ""
+        sentences = (
+            f"Pods receive {', '.join(paths)}.",
+            _differences(world.mirrors(controller.address)),
+            reason_to_evict(world, controller.address),
+            error,
+        )
+        message = " ".join(filter(None, sentences))
+        return condition("InputReady", True, Reason.MIRRORS_READY, message)
+    if message := relay_error(world, controller.address):
+        return condition("InputReady", False, Reason.RELAY_ERROR, message)
+    return condition("InputReady", False, Reason.NO_INPUT_NODE, _why_no_node(world, controller))
+
+
+def _why_no_node(world: World, controller: Controller) -> str:
+    if is_connected(world, controller):
+        return "The device has no input nodes yet. They appear a few seconds after the pairing."
+    if _lacks_service_records(controller):
+        return "The pairing ended before the services of the device were read. Pair it again."
+    return "The input nodes of the device are not known yet. Switch the device on once."
+
+
+def relay_error(world: World, address: Address) -> str:
+    """The first error of the relay about a device, as a sentence; empty if it has none."""
+    relayed = world.relay_state(address)
+    errors = (*(node.error for node in world.mirrors(address)), relayed.error)
+    first = next(filter(None, (*errors, *(node.error for node in relayed.nodes))), "")
+    return first and f"The relay on node {world.node} reports an error: {first}."
+
+
+def _is_no_input_device(world: World, controller: Controller) -> bool:
+    """Such as a sensor or a speaker. An advertisement lists only some services, a bond all."""
+    stored = controller.stored
+    if stored is None or stored.snapshots or world.relay_state(controller.address).nodes:
+        return False
+    bond = DeviceDescription.from_bond(stored.files.get("info", b""))
+    return bool(bond.uuids) and not any(
+        classify.is_input_device(known.class_of_device, known.appearance, known.uuids)
+        for known in (bond, description_of(controller))
+    )
+
+
+def _lacks_service_records(controller: Controller) -> bool:
+    """Whether the service discovery of a BR/EDR input device has not finished.
+
+    bluetoothd cancels it when the caller of Pair ends (src/device.c, browse_request_exit), and does
+    not repeat it as for LE. To call the device is no repair: if it has connected meanwhile,
+    bluetoothd has told it to delete its key (profiles/input/server.c, connect_event_cb).
+    """
+    files = controller.stored.files if controller.stored else {}
+    bond = Bond(controller.adapter, controller.address, files)
+    return "LinkKey" in bond.key_groups and bool({"Services", "ServiceRecords"} & {*bond.missing})
+
+
+def sends_nothing(mirrors: Sequence[NodeState]) -> bool:
+    """Whether the nodes have no key, axis or switch, as those of an empty HID descriptor."""
+    kinds = (EV_KEY, EV_REL, EV_ABS, EV_SW)
+    return bool(mirrors) and not any(n.snapshot.codes(kind) for n in mirrors for kind in kinds)
+
+
+def _differences(mirrors: Sequence[NodeState]) -> str:
+    texts = list(dict.fromkeys(text for node in mirrors for text in node.differences))
+    more = f"; and {len(texts) - MAX_DIFFERENCES} more" if len(texts) > MAX_DIFFERENCES else ""
+    listed = "; ".join(texts[:MAX_DIFFERENCES])
+    return f"They differ from the device in this: {listed}{more}." if texts else ""

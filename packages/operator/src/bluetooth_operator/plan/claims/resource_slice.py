@@ -1,0 +1,165 @@
+"""The devices of the node's ResourceSlice: one per bonded controller, one media bus per radio.
+
+A device is listed because it is bonded; taints say whether it is usable. Only `address` and
+`connected` are always present. Any other attribute is absent until its value is known: a selector
+that reads an absent attribute fails visibly, one that reads an empty value silently selects wrong.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from bluezclient import Address, DeviceDescription, classify
+from draplugin import AttributeValue, Device, Taint, cut_string
+from uinputrelay import Snapshot, can_rumble
+from uinputrelay.lights import shown_by
+
+from ... import names
+from ...kinds.alias import as_typed
+from ...kinds.metadata import parse_address
+from ...world import World
+from ..controllers.controller import Controller, controllers, is_connected
+from ..controllers.descriptions import classes_of, description_of, input_kind_of
+from ..controllers.snapshots import snapshots_of
+from ..controllers.trust import is_untrusted
+from ..controllers.unpairing import is_being_unpaired
+from .cdi_updates import reason_to_evict
+from .input_ready import sends_nothing
+from .slice_order import preferred
+from .tolerations import DISCONNECTED, EXPIRED, has_expired
+
+# The names of the class of device's service bits 16 to 23, which are published.
+_SERVICES = (
+    "positioning",
+    "networking",
+    "rendering",
+    "capturing",
+    "objectTransfer",
+    "audio",
+    "telephony",
+    "information",
+)
+
+
+def devices(world: World) -> tuple[Device, ...]:
+    """Every device of this node's pool: controllers in the order of `preferred`, then media buses.
+
+    A device that a claim has is listed until the claim is released, also if its radio has moved to
+    another node. Only its taints can evict the pod, also one whose claim was never prepared.
+    """
+    # A radio whose Adapter was deleted keeps its controllers, which are still paired.
+    known = world.owned_adapters() & {*world.objects.adapters, *world.radios()}
+    if world.radios():
+        # Some radios have a new address after each boot. One without bonds leaves no bus behind.
+        known &= {*world.radios(), *(controller.adapter for controller in controllers(world))}
+    suffix = names.MEDIA_SUFFIX
+    awaited_buses = _addresses(n.removesuffix(suffix) for n in world.awaited if n.endswith(suffix))
+    radios = sorted(known | world.claimed_buses | awaited_buses)
+    buses = [_media_bus(world, adapter) for adapter in radios]
+    listed = {controller.address for controller in controllers(world)}
+    claimed = {claimed.address for claimed in world.prepared} | _addresses(world.awaited)
+    moved_away = sorted(claimed - listed)
+    return (
+        *(_controller(world, controller) for controller in preferred(world)),
+        *(_moved_away(address) for address in moved_away),
+        *buses,
+    )
+
+
+def _addresses(texts: Iterable[str]) -> set[Address]:
+    return {address for text in texts if (address := parse_address(text)) is not None}
+
+
+def _moved_away(address: Address) -> Device:
+    """A controller whose radio moved to another node while a pod here used it.
+
+    It is listed until the claim is released, because the taints evict the pod.
+    """
+    return Device(
+        name=address.dashes,
+        attributes={"address": address.colons, "connected": False},
+        taints=(
+            Taint(names.TAINT_DISCONNECTED, "NoExecute"),
+            Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule"),
+            Taint(names.TAINT_NODE_MOVED, "NoExecute"),
+        ),
+    )
+
+
+def _controller(world: World, controller: Controller) -> Device:
+    peripheral = world.objects.peripherals.get(controller.address)
+    alias = as_typed(peripheral.spec.alias) if peripheral else ""
+    attributes: dict[str, AttributeValue] = {
+        "address": controller.address.colons,
+        "connected": is_connected(world, controller),
+        **_description_attributes(description_of(controller), alias),
+        **dict.fromkeys(classes_of(world, controller), True),
+        **_feedback_attributes(snapshots_of(world, controller)),
+    }
+    if input_kind := input_kind_of(world, controller.address):
+        attributes["inputKind"] = input_kind
+    return Device(
+        name=controller.address.dashes,
+        attributes=attributes,
+        taints=tuple(_taints(world, controller)),
+    )
+
+
+def _feedback_attributes(snapshots: Sequence[Snapshot]) -> dict[str, AttributeValue]:
+    known = {"rumble": any(map(can_rumble, snapshots)), "lights": any(map(shown_by, snapshots))}
+    return {name: True for name, is_offered in known.items() if is_offered}
+
+
+def _description_attributes(
+    description: DeviceDescription, alias: str
+) -> dict[str, AttributeValue]:
+    known = {
+        "name": cut_string(alias or description.name or ""),
+        "classOfDevice": description.class_of_device,
+        "appearance": description.appearance,
+        "modalias": cut_string(description.modalias or ""),
+        "icon": cut_string(description.icon or ""),
+        "addressType": description.address_type,
+    }
+    attributes: dict[str, AttributeValue] = {
+        name: value for name, value in known.items() if value not in (None, "")
+    }
+    if description.class_of_device is not None:
+        attributes.update(_unpacked_class(description.class_of_device))
+    attributes.update(dict.fromkeys(sorted(classify.profile_flags(description.uuids)), True))
+    return attributes
+
+
+def _unpacked_class(class_of_device: int) -> dict[str, AttributeValue]:
+    unpacked = classify.class_of_device(class_of_device)
+    words = {"majorClass": unpacked.major, "minorClass": unpacked.minor}
+    services = [word for word in _SERVICES if word in unpacked.services]
+    return {
+        **{name: word for name, word in words.items() if word},
+        **{f"service{word[0].upper()}{word[1:]}": True for word in services},
+    }
+
+
+def _taints(world: World, controller: Controller) -> Iterator[Taint]:
+    mirrors = world.mirrors(controller.address)
+    has_input = bool(mirrors) and not sends_nothing(mirrors)
+    is_off = not is_connected(world, controller)
+    if is_off:
+        yield DISCONNECTED
+    # A pod may tolerate `disconnected` for ever, so that alone does not end its claim.
+    unpairing = is_being_unpaired(world, controller.address)
+    if is_off and has_expired(world, controller.address.dashes):
+        yield EXPIRED
+    elif not has_input or unpairing or is_untrusted(world, controller.address):
+        yield Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule")
+    if unpairing or reason_to_evict(world, controller.address):
+        yield Taint(names.TAINT_NODE_MOVED, "NoExecute")
+
+
+def _media_bus(world: World, adapter: Address) -> Device:
+    present = adapter in world.radios()
+    return Device(
+        name=f"{adapter.dashes}{names.MEDIA_SUFFIX}",
+        attributes={"address": adapter.colons, "kind": "mediaBus", names.SUPPORTS_SOUND: True},
+        taints=() if present else (Taint(names.TAINT_DISCONNECTED, "NoSchedule"),),
+    )

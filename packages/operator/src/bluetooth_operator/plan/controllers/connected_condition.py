@@ -1,0 +1,128 @@
+"""The condition Connected: why a device is not connected, and what the user can do."""
+
+from __future__ import annotations
+
+from bluezclient import Reason
+
+from ...kinds.conditions import Condition, condition, seconds
+from ...kinds.reasons import Reason as OwnReason
+from ...world import World
+from .battery import last_battery
+from .controller import Controller
+from .switching_off import is_paused, why_off
+
+_MESSAGES = {
+    Reason.CONNECTED: "The device is connected.",
+    Reason.NEVER_CONNECTED: "The device has not connected yet. Switch it on.",
+    Reason.ASLEEP: "The device is asleep. Press a button to wake it.",
+    Reason.LINK_LOST: "The device is out of range, or its battery is empty.",
+    Reason.DISCONNECTED_BY_DEVICE: "The device has disconnected. Press a button to connect it.",
+    Reason.DISCONNECTED_BY_REQUEST: "The operator has disconnected the device.",
+    Reason.DISCONNECTED_BY_HOST: "The node has disconnected the device.",
+    Reason.AUTHENTICATION_FAILED: (
+        "The device has refused its key. If this happens again, pair the device again."
+    ),
+    Reason.HOST_SUSPENDED: "The node was suspended. Press a button to connect the device.",
+    Reason.ADAPTER_POWERED_OFF: "The radio is off. The operator is switching it on.",
+    Reason.ADAPTER_REMOVED: "The radio is not plugged in. Plug it in.",
+    Reason.BOND_REMOVED: "The device has no bond any more. Pair it again.",
+    Reason.UNSPECIFIED: "The device is not connected. Press a button to connect it.",
+}
+_FLAPPING = (
+    " The connection has ended three times within a minute. Charge the device, or move it closer."
+)
+# Reasons that stay true until the device connects again, even if the operator restarts.
+_LASTING = frozenset(
+    {
+        Reason.ASLEEP,
+        Reason.LINK_LOST,
+        Reason.DISCONNECTED_BY_DEVICE,
+        Reason.DISCONNECTED_BY_REQUEST,
+        Reason.DISCONNECTED_BY_HOST,
+        Reason.AUTHENTICATION_FAILED,
+        Reason.HOST_SUSPENDED,
+        Reason.UNSPECIFIED,
+    }
+)
+
+_NO_EVIDENCE = (Reason.NEVER_CONNECTED, Reason.BLUETOOTH_UNAVAILABLE)
+_LEFT_BY_ITSELF = (
+    Reason.ASLEEP,
+    Reason.LINK_LOST,
+    Reason.DISCONNECTED_BY_DEVICE,
+    Reason.UNSPECIFIED,
+)
+# In percent. It is the lowest value that Sony's gamepads report (drivers/hid/hid-playstation.c).
+_EMPTY = 5
+_RADIO_PROBLEMS = (Reason.ADAPTER_REMOVED, Reason.ADAPTER_POWERED_OFF)
+
+
+def last_disconnection(world: World, controller: Controller) -> tuple[Reason, float]:
+    """Why the device is disconnected, and since when, in seconds since the epoch.
+
+    If it has not connected since the operator started, its Peripheral has the answer.
+    """
+    link = world.bluez.links.get((controller.adapter, controller.address))
+    if link is not None and link.reason not in _NO_EVIDENCE:
+        return link.reason, link.since
+    peripheral = world.objects.peripherals.get(controller.address)
+    for known in peripheral.status.conditions if peripheral else ():
+        if known.type == "Connected" and (known.holds or known.reason == OwnReason.ON_USB_CABLE):
+            return Reason.UNSPECIFIED, world.now  # it disconnected while no operator ran
+        if known.type == "Connected" and known.reason in _LASTING:
+            return Reason(known.reason), seconds(known.last_transition_time) or world.now
+    return Reason.NEVER_CONNECTED, world.now
+
+
+def connected_condition(world: World, controller: Controller) -> Condition:
+    """The condition Connected of a device, with the reasons of `bluezclient.Reason`."""
+    # The wake press depends on Asleep, even if bluetoothd starts late after a reboot.
+    if not world.bluez.available and last_disconnection(world, controller)[0] is not Reason.ASLEEP:
+        reason, message = Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
+        return condition("Connected", None, reason, message)
+    device = controller.device
+    link = world.bluez.links.get((controller.adapter, controller.address))
+    flapping = _FLAPPING if link is not None and link.flapping else ""
+    if device is not None and device.connected:
+        message = f"{_MESSAGES[Reason.CONNECTED]}{flapping}"
+        return condition("Connected", True, Reason.CONNECTED, message)
+    if world.relay_state(controller.address).on_usb:
+        return condition("Connected", False, OwnReason.ON_USB_CABLE, on_cable(world))
+    reason, _ = last_disconnection(world, controller)
+    radio = world.radios().get(controller.adapter)
+    if reason in _RADIO_PROBLEMS and radio is not None and radio.powered:
+        reason = Reason.UNSPECIFIED  # the radio works again, and the device has not connected since
+    if reason not in _MESSAGES or reason is Reason.CONNECTED:
+        reason = Reason.UNSPECIFIED
+    cause = _switched_off(world, controller) or _empty_battery(world, controller, reason)
+    message = cause or _MESSAGES[reason]
+    return condition("Connected", False, reason, f"{message}{flapping}")
+
+
+def on_cable(world: World) -> str:
+    """Why a device that is plugged into the node gives no input, and what to do."""
+    return (
+        f"The device is on a USB cable of node {world.node}, and pods get no input over USB. Unplug"
+        " it, or plug it into a charger instead. Then press a button."
+    )
+
+
+def _empty_battery(world: World, controller: Controller, reason: Reason) -> str:
+    """Return the message for a device that left with an almost empty battery, or an empty text."""
+    last = last_battery(world, controller)
+    if reason not in _LEFT_BY_ITSELF or last is None or not last.low or last.percentage > _EMPTY:
+        return ""
+    return (
+        f"The battery is probably empty: it was at {last.percentage} % when the device"
+        " disconnected. Charge the device, and then press a button."
+    )
+
+
+def _switched_off(world: World, controller: Controller) -> str:
+    done, device = why_off(world, controller), controller.device
+    if done is None or device is None:
+        return ""
+    cause = f"after {done.idle_seconds} s without use" if done.idle_seconds else "on request"
+    needs_node = device.reconnect_mode == "host" or device.class_of_device is None
+    press = "In a minute, press" if needs_node and is_paused(world, controller) else "Press"
+    return f"The operator has disconnected the device {cause}. {press} a button to connect it."

@@ -1,0 +1,41 @@
+"""What a controller says about itself: its name, type and services, and its input kind."""
+
+from __future__ import annotations
+
+from bluezclient import Address, DeviceDescription
+
+from ...claims.classes import input_classes
+from ...claims.input_kind import detected_kind
+from ...world import World, derived
+from .controller import Controller, controllers
+from .snapshots import snapshots_of
+
+
+def description_of(controller: Controller) -> DeviceDescription:
+    """The name, type and services of the controller, from bluetoothd or from its stored bond."""
+    if controller.device is not None:
+        return DeviceDescription.from_device(controller.device)
+    if controller.stored is not None:
+        return DeviceDescription.from_bond(controller.stored.files.get("info", b""))
+    return DeviceDescription()
+
+
+def input_kind_of(world: World, address: Address) -> str:
+    """Return the input kind of a controller, such as "gamepad"; empty if it is unknown."""
+    return _input_kinds(world).get(address, "")
+
+
+def classes_of(world: World, controller: Controller) -> tuple[str, ...]:
+    """The input classes of the controller."""
+    return input_classes(snapshots_of(world, controller), input_kind_of(world, controller.address))
+
+
+@derived
+def _input_kinds(world: World) -> dict[Address, str]:
+    return {controller.address: _input_kind(world, controller) for controller in controllers(world)}
+
+
+def _input_kind(world: World, controller: Controller) -> str:
+    peripheral = world.objects.peripherals.get(controller.address)
+    stated = peripheral.spec.input_kind if peripheral else ""
+    return stated or detected_kind(snapshots_of(world, controller), description_of(controller))

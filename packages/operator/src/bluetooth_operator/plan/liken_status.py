@@ -1,0 +1,107 @@
+"""Gives each status of a plan the shape that the setting `--liken-status` asks for.
+
+The plans know only this operator's shape. An object that has the other shape than the setting is
+written even if the plan has no news for it, so the setting can change in both directions.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bluezclient import Address
+
+from ..kinds.adapter import Adapter, AdapterStatus
+from ..kinds.liken_status import LikenAdapter, LikenBattery, LikenBond, LikenPeripheral
+from ..kinds.peripheral import Peripheral, PeripheralStatus
+from ..kinds.resources import ADAPTERS, PERIPHERALS
+from ..world import World
+from .actions import Action, IfAbandoned, WriteStatus
+from .plan import Plan, plan
+
+
+def shaped_plan(world: World, *, is_on: bool) -> Plan:
+    """The whole plan, with each status in the desired shape."""
+    whole = plan(world)
+    if world.cluster is None or world.is_loading or world.is_stale or world.uninstall.active:
+        return whole
+    actions = {action.target: action for action in _reshapes(world, is_on)}
+    others = []
+    for action in whole.actions:
+        actions.pop(action.target, None)
+        others.append(_shaped(world, action, is_on))
+    return replace(whole, actions=(*others, *actions.values()))
+
+
+def _reshapes(world: World, is_on: bool) -> Iterator[Action]:
+    """Write the known status again, for each object of this operator that has other members."""
+    known: Adapter | Peripheral
+    for resource, objects in (
+        (ADAPTERS, world.objects.adapters),
+        (PERIPHERALS, world.objects.peripherals),
+    ):
+        for known in objects.values() if is_on else (o for o in objects.values() if o.liken):
+            radio, status = known.adapter, known.status
+            if (
+                radio is None
+                or not status.address
+                or _members(world, known, status, is_on) == known.liken
+            ):
+                continue
+            write = _shaped(world, WriteStatus(resource, known.metadata, status), is_on)
+            if radio in world.owned_adapters():
+                yield write
+            elif (node := world.abandoned_adapters().get(radio)) is not None:
+                yield IfAbandoned(write, radio, node, radio in world.objects.adapters)
+
+
+def _shaped(world: World, action: Action, is_on: bool) -> Action:
+    match action:
+        case IfAbandoned(inner):
+            return replace(action, action=_shaped(world, inner, is_on))
+        case WriteStatus(_, metadata, AdapterStatus() as status):
+            adapter = world.objects.adapters[Address(metadata.name)]
+            return replace(action, liken=_members(world, adapter, status, is_on))
+        case WriteStatus(_, metadata, PeripheralStatus() as status):
+            known = world.objects.peripherals[Address(metadata.name)]
+            was_object = known.liken is not None and known.liken.battery is not None
+            changes = known.status.battery is not None and was_object != is_on
+            liken = _members(world, known, status, is_on)
+            return replace(action, liken=liken, reshapes_battery=changes)
+    return action
+
+
+def _members(
+    world: World, known: Adapter | Peripheral, status: AdapterStatus | PeripheralStatus, is_on: bool
+) -> LikenAdapter | LikenPeripheral | None:
+    if not is_on:
+        return None
+    if isinstance(status, AdapterStatus):
+        refused = (old.message for old in status.conditions if old.type == "DeletionRefused")
+        is_here = known.address in world.radios()
+        return LikenAdapter(world.privacy.mode if is_here else "", False, next(refused, ""))
+    assert isinstance(known, Peripheral)
+    return _of_peripheral(world, known, status)
+
+
+def _of_peripheral(world: World, known: Peripheral, status: PeripheralStatus) -> LikenPeripheral:
+    device = world.bluez.device(known.address, known.adapter)
+    is_paired = device is not None and device.paired
+    bond = LikenBond(
+        held=is_paired,
+        paired=is_paired,
+        bonded=status.bonded,
+        trusted=device is not None and device.trusted,
+        connected=status.connected,
+        secret=status.secret and f"{world.namespace}/{status.secret}",
+        paired_at=status.paired_at,
+        request=status.request,
+    )
+    battery = None
+    if status.battery is not None:
+        read = (device.battery if device else None) or world.batteries.get(known.address)
+        source, charging = (read.source or "", read.charging) if read else ("", None)
+        battery = LikenBattery(status.battery, source, charging)
+    reasons = (old.reason for old in status.conditions if old.type == "Connected")
+    icon = (device.icon if device else None) or ""
+    return LikenPeripheral(status.device_name, icon, bond, battery, str(next(reasons, "")))

@@ -1,0 +1,358 @@
+"""The phases of a PairingRequest: Pending, Open, then Paired, Expired or Failed.
+
+The phase is stored in the object only. If the operator restarts, the window of an Open request is
+opened again until `windowClosesAt`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+
+from bluezclient import Address
+
+from ...kinds.conditions import condition, rfc3339, settle
+from ...kinds.metadata import parse_address
+from ...kinds.pairing_request import PairingRequest, PairingRequestStatus, Phase
+from ...kinds.reasons import Reason
+from ...kinds.resources import PAIRINGREQUESTS
+from ...world import PairingFailure, World
+from ..actions import Action, WriteStatus
+from ..controllers.unpairing import is_being_unpaired
+from ..events import PROGRESS, request_events
+from ..keys.ownership import paired_device
+from ..keys.pairing_records import open_requests
+from ..keys.privacy import awaits_privacy
+from ..radios.adapters import MAX_LISTED, operator_gone, radio_problem
+from ..radios.restart_pending import waiting_restart
+from ..storage.radio_readiness import is_starting
+from ..storage.saving_to_secrets import saving_problem
+from . import hints
+from .approval import refusal
+from .passkeys import passkey, required_step
+from .retention import delete
+from .seen_devices import seen_devices, warning
+from .window import MAX_OPEN, expires_at, has_expired, has_to_wait
+
+_TRY_AGAIN = "Hold its pairing buttons again. If it was paired with another host, remove it there."
+_SET_PIN = "Set spec.confirm to its PIN, and hold its pairing buttons again."
+# The plugin and the page show these messages to users who have written no PairingRequest.
+_PAIR_AGAIN = "Put the device into pairing mode, and start a new pairing."
+_OLD_BOND = "Its earlier bond is loaded again at the end of this request."
+_ADVICE = {
+    Reason.PIN_REQUIRED: "Create another PairingRequest with its PIN in spec.confirm.",
+    Reason.STALE_KERNEL_KEY: "Restart the operator's pod, and start a new pairing.",
+}
+_ADVICE_WHILE_OPEN = {
+    Reason.PIN_REQUIRED: _SET_PIN,
+    Reason.BOND_NOT_SAVED: "The operator tries again.",
+}
+# After these failures the window stays open, and the device is paired again when it is seen.
+RETRIED = (
+    Reason.DEVICE_UNREACHABLE,
+    Reason.PAIRING_TIMED_OUT,
+    Reason.PAIRING_REJECTED,
+    Reason.PAIRING_CANCELED,
+    Reason.AUTHENTICATION_FAILED,
+    Reason.PIN_REQUIRED,
+    Reason.NOT_BONDED,
+    Reason.PAIRING_FAILED,
+    Reason.BOND_NOT_SAVED,
+)
+LISTENING = (*RETRIED, *PROGRESS)
+_NOT_FOUND = (
+    Reason.WINDOW_OPEN,
+    Reason.DEVICE_NOT_SEEN,
+    Reason.NOT_APPROVED,
+    Reason.DEVICE_NEVER_SEEN,
+)
+_NOT_REACHED = (
+    Reason.DISCOVERY_FAILED,
+    Reason.DEVICE_UNREACHABLE,
+    Reason.PAIRING_TIMED_OUT,
+    Reason.PAIRING_FAILED,
+)
+_REFUSED = (
+    Reason.PAIRING_REJECTED,
+    Reason.PAIRING_CANCELED,
+    Reason.AUTHENTICATION_FAILED,
+    Reason.NOT_BONDED,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class _Outcome:
+    """The next status of a request. `pairing` is the status of the condition Pairing."""
+
+    phase: Phase
+    reason: Reason
+    message: str
+    pairing: bool = False
+    status: PairingRequestStatus = field(default_factory=PairingRequestStatus)
+
+
+def pairing_requests(world: World) -> Iterator[Action]:
+    """The next step of every request that this operator serves."""
+    for request in world.objects.requests:
+        if _is_served(world, request):
+            yield from step(world, request)
+
+
+def step(world: World, request: PairingRequest) -> Iterator[Action]:
+    """The next step of one request."""
+    if request.metadata.deleting:
+        return
+    if request.finished:
+        yield from delete(world, request)
+    elif not is_starting(world, request.adapter):
+        yield from _write(world, request, _next(world, request))
+
+
+def instants(world: World) -> Iterator[float]:
+    """When each window closes, in seconds since the epoch."""
+    due = (expires_at(request) for request in world.objects.requests if not request.finished)
+    return (instant for instant in due if instant is not None)
+
+
+def _is_served(world: World, request: PairingRequest) -> bool:
+    """Whether this operator serves the radio. The leader answers for one without an Adapter."""
+    is_known = request.adapter in world.objects.adapters or request.adapter in world.radios()
+    return is_known and request.adapter in world.owned_adapters()
+
+
+def is_revoked(world: World, request: PairingRequest) -> bool:
+    """Whether a user unpairs a device that the request may have paired on a node that is gone."""
+    device = parse_address(request.status.peripheral) or request.device
+    return (
+        request.adapter in world.abandoned_adapters()
+        and request.status.holds("Pairing")
+        and not (request.finished or request.metadata.deleting)
+        and device is not None
+        and is_being_unpaired(world, device)
+    )
+
+
+def _next(world: World, request: PairingRequest) -> _Outcome:
+    status = replace(request.status, passkey=passkey(world.window_of(request).prompt))
+    if is_revoked(world, request):
+        message = f"{request.device} was unpaired while its node did not answer. {_PAIR_AGAIN}"
+        return _finish(world, status, "Failed", Reason.UNPAIRING, message)
+    obstacle = None if has_expired(world, request) else _obstacle(world, request)
+    if obstacle is not None:
+        reason, message = obstacle
+        # The approval stays recorded, because the device may just have been paired.
+        return _Outcome(status.phase, reason, message, status.holds("Pairing"), status)
+    if status.closes_at is None:
+        until = rfc3339(world.now + request.spec.window_seconds)
+        return _wait(world, request, replace(status, window_closes_at=until))
+    device = paired_device(world, request)
+    status = replace(
+        status, seen=seen_devices(world, request), peripheral=device.dashes if device else ""
+    )
+    if device is not None and world.window_of(request).approved is None:
+        return _paired(world, request, device, status)
+    return _ended(world, request, status) or _wait(world, request, status)
+
+
+def _obstacle(world: World, request: PairingRequest) -> tuple[Reason, str] | None:
+    """Why the window cannot be open now."""
+    if request.problem:
+        return Reason.INVALID_SPEC, f"{request.problem}. Create another PairingRequest."
+    if request.adapter is not None and request.adapter in world.abandoned_adapters():
+        return operator_gone(world.abandoned_adapters()[request.adapter])
+    if request.adapter is None or not _is_served(world, request):
+        return Reason.ADAPTER_UNKNOWN, _unknown(world, request)
+    problem = radio_problem(world, request.adapter)
+    if problem is None and awaits_privacy(world) and (waiting := waiting_restart(world)):
+        return Reason.DEVICES_IN_USE, waiting  # the change would make a new LE bond useless
+    if problem is None and request.status.closes_at is None and has_to_wait(world, request):
+        message = (
+            f"Namespace {request.metadata.namespace} has {MAX_OPEN} open PairingRequests on node"
+            f" {world.node}. This one opens when one of them has ended."
+        )
+        return Reason.TOO_MANY_REQUESTS, message
+    return problem
+
+
+def _unknown(world: World, request: PairingRequest) -> str:
+    addresses = sorted(world.objects.adapters)
+    known = ", ".join(address.dashes for address in addresses[:MAX_LISTED])
+    known += f" and {len(addresses) - MAX_LISTED} more" if len(addresses) > MAX_LISTED else ""
+    return (
+        f"No adapter {request.spec.adapter!r} exists in this cluster. Known adapters:"
+        f' {known or "none"}. Run "kubectl get adapters" to list them.'
+    )
+
+
+def _paired(
+    world: World, request: PairingRequest, device: Address, status: PairingRequestStatus
+) -> _Outcome:
+    """The device is bonded: the request ends as soon as the bond is saved.
+
+    Other requests for the device end first. So they need no clock to recognise the pairing.
+    """
+    if problem := saving_problem(world, request.adapter or Address.ZERO, device):
+        message = f"{device} is paired, but its bond cannot be saved: {problem}."
+        if (expires_at(request) or 0) <= world.now:
+            return _finish(world, status, "Failed", Reason.BOND_NOT_SAVED, message)
+        return _Outcome("Open", Reason.BOND_NOT_SAVED, message, pairing=True, status=status)
+    if not _is_saved(world, request, device) or _approving_too(world, request):
+        message = f"{device} is paired. Its bond is being saved."
+        return _Outcome("Open", Reason.SAVING_BOND, message, pairing=True, status=status)
+    message = f'{device} is paired. To see its state, run "kubectl get peripheral {device.dashes}".'
+    return _finish(world, status, "Paired", Reason.PAIRED, message)
+
+
+def _is_saved(world: World, request: PairingRequest, device: Address) -> bool:
+    """Whether a Secret has the keys that were made for the request, and a Peripheral exists.
+
+    Until then the bond belongs to the operator only because the request names it.
+    """
+    stored = world.objects.bonds.get(device)
+    made_for = stored.request if stored else ""
+    return made_for == request.metadata.uid and device in world.objects.peripherals
+
+
+def _ended(world: World, request: PairingRequest, status: PairingRequestStatus) -> _Outcome | None:
+    refused = refusal(world, request)
+    if refused is not None:
+        return _finish(world, status, "Failed", *refused)
+    other = _paired_for_another(world, request)
+    if other is not None:
+        status = replace(status, peripheral=(paired_device(world, other) or Address.ZERO).dashes)
+        message = f"{request.device} was paired for PairingRequest {other.metadata.name}."
+        return _finish(world, status, "Paired", Reason.PAIRED, message)
+    failure = world.window_of(request).failure
+    expired = has_expired(world, request)
+    if failure is not None and (expired or failure.reason not in RETRIED):
+        advice = _ADVICE.get(failure.reason, _PAIR_AGAIN)
+        message = _failed(request, failure, advice)
+        return _finish(world, status, "Failed", failure.reason, message)
+    if expired:
+        return _finish(world, status, "Expired", *_why_expired(request, status))
+    return None
+
+
+def _failed(request: PairingRequest, failure: PairingFailure, advice: str) -> str:
+    old_bond = f" {_OLD_BOND}" if failure.bond_removed else ""
+    return f"Pairing {request.device} failed: {failure.message}. {advice}{old_bond}"
+
+
+def _paired_for_another(world: World, request: PairingRequest) -> PairingRequest | None:
+    """The open request of the same namespace for which the device was paired and saved."""
+    for other in _approving_too(world, request):
+        device = paired_device(world, other)
+        if device is not None and _is_saved(world, other, device):
+            return other
+    return None
+
+
+def _approving_too(world: World, request: PairingRequest) -> list[PairingRequest]:
+    """The other open requests of the same namespace and radio that have approved the device."""
+    return [
+        other
+        for other in open_requests(world).values()
+        if other is not request
+        and (other.adapter, other.device) == (request.adapter, request.device)
+        and other.metadata.namespace == request.metadata.namespace
+        and other.status.holds("Pairing")
+        and request.status.holds("Pairing")
+        and not other.metadata.deleting
+    ]
+
+
+def _finish(
+    world: World, status: PairingRequestStatus, phase: Phase, reason: Reason, message: str
+) -> _Outcome:
+    status = replace(status, finished_at=rfc3339(world.now), passkey=None)
+    return _Outcome(phase, reason, message, status=status)
+
+
+def _why_expired(request: PairingRequest, status: PairingRequestStatus) -> tuple[Reason, str]:
+    addresses = [seen.address for seen in status.seen]
+    listed = f"Devices seen: {', '.join(addresses) or 'none'}."
+    if request.device is None:
+        message = f"The window closed before a device was approved. {listed} {_PAIR_AGAIN}"
+        return Reason.NOT_APPROVED, message
+    if request.device.colons not in addresses:
+        message = (
+            f"{request.device} was not seen while the window was open. {listed} Hold its pairing"
+            " buttons until its light blinks fast, and start a new pairing."
+        )
+        return Reason.DEVICE_NEVER_SEEN, message
+    message = f"The window closed before {request.device} was paired. Start a new pairing."
+    return Reason.WINDOW_CLOSED, message
+
+
+def _wait(world: World, request: PairingRequest, status: PairingRequestStatus) -> _Outcome:
+    device, problem = request.device, world.window_of(request).problem
+    if problem:
+        message = f"The radio cannot search for devices: {problem}. The operator tries again."
+        is_pairing = request.status.holds("Pairing")
+        return _Outcome("Open", Reason.DISCOVERY_FAILED, message, is_pairing, status)
+    if device is None:
+        message = "The radio is listening. Hold the pairing buttons of the device."
+        if status.seen:
+            message = "Approve a device: set spec.device to one of the addresses in status.seen."
+        message += warning(world, request, (seen.address for seen in status.seen))
+        return _Outcome("Open", Reason.WINDOW_OPEN, message, status=status)
+    reason, message = _progress(world, request, device)
+    return _Outcome("Open", reason, message, pairing=True, status=status)
+
+
+def _progress(world: World, request: PairingRequest, device: Address) -> tuple[Reason, str]:
+    """How far the pairing of the approved device has come."""
+    window = world.window_of(request)
+    if window.prompt is not None:
+        return required_step(window.prompt)
+    if window.approved is not None:
+        return Reason.PAIRING, f"Pairing {device}."
+    if window.failure is not None:
+        advice = _ADVICE_WHILE_OPEN.get(window.failure.reason, _TRY_AGAIN)
+        return window.failure.reason, _failed(request, window.failure, advice)
+    known = world.bluez.device(device, request.adapter)
+    if known is not None and known.connected and known.bonded:
+        message = (
+            f"{device} is already paired and connected. To pair it again, hold its pairing buttons"
+            " until its light blinks fast."
+        )
+        return Reason.DEVICE_CONNECTED, message
+    message = f"Waiting for {device}. Hold its pairing buttons until its light blinks fast."
+    return Reason.DEVICE_NOT_SEEN, message + warning(world, request, [device.colons])
+
+
+def _causes(world: World, request: PairingRequest, outcome: _Outcome) -> str:
+    """The likely causes of a request that makes no progress, as further sentences."""
+    if outcome.reason in _NOT_FOUND:
+        radio = hints.without_le(world, request)
+        radio += hints.silence(world, request, outcome.status)
+    elif outcome.reason in _NOT_REACHED:
+        radio = hints.busy_radio(world, request)
+    elif outcome.reason in (*_REFUSED, Reason.WINDOW_CLOSED):
+        radio = ""
+    else:
+        return ""
+    return hints.next_address(world, request, outcome.status) + radio
+
+
+def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator[WriteStatus]:
+    metadata, causes = request.metadata, _causes(world, request, outcome)
+    outcome = replace(outcome, message=outcome.message + causes)
+    is_open = outcome.phase == "Open" and outcome.reason in LISTENING
+    complete = outcome.phase == "Paired"
+    conditions = (
+        condition("Open", is_open, outcome.reason, outcome.message),
+        condition("Pairing", outcome.pairing, outcome.reason, outcome.message),
+        condition("Complete", complete, outcome.reason, outcome.message),
+    )
+    status = replace(
+        outcome.status,
+        phase=outcome.phase,
+        message=outcome.message,
+        likely_cause=causes.strip(),
+        observed_generation=metadata.generation,
+        conditions=settle(conditions, request.status.conditions, metadata.generation, world.now),
+    )
+    if status != request.status:
+        events = tuple(request_events(request.status, status))
+        yield WriteStatus(PAIRINGREQUESTS, metadata, status, events)

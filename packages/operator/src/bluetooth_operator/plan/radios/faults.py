@@ -1,0 +1,47 @@
+"""Resets a radio that has stopped answering, and explains the radios that do not work."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bluezclient import Address
+
+from ...kinds.reasons import Reason
+from ...names import FIRMWARE_ADVICE, KERNEL_LOG
+from ...world import World
+from ..actions import TakeDown
+
+
+def resets(world: World) -> Iterator[TakeDown]:
+    """Take down each radio that needs a reset. A later plan switches it on like any other radio.
+
+    Devices that bluetoothd lists as connected do not delay this, because their links are dead.
+    """
+    for address in sorted(world.radio_faults.to_reset & world.radios().keys()):
+        radio = world.radios()[address]
+        if not radio.blocked:
+            yield TakeDown(address, radio.path.rpartition("/")[2])
+
+
+def not_responding(world: World, address: Address) -> tuple[Reason, str] | None:
+    """Return the reason and the message for a radio that has stopped answering, or None."""
+    radio = world.radios().get(address)
+    if radio is None or radio.blocked or address not in world.radio_faults.unresponsive:
+        return None
+    failure = world.failures.get(TakeDown(address, "").target)
+    repair = f"The operator cannot reset it: {failure}." if failure else "The operator resets it."
+    return Reason.ADAPTER_NOT_RESPONDING, (
+        f"The radio does not answer commands, so no device works. {repair} If this lasts, unplug"
+        f" the radio and plug it in again, or restart node {world.node}."
+    )
+
+
+def not_set_up(world: World) -> str:
+    """Return sentences about the radios that the kernel could not set up; empty without any."""
+    if not world.radio_faults.not_set_up:
+        return ""
+    radios = " and ".join(world.radio_faults.not_set_up)
+    return (
+        f"The kernel of node {world.node} could not set up the radio {radios}. {FIRMWARE_ADVICE}"
+        f' Run "{KERNEL_LOG}" on the node to see the cause.'
+    )

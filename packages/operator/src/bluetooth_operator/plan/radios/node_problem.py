@@ -1,0 +1,27 @@
+"""Why this node has no usable radio. Without an Adapter there is no condition that could say it."""
+
+from __future__ import annotations
+
+from ...kinds.liken_takeover import unmigrated_message
+from ...kinds.reasons import Reason
+from ...world import World
+from .adapters import radio_problem
+from .faults import not_set_up
+
+
+def node_problem(world: World) -> tuple[Reason, str] | None:
+    """The first problem of the node's radios, and what a user can do; None if there is none."""
+    if not world.bluez.available:
+        return Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
+    if unmigrated := world.objects.unmigrated & world.unread_radios():
+        return Reason.NOT_MIGRATED, unmigrated_message(min(unmigrated))
+    if not world.bluez.adapters and (failed := not_set_up(world)):
+        return Reason.ADAPTER_SETUP_FAILED, failed
+    if not world.bluez.adapters and not world.owned_adapters():
+        return Reason.NO_ADAPTER, (
+            f"Node {world.node} has no Bluetooth radio. Plug one in, or run"
+            f' "kubectl label node {world.node} bluetooth.liken.sh/radio-". If it has one, run'
+            ' "dmesg | grep -i bluetooth" on the node to see why the kernel cannot use it.'
+        )
+    problems = (radio_problem(world, address) for address in sorted(world.owned_adapters()))
+    return next((problem for problem in problems if problem is not None), None)

@@ -1,0 +1,47 @@
+"""The condition RestartPending: what has to disconnect the devices of a radio, and still waits."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bluezclient import Address
+
+from ...kinds.conditions import Condition, condition
+from ...kinds.reasons import Reason
+from ...world import World, derived
+from ..controllers.blocking import awaits_restart
+from ..controllers.controller import controllers
+from ..controllers.in_use import players, players_of, waiting_for
+from ..keys.privacy import awaits_privacy
+from ..storage.radio_readiness import to_load
+
+
+@derived
+def waiting_restart(world: World) -> str:
+    """Why bluetoothd has to be restarted and what that waits for; empty if no restart waits."""
+    blocked = any(awaits_restart(world, controller) for controller in controllers(world))
+    needs = {
+        "load stored keys": bool(to_load(world)),
+        "change the privacy": awaits_privacy(world) and not world.privacy.problem,
+        "unblock an LE device": blocked,
+    }
+    purposes = " and to ".join(need for need, is_needed in needs.items() if is_needed)
+    if not (purposes and players(world)):
+        return ""
+    return f"bluetoothd has to be restarted to {purposes}. {waiting_for(world, players(world))}"
+
+
+def waiting_reset(world: World, radio: Address) -> str:
+    """The same for a radio that has to be switched off and on."""
+    if not (radio in world.le_faults.deaf and players_of(world, radio)):
+        return ""
+    return (
+        "After a failed connection no LE device can connect, until the radio is switched off and"
+        f" on. {waiting_for(world, players_of(world, radio))}"
+    )
+
+
+def pending(world: World, radio: Address) -> Iterator[Condition]:
+    """The condition of a radio, if it has it."""
+    if message := waiting_restart(world) or waiting_reset(world, radio):
+        yield condition("RestartPending", True, Reason.DEVICES_IN_USE, message)

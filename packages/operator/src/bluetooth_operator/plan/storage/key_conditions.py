@@ -1,0 +1,86 @@
+"""The conditions of an Adapter about keys that need a user: foreign, held and revived ones."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+
+from bluezclient import Address, Device, DeviceDescription
+
+from ...kinds.conditions import Condition, condition, rfc3339
+from ...kinds.reasons import Reason
+from ...world import World
+from ..keys.host_bonds import host_bonds
+from ..keys.ownership import foreign_bonds
+from ..keys.states import BondState, bond_states
+
+MAX_LISTED = 8  # devices in one message
+
+
+def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
+    """Those that a radio has now."""
+    states = bond_states(world)
+    unowned = foreign_bonds(world, radio)
+    if foreign := [it for it in unowned if states.get(it.key) is BondState.FOREIGN]:
+        message = (
+            "The radio has bonds that were not made by a PairingRequest. These devices are blocked:"
+            f" {_listed([_label(it) for it in foreign])}. To use one, pair it"
+            " with a PairingRequest."
+        )
+        yield condition("ForeignBonds", True, Reason.DEVICES_BLOCKED, message)
+    if message := " ".join(_held_keys(world, radio)):
+        yield condition("HeldKeys", True, Reason.KEYS_IN_DOUBT, message)
+    if world.restore is not None:
+        revived = sorted(device.dashes for on, device in world.restore.revived if on == radio)
+        message = f"At {rfc3339(world.restore.at)} the API server was back at an earlier state."
+        if revived:
+            message += (
+                " These devices were unpaired, blocked or moved after that state, and may connect"
+                f" again: {_listed(revived)}. Unpair or block those that must not."
+            )
+        if mode := world.restore.lost_privacy.get(radio):
+            patch = json.dumps({"spec": {"privacy": mode}})
+            message += (
+                f' That has undone spec.privacy, which was "{mode}". LE devices that were paired'
+                " with that setting do not connect until you set it again: kubectl patch adapter"
+                f" {radio.dashes} --type=merge --patch='{patch}'"
+            )
+        yield condition("DatastoreRestored", True, Reason.SERVER_WENT_BACK, message)
+
+
+def _held_keys(world: World, radio: Address) -> Iterator[str]:
+    """Yield sentences about the held keys of a radio's devices, and about its held identity key."""
+    held = [bond for bond in world.objects.held if bond.adapter == radio]
+    if devices := sorted({bond.device.dashes for bond in held if not bond.is_identity}):
+        yield (
+            f"A node had keys of these devices that the cluster lacks: {_listed(devices)}. They may"
+            " be valid, so they are kept, but not used. To use the first, run"
+            f' "kubectl bluetooth adopt {devices[0]}"; to remove it, add --discard.'
+        )
+    if any(bond.is_identity for bond in held):
+        yield (
+            "A node had another identity key of this radio than the cluster. It is kept, but not"
+            f' used. If LE devices no longer connect, run "kubectl bluetooth adopt {radio.dashes}";'
+            " to remove the key, add --discard."
+        )
+
+
+def left_alone(world: World, radio: Address) -> str:
+    """A sentence about the bonds of the host on a radio, or nothing."""
+    found = [_label(it) for key, it in host_bonds(world).items() if key[0] == radio]
+    if not found:
+        return ""
+    return (
+        f" These devices were paired before the operator, and are left alone: {_listed(found)}."
+        ' To give one to pods, run "kubectl bluetooth import".'
+    )
+
+
+def _label(device: Device) -> str:
+    name = DeviceDescription.from_device(device).name
+    return f"{device.address} ({name})" if name else str(device.address)
+
+
+def _listed(devices: Sequence[str]) -> str:
+    more = f" and {len(devices) - MAX_LISTED} more" if len(devices) > MAX_LISTED else ""
+    return ", ".join(devices[:MAX_LISTED]) + more

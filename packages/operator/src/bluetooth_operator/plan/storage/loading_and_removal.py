@@ -1,0 +1,99 @@
+"""What is done with the keys that this node has: one step for each state. `saving` stores them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import assert_never
+
+from bluezclient import Address
+from draplugin.kube import SECRETS
+
+from ...kinds.bond_secret import StoredBond
+from ...kinds.ledger import BondKey, Pairing, receipt
+from ...world import World
+from ..actions import (
+    Action,
+    Delete,
+    HoldBond,
+    LoadBonds,
+    Reading,
+    RemoveFiles,
+    SaveBond,
+    SetPrivacy,
+    Unpair,
+)
+from ..controllers.in_use import players
+from ..keys.identity_keys import identity_steps
+from ..keys.pairing_records import is_pairing, loaded_keys, local_keys, ticket_of
+from ..keys.privacy import awaits_privacy, desired, replaced_keys
+from ..keys.states import BondState, bond_states
+from .radio_readiness import to_load
+
+
+def local_bonds(world: World) -> Iterator[Action]:
+    """Give bluetoothd the bonds that it lacks, and take those from it that it must not have."""
+    yield from identity_steps(world)
+    if is_pairing(world):
+        return  # a restart would end it, and its bond is not yet what it will be
+    if to_load(world) and not (world.storage_problem or players(world)):
+        replaced = (
+            b.device for b in to_load(world) if local_keys(world).get((b.adapter, b.device))
+        )
+        yield LoadBonds(to_load(world), tuple(Reading.of(world, device) for device in replaced))
+    if awaits_privacy(world) and not (world.privacy.problem or players(world)):
+        yield SetPrivacy(desired(world), replaced_keys(world), Reading.of(world, Address.ZERO))
+    for key, state in bond_states(world).items():
+        yield from _step(world, key, state)
+    for held in world.objects.held:
+        if held.adapter in world.owned_adapters():
+            yield from _keep(world, held)
+
+
+def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
+    has_left, stored = key[0] not in world.owned_adapters(), world.objects.bonds.get(key[1])
+    match state:
+        case BondState.UNREAD | BondState.NEWER | BondState.FOREIGN:
+            return
+        case BondState.STORED | BondState.HELD:
+            if has_left:
+                yield from _remove(world, key)
+        case BondState.SUPERSEDED | BondState.REVOKED:
+            # Otherwise `to_load` replaces it.
+            if has_left or stored is None or stored.adapter != key[0]:
+                yield from _remove(world, key)
+        case BondState.DOUBTFUL:
+            yield HoldBond(_held(world, key), Reading.of(world, key[1]), is_removed=has_left)
+        case _:
+            assert_never(state)
+
+
+def _remove(world: World, key: BondKey) -> Iterator[Unpair | RemoveFiles]:
+    radio, reading = world.radios().get(key[0]), Reading.of(world, key[1])
+    if key not in loaded_keys(world):
+        yield RemoveFiles(*key, reading)
+    elif radio is not None and radio.powered:  # bluetoothd refuses it while the radio is off
+        yield Unpair(*key, reading)
+
+
+def _held(world: World, key: BondKey) -> StoredBond:
+    last = world.ledger.stored.get(key, Pairing({}))
+    origin = ticket_of(world, key) or last
+    name = receipt(key, local_keys(world)[key], is_held=True)
+    files = dict(world.files_of(key))
+    return StoredBond(
+        *key, files, namespace=origin.namespace, is_blocked=last.is_blocked, held=name
+    )
+
+
+def _keep(world: World, held: StoredBond) -> Iterator[Delete | SaveBond]:
+    """A held key is useless when a request has paired the device since.
+
+    The number alone does not show that, because a backup can bring one from another history.
+    """
+    stored, version = world.objects.bonds.get(held.device), held.version
+    known = {request.metadata.uid for request in world.objects.requests}
+    if stored and stored.request in known and stored.pairing > int(version.resource_version):
+        yield Delete(SECRETS, held.name, world.namespace, version.uid)
+    elif held.key != world.bond_key and not held.problem:
+        yield SaveBond(replace(held, key=world.bond_key), version)

@@ -192,77 +192,113 @@ def derived(function: _Function) -> _Function:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class World:
-    """One instant. `now` is in seconds since the epoch.
+    """Everything that the operator has observed at one instant. Plans read nothing else.
 
-    `bond_files` are the complete bonds on this node's disk, and `changing_files` what is there of
-    all others. `storage_problem` says why that disk cannot be written. `windows` are the pairing
-    windows by the UID of their request. `claimed_buses` are the radios whose media buses are in a
-    prepared claim, and `awaited` the names of the devices that the kubelet has asked for in vain.
-    `awaiting_rumble` are the controllers of claims with rumble that are being prepared.
-    `corrupt_files` are the CDI files that cannot be parsed, so that their devices are unknown.
-    `foreign_files` are those of liken's Go operator, by the names of their devices.
-    `operators` are the nodes with a running operator, and the radios of each; None unless this
-    operator is the leader. `taints_kept`: the API server keeps device taints.
-    `is_connected`: the last renewal of the Lease has reached the API server.
-    `is_loading`: bluetoothd is being restarted to load bonds.
-    `failures`: the error of each action that keeps failing, by its target.
-    `batteries`: those of connected devices that only the kernel knows.
-    `missing_nodes`: the connected input devices that have no input node.
-    `switched_off`: see `plan.controllers.switching_off`.
-    `refusal`: why the container of bluetoothd did not start it, in one sentence with its remedy.
-    `bond_key`: the name of the key that encrypts the bond Secrets, empty if none does.
-    `privacy`, `settings`: what bluetoothd was started with.
-    `receipts`: those in this node's Lease. `restore`: the last one of the datastore, if recent.
-    `plugged`: the radios that the kernel has; only known while bluetoothd is unavailable.
-    `kernel_radios`: the address of each radio of the kernel, by its name, such as hci0.
-    `allocated`: the claims with devices of this node, None if they are not known.
-    `found_bonds`: those that bluetoothd had before the operator first started.
-    `published_taints`: those that the API server has, by the name of their device.
+    To add a fact, add a field here and fill it in `components.Components.observe`.
     """
 
+    # The time of this observation, in seconds since the epoch.
     now: float
+    # The name of the node on which this operator runs.
     node: str
+    # The operator's namespace, which contains the Secrets with keys and the Leases.
     namespace: str
+
+    # -- bluetoothd
+
+    # The radios and devices that bluetoothd shows on D-Bus.
     bluez: State = field(default_factory=State)
-    relay: Observed | None = None
-    cluster: Cluster | None = None
-    bond_files: Mapping[BondKey, Mapping[str, bytes]] = field(default_factory=dict, repr=False)
-    changing_files: Mapping[BondKey, Mapping[str, bytes]] = field(default_factory=dict, repr=False)
-    ledger: Ledger = field(default_factory=Ledger)
-    storage_problem: str = ""
-    is_loading: bool = False
-    is_connected: bool = True
-    failures: Mapping[str, str] = field(default_factory=dict)
-    awaited: frozenset[str] = frozenset()
-    awaiting_rumble: frozenset[Address] = frozenset()
-    prepared: tuple[PreparedController, ...] = ()
-    claimed_buses: frozenset[Address] = frozenset()
-    corrupt_files: tuple[str, ...] = ()
-    foreign_files: Mapping[str, str] = field(default_factory=dict)
-    windows: Mapping[str, WindowState] = field(default_factory=dict)
-    operators: Mapping[str, frozenset[Address]] | None = None
-    taints_kept: bool = True
-    batteries: Mapping[Address, Battery] = field(default_factory=dict)
-    missing_nodes: Mapping[Address, Missing] = field(default_factory=dict)
-    switched_off: Mapping[Address, SwitchedOff] = field(default_factory=dict)
-    uninstall: Uninstall = Uninstall()
+    # Why bluetoothd's container did not start the daemon, as one sentence with the remedy.
     refusal: str = ""
-    bond_key: str = ""
+    # Whether bluetoothd is being restarted so that it loads bonds.
+    is_loading: bool = False
+    # The privacy setting with which bluetoothd was started.
     privacy: Privacy = Privacy()
+    # The settings from the user's ConfigMap with which bluetoothd was started.
+    settings: Settings = field(default_factory=Settings)
+    # The state of each pairing window, by the UID of its PairingRequest.
+    windows: Mapping[str, WindowState] = field(default_factory=dict)
+    # When and why the operator last disconnected each device; see `plan.controllers.switching_off`.
+    switched_off: Mapping[Address, SwitchedOff] = field(default_factory=dict)
+
+    # -- the kernel
+
+    # The addresses of the radios that the kernel lists. They are read only while bluetoothd is
+    # unavailable, and are None otherwise.
+    plugged: frozenset[Address] | None = None
+    # The address of each radio, by the kernel's name for it, such as hci0.
+    kernel_radios: Mapping[str, Address] = field(default_factory=dict)
+    # The faults and limits of radios that bluetoothd does not show.
+    radio_faults: RadioFaults = field(default_factory=RadioFaults)
+    # The faults that failed LE connections have left behind.
+    le_faults: LeFaults = field(default_factory=LeFaults)
+    # The charge of the connected devices whose battery the kernel reports and bluetoothd does not.
+    batteries: Mapping[Address, Battery] = field(default_factory=dict)
+
+    # -- the keys on this node
+
+    # The files of each complete bond in bluetoothd's storage directory, by file name.
+    bond_files: Mapping[BondKey, Mapping[str, bytes]] = field(default_factory=dict, repr=False)
+    # The files that exist of all other bonds, such as a bond that bluetoothd is still writing.
+    changing_files: Mapping[BondKey, Mapping[str, bytes]] = field(default_factory=dict, repr=False)
     # The file with each identity key that the operator has written on this node, by its radio.
     identities: Mapping[Address, bytes] = field(default_factory=dict, repr=False)
-    settings: Settings = field(default_factory=Settings)
-    le_faults: LeFaults = field(default_factory=LeFaults)
-    radio_faults: RadioFaults = field(default_factory=RadioFaults)
-    # The bonds that this process has loaded into bluetoothd: see `plan.storage.removed_bonds`.
-    loads: Mapping[BondKey, Loads] = field(default_factory=dict)
+    # This node's record of where its keys came from.
+    ledger: Ledger = field(default_factory=Ledger)
+    # The receipts that this node's Lease lists; see `kinds.ledger.receipt`.
     receipts: frozenset[str] = frozenset()
-    restore: Restore | None = None
-    plugged: frozenset[Address] | None = None
-    kernel_radios: Mapping[str, Address] = field(default_factory=dict)
-    allocated: tuple[AllocatedClaim, ...] | None = None
-    published_taints: Mapping[str, Sequence[Taint]] = field(default_factory=dict)
+    # The bonds that were in the storage directory before the operator first started.
     found_bonds: frozenset[BondKey] = frozenset()
+    # The bonds that this process has loaded into bluetoothd; see `plan.storage.removed_bonds`.
+    loads: Mapping[BondKey, Loads] = field(default_factory=dict)
+    # Why the storage directory cannot be written; empty if it can.
+    storage_problem: str = ""
+    # The name of the key that encrypts the Secrets with bonds; empty without encryption.
+    bond_key: str = ""
+
+    # -- the API server
+
+    # The watched Kubernetes objects; None until they have been listed once.
+    cluster: Cluster | None = None
+    # Whether the last renewal of this node's Lease has reached the API server.
+    is_connected: bool = True
+    # The radios of each node with a running operator; None unless this operator is the leader.
+    operators: Mapping[str, frozenset[Address]] | None = None
+    # The last restore of the datastore from a snapshot; None unless one was noticed recently.
+    restore: Restore | None = None
+    # Whether the operator is being uninstalled.
+    uninstall: Uninstall = Uninstall()
+    # Whether the API server stores device taints. It drops them if their feature gate is off.
+    taints_kept: bool = True
+    # The taints in this node's slices as the API server has stored them, by device name.
+    published_taints: Mapping[str, Sequence[Taint]] = field(default_factory=dict)
+    # The claims to which devices of this node are allocated; None while they are not known.
+    allocated: tuple[AllocatedClaim, ...] | None = None
+
+    # -- the kubelet and the relay
+
+    # The controllers in the claims that are prepared on this node.
+    prepared: tuple[PreparedController, ...] = ()
+    # The radios whose media bus is in a prepared claim.
+    claimed_buses: frozenset[Address] = frozenset()
+    # The names of the devices that the kubelet has asked for, and that could not be prepared.
+    awaited: frozenset[str] = frozenset()
+    # The controllers of the claims with rumble that are being prepared.
+    awaiting_rumble: frozenset[Address] = frozenset()
+    # The paths of the CDI files that cannot be parsed, so that their devices are unknown.
+    corrupt_files: tuple[str, ...] = ()
+    # The paths of the CDI files that liken's Go operator has written, by device name.
+    foreign_files: Mapping[str, str] = field(default_factory=dict)
+    # The state that the relay has last reported; None while the relay is unavailable.
+    relay: Observed | None = None
+    # The connected input devices for which the kernel has created no input node.
+    missing_nodes: Mapping[Address, Missing] = field(default_factory=dict)
+
+    # -- the operator itself
+
+    # The error of each action that keeps failing, by the target of the action.
+    failures: Mapping[str, str] = field(default_factory=dict)
+    # The results of the functions with the decorator `derived`.
     _derived: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @property

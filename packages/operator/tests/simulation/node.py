@@ -17,7 +17,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from bluetooth_operator import names, run
+from bluetooth_operator import components, names, run
 from bluetooth_operator.bonds import restore
 from bluetooth_operator.config import Config
 from bluetooth_operator.observe.clock import Clock
@@ -124,9 +124,11 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(reflector, "random", SimpleNamespace(Random=lambda: random.Random(now())))
     patch.setattr(Api, "connect", connect_api)
     patch.setattr(run, "Client", SimpleNamespace(open=open_bus))
-    patch.setattr(run, "Plugin", _Plugin)
-    patch.setattr(run, "RelayConnection", lambda _, woken: PROCESS.get().node.relay.connect(woken))
-    patch.setattr(run, "with_blocks", lambda state: state)
+    patch.setattr(components, "Plugin", _Plugin)
+    patch.setattr(
+        components, "RelayConnection", lambda _, woken: PROCESS.get().node.relay.connect(woken)
+    )
+    patch.setattr(components, "with_blocks", lambda state: state)
     patch.setattr(restore, "kernel_adapters", _kernel_adapters, raising=False)
     patch.setattr(asyncio, "to_thread", call_disk)
     patch.setattr(time, "time", time_of_day)

@@ -1,0 +1,227 @@
+"""Creates the components of the operator and connects them with each other. `run` starts them."""
+
+from __future__ import annotations
+
+import logging
+import uuid
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from bluezclient import Address, AgentRegistration, Client, State
+from draplugin import (
+    NodeEnvironment,
+    Plugin,
+    Recorder,
+    SlicePublisher,
+)
+from draplugin.driver.cdi import Store
+from draplugin.kube import Api
+
+from . import names
+from .act.action_handler import Actor
+from .act.api.event_recorder import EventRecorder
+from .act.api.node_events import NodeEvents
+from .act.api.node_lease import Presence
+from .act.bluez.le_commands import LeCommands
+from .act.bluez.pairing_recorder import Tickets
+from .act.bluez.pairing_windows import Windows
+from .act.bluez.storage import BondStorage
+from .act.kubelet.health import HealthReports
+from .act.kubelet.prepare import ControllerHandler
+from .act.plan_dispatcher import Reconciler
+from .act.relay import RelayConnection
+from .act.retrying_runner import Executor
+from .bonds.disk import BondFiles
+from .bonds.encryption import Keyring
+from .bonds.found import found_bonds
+from .bonds.restore import kernel_radios, plugged_in
+from .config import Config
+from .kinds.ledger import BondKey
+from .metrics import Measurements
+from .observe.allocations import Allocations
+from .observe.batteries import Batteries
+from .observe.kernel_links import KernelLinks
+from .observe.le_faults import LeFaultWatch
+from .observe.objects import Objects
+from .observe.radio_faults import RadioWatch
+from .observe.restores import Restores
+from .observe.rfkill import with_blocks
+from .observe.sources import Sampled, Sources
+from .wakeup import ObservedStore, PluginRecorder, Wakeup
+from .world import World
+
+_log = logging.getLogger(__name__)
+
+_READ_RADIOS_EVERY = 10.0  # seconds
+
+
+@dataclass(frozen=True, slots=True)
+class Clients:
+    """The open clients of the API server and of bluetoothd, which the components share."""
+
+    api: Api
+    slices: SlicePublisher
+    allocations: Allocations
+    bluez: Client
+    agent: AgentRegistration
+
+
+class Components:
+    """The parts of one operator that observe the node and act on it. None is started here."""
+
+    def __init__(
+        self,
+        config: Config,
+        keyring: Keyring,
+        clients: Clients,
+        measurements: Measurements,
+        wakeup: Wakeup,
+    ) -> None:
+        self._config = config
+        self._keyring = keyring
+        self._clients = clients
+        self._wakeup = wakeup
+        api = clients.api
+        bluez = clients.bluez
+
+        self.objects = Objects(api, config.node, config.namespace, wakeup, keyring)
+        self._restores = Restores()
+        self.presence = Presence(
+            api,
+            config.namespace,
+            config.node,
+            lambda: _radios(bluez.state),
+            wakeup,
+            self._relist,
+            self._restores.renewed,
+        )
+
+        self._claims = ObservedStore(config, wakeup)
+        self._health = HealthReports(config.node)
+        warn = EventRecorder(api).warn
+        self._kubelet = ControllerHandler(self.observe, wakeup, config.cdi, warn, self._health)
+        recorder = PluginRecorder(measurements.recorder, wakeup)
+        self.plugin = _plugin(config, api, self._claims, recorder, self._kubelet)
+
+        self._storage = BondStorage(config.bluetooth, bluez)
+        self._le_commands = LeCommands(config.bluetooth)
+        self._actor = self._create_actor()
+        self.reconciler = self._create_reconciler(measurements)
+
+        self.batteries = Batteries(lambda: bluez.state, wakeup)
+        self.radios = RadioWatch(lambda: bluez.state, wakeup)
+        self._kernel_radios = Sampled(kernel_radios, _READ_RADIOS_EVERY)
+        self._found_bonds = _found(config, bluez.state)
+        self.sources = self._create_sources()
+
+    def observe(self) -> World:
+        """Return everything that is known at this instant. The first call starts the watches."""
+        return replace(
+            self.sources.observe(),
+            allocated=self._clients.allocations.claims(),
+            awaited=self._kubelet.awaited(),
+            awaiting_rumble=self._kubelet.awaiting_rumble(),
+            batteries=self.batteries.charge,
+            bond_key=self._keyring.current,
+            failures=self.reconciler.executor.failures(),
+            found_bonds=self._found_bonds,
+            is_connected=self.presence.is_connected,
+            is_loading=self._storage.is_loading,
+            kernel_radios=self._kernel_radios(),
+            loads=self._storage.loads,
+            privacy=self._storage.privacy,
+            radio_faults=self.radios.faults(),
+            receipts=self.presence.receipts,
+            refusal=_text(self._config.refused),
+            settings=self._storage.settings,
+            switched_off=self._actor.switch_offs.last,
+        )
+
+    def _relist(self) -> None:
+        """List all watched objects again, because the cached copies may be outdated."""
+        self.objects.relist()
+        self._clients.slices.relist()
+        self._clients.allocations.watch.relist()
+
+    def _create_actor(self) -> Actor:
+        return Actor(
+            self._clients.api,
+            self._clients.bluez,
+            self.plugin.update_claim,
+            self._storage,
+            self.presence.leadership,
+            self._config.namespace,
+            self._keyring,
+            self._config.cdi,
+            self._le_commands,
+        )
+
+    def _create_reconciler(self, measurements: Measurements) -> Reconciler:
+        clients = self._clients
+        execute = measurements.executing(self._actor.execute)
+        tickets = Tickets(clients.api, self._storage.ledger, self.observe, self._relist)
+        return Reconciler(
+            executor=Executor(execute, self._wakeup, self._relist),
+            windows=Windows(clients.bluez, clients.agent, tickets, self._wakeup),
+            relay=RelayConnection(str(self._config.relay), self._wakeup),
+            slices=clients.slices,
+            storage=self._storage,
+            events=NodeEvents(clients.api, self._config.node),
+            le_commands=self._le_commands,
+            set_receipts=self.presence.set_receipts,
+            set_health=self._health.set_desired,
+        )
+
+    def _create_sources(self) -> Sources:
+        bluez = self._clients.bluez
+        slices = self._clients.slices
+        return Sources(
+            node=self._config.node,
+            namespace=self._config.namespace,
+            bluez=lambda: with_blocks(bluez.state),
+            relay=lambda: self.reconciler.relay.observed,
+            windows=self.reconciler.windows.states,
+            operators=lambda: self.presence.leadership.operators,
+            dropped_fields=lambda: frozenset(slices.publication.dropped_fields),
+            uninstall=lambda: self._actor.uninstall,
+            ledger=lambda: self._storage.ledger.value,
+            objects=self.objects,
+            bonds=BondFiles(self._config.bluetooth, lambda: bluez.state, self._wakeup),
+            claims=self._claims,
+            identities=lambda: self._storage.identities,
+            le_faults=LeFaultWatch(KernelLinks(self._wakeup).read),
+            plugged=plugged_in,
+            restores=self._restores,
+            slices=lambda: slices.slices.values(),
+        )
+
+
+def _found(config: Config, state: State) -> frozenset[BondKey]:
+    found = found_bonds(config.bluetooth, (d.key for d in state.devices.values() if d.bonded))
+    if listed := ", ".join(str(device) for _, device in sorted(found)):
+        message = "bonds from before the operator are left alone, unless the cluster has them: %s"
+        _log.warning(message, listed)
+    return found
+
+
+def _radios(state: State) -> list[Address]:
+    return [radio.address for radio in state.adapters.values()]
+
+
+def _text(path: Path) -> str:
+    """The text of a file, empty if it does not exist."""
+    try:
+        return path.read_text().strip()
+    except FileNotFoundError:
+        return ""
+
+
+def _plugin(
+    config: Config, api: Api, store: Store, recorder: Recorder, handler: ControllerHandler
+) -> Plugin:
+    # A new name for each process: the kubelet waits up to two minutes before it tries a socket
+    # again that did not answer (pkg/kubelet/pluginmanager/reconciler, Kubernetes 1.37).
+    unique = str(uuid.uuid4())
+    folders = {"plugins": config.plugins, "registry": config.registry}
+    environment = NodeEnvironment(api, config.node, config.kubelet, config.cdi, unique, **folders)
+    return Plugin(environment, names.DRIVER, handler, store, recorder=recorder)

@@ -240,7 +240,7 @@ async def test_a_newer_bluez_is_asked_for_each_signal_change_only_beside_another
             await stack.enter_async_context(client.discovering(ADAPTER))
             await client.until(lambda state: state.adapters[hci0].discovering, 5)
         window = await stack.enter_async_context(client.pairing_window(ADAPTER))
-        assert ("Pathloss" in window._discovery._more_filters) is expected
+        assert ("Pathloss" in window._modes.discovery._more_filters) is expected
 
 
 async def test_a_connected_device_keeps_its_old_bond(

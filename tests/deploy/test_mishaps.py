@@ -15,8 +15,8 @@ from typing import NamedTuple
 import pytest
 import yaml
 from kubectl_bluetooth import reading
+from kubectl_bluetooth.doctor.workloads import findings
 from kubectl_bluetooth.kubectl import Kubectl
-from kubectl_bluetooth.workloads.findings import findings
 
 from harness.waiting import wait_until
 

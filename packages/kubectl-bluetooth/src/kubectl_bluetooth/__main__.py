@@ -417,7 +417,7 @@ def run(options: argparse.Namespace) -> int:
             given = {field.name: getattr(options, field.name) for field in fields(use.Options)}
             return use.use(kubectl, terminal, use.Options(**given))
         case "test":
-            from .trial.command import try_device
+            from .test_command.command import try_device
 
             wishes = (options.device, options.image, options.device_class, options.timeout)
             return try_device(kubectl, terminal, *wishes)
@@ -433,7 +433,7 @@ def run(options: argparse.Namespace) -> int:
             how = {name: getattr(options, name) for name in ("dry_run", "yes", "backup")}
             return migrate(kubectl, terminal, **how)
         case _:
-            from .doctor import doctor
+            from .doctor.command import doctor
 
             return doctor(kubectl, terminal, options.output)
 

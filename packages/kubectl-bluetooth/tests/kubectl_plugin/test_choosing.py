@@ -9,8 +9,8 @@ import yaml
 from kubectl_bluetooth import __main__, problem
 from kubectl_bluetooth.advice import runnable
 from kubectl_bluetooth.devices.claims import claim, print_claim
-from kubectl_bluetooth.devices.finding import find
 from kubectl_bluetooth.devices.listing import list_peripherals
+from kubectl_bluetooth.devices.lookup import find
 from kubectl_bluetooth.devices.rename import rename
 from kubectl_bluetooth.devices.unpair import unpair
 from kubectl_bluetooth.kubectl import Event

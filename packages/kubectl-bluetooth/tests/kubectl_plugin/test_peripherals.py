@@ -10,8 +10,8 @@ import pytest
 import yaml
 from kubectl_bluetooth import __main__, problem
 from kubectl_bluetooth.devices.claims import claim, print_claim, to_text
-from kubectl_bluetooth.devices.finding import find
 from kubectl_bluetooth.devices.listing import list_peripherals, watch_peripherals
+from kubectl_bluetooth.devices.lookup import find
 from kubectl_bluetooth.devices.unpair import unpair
 from kubectl_bluetooth.kubectl import Event, KubectlError, Object
 from kubectl_bluetooth.shared.objects import Peripheral

@@ -5,9 +5,9 @@ from unittest.mock import Mock
 import pytest
 from kubectl_bluetooth.kubectl import KubectlError
 from kubectl_bluetooth.shared.objects import Peripheral
-from kubectl_bluetooth.trial import pod
-from kubectl_bluetooth.trial.command import _how_to_stop, obstacle
-from kubectl_bluetooth.trial.steps import PROMPTS, Trial
+from kubectl_bluetooth.test_command import pod
+from kubectl_bluetooth.test_command.command import _how_to_stop, obstacle
+from kubectl_bluetooth.test_command.steps import PROMPTS, Trial
 
 PRESS, RELEASE, OFF = {"keys": [["BTN_SOUTH", 1]]}, {"keys": [["BTN_SOUTH", 0]]}, None
 PAD = {"metadata": {"name": "a0-ab-51-33-b7-12"}}

@@ -4,7 +4,7 @@ import argparse
 
 import pytest
 from kubectl_bluetooth import __main__, advice, problem, values
-from kubectl_bluetooth.devices.finding import matching
+from kubectl_bluetooth.devices.lookup import matching
 from kubectl_bluetooth.keys import backup, importing
 from kubectl_bluetooth.shared.objects import Peripheral
 from kubectl_bluetooth.workloads.target import workload_and_devices

@@ -12,7 +12,7 @@ from kubectl_bluetooth.kubectl import Event
 from kubectl_bluetooth.pair.dialog import news
 from kubectl_bluetooth.problem import Problem
 from kubectl_bluetooth.shared.objects import DISCONNECT, Peripheral
-from kubectl_bluetooth.terminal import patience
+from kubectl_bluetooth.terminal import operator_timeout
 
 from .conftest import RecordedKubectl
 from .test_dialog import APPROVED, HEARD
@@ -36,7 +36,7 @@ def test_disconnect_waits_until_the_operator_has_removed_the_request(terminal, c
 
 
 def test_a_request_without_an_answer_is_taken_back(terminal, monkeypatch):
-    monkeypatch.setattr(patience, "GIVE_UP_AFTER", 0)
+    monkeypatch.setattr(operator_timeout, "GIVE_UP_AFTER", 0)
     cluster = RecordedKubectl({"get": READY, "annotate": ""}, [Event("ADDED", ASKED), None])
     with pytest.raises(Problem, match="Nothing was changed"):
         disconnect(cluster, terminal, PAD)

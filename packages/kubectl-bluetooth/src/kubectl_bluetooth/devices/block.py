@@ -6,8 +6,8 @@ from ..kubectl import Kubectl
 from ..problem import OK, UNFINISHED, Problem
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..terminal import Terminal
-from ..terminal.patience import Patience
-from .finding import find
+from ..terminal.operator_timeout import Patience
+from .lookup import find
 
 TICK = 1.0  # seconds
 

@@ -13,7 +13,7 @@ from ..shared.objects import GROUP, NO_NAME, Peripheral
 from ..terminal import Terminal
 from ..terminal.output import to_yaml, write
 from . import speakers
-from .finding import find
+from .lookup import find
 
 API_VERSION = "resource.k8s.io/v1"
 CLASSES = "deviceclasses.resource.k8s.io"

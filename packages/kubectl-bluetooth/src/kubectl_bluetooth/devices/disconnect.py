@@ -8,8 +8,8 @@ from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
 from ..shared.objects import DISCONNECT, PERIPHERALS
 from ..terminal import Terminal
-from ..terminal.patience import Patience
-from .finding import find
+from ..terminal.operator_timeout import Patience
+from .lookup import find
 
 TICK = 1.0  # seconds
 

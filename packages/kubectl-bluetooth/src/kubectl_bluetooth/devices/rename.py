@@ -12,7 +12,7 @@ from ..shared.diagnosis.selection import Selection
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..shared.text import folded, readable
 from ..terminal import Terminal
-from .finding import find
+from .lookup import find
 
 
 def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str, yes: bool = False) -> int:

@@ -8,9 +8,9 @@ from ..kubectl import Kubectl
 from ..problem import OK, UNFINISHED
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..terminal import Terminal
-from ..terminal.patience import Patience
-from .finding import find, is_part_of_name
+from ..terminal.operator_timeout import Patience
 from .listing import with_pods
+from .lookup import find, is_part_of_name
 
 TICK = 1.0  # seconds
 

@@ -1,1 +1,1 @@
-"""The installation of the web page: where a phone reaches it, and what doctor says about it."""
+"""The installation of the web page: its address and its certificate."""

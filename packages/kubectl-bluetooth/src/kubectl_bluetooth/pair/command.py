@@ -13,7 +13,7 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any
 
 from ..devices import claims, speakers
-from ..devices.finding import find
+from ..devices.lookup import find
 from ..devices.rename import ask_for_name
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, Problem
@@ -30,8 +30,8 @@ from ..shared.objects import (
     name_of,
 )
 from ..terminal import Terminal
+from ..terminal.operator_timeout import Patience
 from ..terminal.output import write
-from ..terminal.patience import Patience
 from .dialog import Declined, Dialog, in_use, news
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import chain
 
 from .. import reading
-from ..devices.finding import find
+from ..devices.lookup import find
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED
 from ..shared.diagnosis.changes import can_restart, controller_of, wants, with_room_for

@@ -1,1 +1,1 @@
-"""Controllers in programs: `kubectl bluetooth use`, and why a program lacks its controller."""
+"""`kubectl bluetooth use` and `claim --preset`, which give controllers to a workload."""

@@ -15,7 +15,8 @@ from ..problem import UNFINISHED, Problem
 from ..shared.diagnosis import mounts
 from ..shared.diagnosis.cluster import Workload, annotations_of
 from ..shared.diagnosis.mounts import Collision
-from ..shared.diagnosis.programs import source_of
+from ..shared.diagnosis.programs import Program, source_of
+from ..shared.finding import Finding
 from ..shared.objects import GROUP
 from ..shared.text import readable
 
@@ -167,3 +168,20 @@ def _is_valid(record: _Removed) -> bool:
     texts = (record.container, record.mount["mountPath"], record.volume["name"])
     indexes = (record.mount_index, record.volume_index)
     return all(isinstance(it, str) for it in texts) and all(type(it) is int for it in indexes)
+
+
+def still_privileged(program: Program, container: Object) -> Iterator[Finding]:
+    """Yield a warning, with the patch, if the container that has the claim is privileged."""
+    if not container.get("securityContext", {}).get("privileged"):
+        return
+    text = (
+        f"Its container {container['name']} is privileged, so it can still read every device of the"
+        " node. Unless it needs that for something else, such as a GPU, remove privileged: true"
+    )
+    source = source_of(program.item) if program.item is not None else ""
+    change = {"name": container["name"], "securityContext": {"privileged": None}}
+    command = program.workload.patching({"spec": {"containers": [change]}})
+    if source or not command:
+        yield Finding("warning", f"{text} from {source or 'its manifest'}.")
+    else:
+        yield Finding("warning", f"{text} from your manifest, and with this command:", command)

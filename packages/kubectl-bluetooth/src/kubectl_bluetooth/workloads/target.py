@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Sequence
 
 from ..devices import claims, speakers
-from ..devices.finding import address_in, find
+from ..devices.lookup import address_in, find
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import USAGE, Problem
 from ..shared.objects import Peripheral

@@ -41,7 +41,7 @@ from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
 from . import conversion, grant, patch, replacing, rollout
-from .findings import still_privileged
+from .conversion import still_privileged
 from .grant import Step
 from .target import named_controllers, workload_and_devices
 from .template import Wishes, knows_order_paired, template

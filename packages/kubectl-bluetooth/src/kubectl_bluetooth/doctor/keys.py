@@ -4,10 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..kubectl import Kubectl
-from . import stored
+from ..keys import stored
+from ..kubectl import Kubectl, KubectlError
+from ..shared.finding import Finding
 
 _PLACES = r'--output=jsonpath={range .items[*]}{.metadata.namespace} {.metadata.name}{"\n"}{end}'
+
+
+def left_keys(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
+    """The devices whose keys were left in another namespace, and how to fetch them."""
+    try:
+        left = elsewhere(kubectl)
+    except KubectlError as error:
+        return set(), [Finding("not visible here", f"Keys in other namespaces: {error}")]
+    return {device for devices in left.values() for device in devices}, [
+        Finding(
+            "problem",
+            f"The namespace {place} has keys that the operator lacks: {', '.join(devices)}. This"
+            " fetches all of them, also those of devices that you have unpaired since:",
+            f"kubectl bluetooth backup -n {place} - | kubectl bluetooth restore --yes -",
+        )
+        for place, devices in sorted(left.items())
+    ]
 
 
 def elsewhere(kubectl: Kubectl) -> dict[str, list[str]]:

@@ -9,7 +9,7 @@ from contextlib import suppress
 
 from .. import __version__
 from ..devices.claims import NO_INPUT, is_missing
-from ..devices.finding import find
+from ..devices.lookup import find
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
 from ..shared.diagnosis.cluster import Workload

@@ -13,12 +13,12 @@ from ..shared.diagnosis.programs import (
     is_for_media_bus,
     our_claims,
     programs,
-    source_of,
 )
 from ..shared.diagnosis.shortage import RECREATE, is_rolling
 from ..shared.diagnosis.steps import about, collisions_in, diagnose, how_to_remove
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
+from ..workloads.conversion import still_privileged
 
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
 
@@ -31,23 +31,6 @@ def findings(cluster: Cluster) -> list[Finding]:
             found.append(diagnosis.finding)
         found += (about(program.workload, warning) for warning in _warnings(cluster, program))
     return list(dict.fromkeys(found))
-
-
-def still_privileged(program: Program, container: Object) -> Iterator[Finding]:
-    """Yield a warning, with the patch, if the container that has the claim is privileged."""
-    if not container.get("securityContext", {}).get("privileged"):
-        return
-    text = (
-        f"Its container {container['name']} is privileged, so it can still read every device of the"
-        " node. Unless it needs that for something else, such as a GPU, remove privileged: true"
-    )
-    source = source_of(program.item) if program.item is not None else ""
-    change = {"name": container["name"], "securityContext": {"privileged": None}}
-    command = program.workload.patching({"spec": {"containers": [change]}})
-    if source or not command:
-        yield Finding("warning", f"{text} from {source or 'its manifest'}.")
-    else:
-        yield Finding("warning", f"{text} from your manifest, and with this command:", command)
 
 
 def _of_class(item: Object) -> Iterator[Finding]:

@@ -1,7 +1,6 @@
-"""`kubectl bluetooth doctor`: find out from outside the cluster why something does not work.
+"""The checks of `doctor` for the cluster, the installation, the radios and the paired devices.
 
-Each check reads one answer of the API server. What cannot be read is reported as not visible, and
-never as correct. The checks of each node run there: `bluetooth-operator doctor`.
+Each check derives its findings from one answer of the API server.
 """
 
 from __future__ import annotations
@@ -9,27 +8,16 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Collection, Iterator
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 
-from . import reading
-from .devices.claims import CLASSES, DEVICE_CLASS
-from .keys.findings import elsewhere
-from .kubectl import Kubectl, KubectlError, Object
-from .migrate import go_operator
-from .page.findings import findings as of_the_page
-from .problem import OK, UNFINISHED
-from .shared import authorization
-from .shared.finding import Finding
-from .shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition
-from .shared.text import readable
-from .terminal import Terminal
-from .terminal.output import write
-from .workloads import leftovers
-from .workloads.findings import findings as of_workloads
-
-_STYLES = {"ok": "green", "problem": "bold red", "warning": "yellow", "not visible here": "dim"}
+from ..devices.claims import CLASSES, DEVICE_CLASS
+from ..kubectl import Kubectl, KubectlError, Object
+from ..migrate import go_operator
+from ..shared import authorization
+from ..shared.finding import Finding
+from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition
+from ..shared.text import readable
 
 # These commands need a copy of the operator's repository.
 INSTALL_KINDS = "kubectl apply --server-side -f deploy/crds.yaml"
@@ -60,36 +48,8 @@ class Check:
     arguments: tuple[str, ...]
 
 
-def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
-    """Run all checks and print the findings. Returns the exit status."""
-    terminal.wait()
-    # Not one of CHECKS: without a connection all of them would report the same error.
-    findings = list(kubernetes(kubectl.run("version", "--output=json")))
-    pods = _operators(kubectl)
-    served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
-    left, about_keys = _left_keys(kubectl.without_namespace())
-    about_rights = _authorization(kubectl)
-    findings.append(about_rights)
-    checks = _checks(served, left, lacks_rbac=about_rights.status == "problem")
-    with ThreadPoolExecutor() as pool:
-        for found in pool.map(lambda check: _run(kubectl, check), checks):
-            findings += found
-        findings += about_keys
-        findings += _workloads(kubectl)
-        findings += leftovers.findings(kubectl.without_namespace())
-        findings += of_the_page(kubectl.without_namespace())
-        for found in pool.map(lambda pod: _on_node(kubectl, pod), pods or ()):
-            findings += found
-    if output:
-        terminal.ready()
-        findings = [replace(it, command=terminal.runnable(it.command)) for it in findings]
-        write({"findings": [asdict(finding) for finding in findings]}, output)
-    else:
-        _print(terminal, findings)
-    return UNFINISHED if any(finding.status == "problem" for finding in findings) else OK
-
-
-def _run(kubectl: Kubectl, check: Check) -> list[Finding]:
+def run_check(kubectl: Kubectl, check: Check) -> list[Finding]:
+    """Run one check. An error of kubectl becomes the finding "not visible here"."""
     try:
         answer = kubectl.run("get", *check.arguments)
     except KubectlError as error:
@@ -99,7 +59,7 @@ def _run(kubectl: Kubectl, check: Check) -> list[Finding]:
     return list(check.decide(answer))
 
 
-def _authorization(kubectl: Kubectl) -> Finding:
+def who_may_read_keys(kubectl: Kubectl) -> Finding:
     """Check that an account without rights cannot read Secrets."""
     try:
         review = kubectl.create(authorization.REVIEW)
@@ -108,73 +68,6 @@ def _authorization(kubectl: Kubectl) -> Finding:
     if review["status"]["allowed"]:
         return Finding("problem", authorization.EXPLANATION, authorization.REMEDY)
     return Finding("ok", "An account without rights cannot read Secrets.")
-
-
-def _workloads(kubectl: Kubectl) -> list[Finding]:
-    try:
-        return of_workloads(reading.read(kubectl, kubectl.namespace))
-    except KubectlError as error:
-        return [Finding("not visible here", f"Pods and their claims: {error}")]
-
-
-def _left_keys(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
-    """The devices whose keys were left in another namespace, and how to fetch them."""
-    try:
-        left = elsewhere(kubectl)
-    except KubectlError as error:
-        return set(), [Finding("not visible here", f"Keys in other namespaces: {error}")]
-    return {device for devices in left.values() for device in devices}, [
-        Finding(
-            "problem",
-            f"The namespace {place} has keys that the operator lacks: {', '.join(devices)}. This"
-            " fetches all of them, also those of devices that you have unpaired since:",
-            f"kubectl bluetooth backup -n {place} - | kubectl bluetooth restore --yes -",
-        )
-        for place, devices in sorted(left.items())
-    ]
-
-
-def _operators(kubectl: Kubectl) -> list[Object] | None:
-    """Return the running pods of the operator, or None if the user may not list them."""
-    selector = "--selector=app.kubernetes.io/name=bluetooth-operator"
-    running = "--field-selector=status.phase=Running"
-    try:
-        return _items(kubectl.run("get", "pods", "--all-namespaces", selector, running, _JSON))
-    except KubectlError:
-        return None
-
-
-# Status 3 means that there is a problem. kubectl would report it as an error.
-_ON_NODE = "bluetooth-operator doctor --json || [ $? = 3 ]"
-
-
-def _on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
-    """Run the checks of one node in its operator's pod."""
-    name, namespace = pod["metadata"]["name"], pod["metadata"]["namespace"]
-    node = pod["spec"]["nodeName"]
-    arguments = (name, f"--namespace={namespace}", "--container=operator")
-    try:
-        answer = kubectl.run("exec", *arguments, "--", "sh", "-c", _ON_NODE)
-    except KubectlError as error:
-        return [Finding("not visible here", f"node {node}: {error}")]
-    return list(node_findings(node, answer))
-
-
-def node_findings(node: str, answer: str) -> Iterator[Finding]:
-    """Return the findings of `bluetooth-operator doctor`, without those that refer to this command.
-
-    The checks of this command have seen what they are about.
-    """
-    for found in json.loads(answer)["findings"]:
-        if found["command"] != "kubectl bluetooth doctor":
-            yield Finding(found["status"], f"node {node}: {found['text']}", found["command"])
-
-
-def _print(terminal: Terminal, findings: list[Finding]) -> None:
-    for finding in findings:
-        terminal.result(f"{finding.status}: {finding.text}", _STYLES[finding.status])
-        if finding.command:
-            terminal.result(f"    {finding.command}")
 
 
 def _items(answer: str) -> list[Object]:
@@ -383,9 +276,10 @@ _JSON = "--output=json"
 _RADIO = f"--selector=app.kubernetes.io/part-of={GROUP}"
 
 
-def _checks(
+def checks(
     served: Collection[str] | None, left: Collection[str] = (), lacks_rbac: bool = False
 ) -> tuple[Check, ...]:
+    """Return all checks. `adapters`, `peripherals` and `policies` explain the arguments."""
     of_policies = partial(policies, lacks_rbac=lacks_rbac)
     return (
         Check("Feature gates", device_taints, ("--raw=/metrics",)),
@@ -400,4 +294,4 @@ def _checks(
     )
 
 
-CHECKS = _checks(None)
+CHECKS = checks(None)

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 
 from ..kubectl import Kubectl, KubectlError, Object
+from ..page.address import address, found
 from ..shared.diagnosis.cluster import Workload
 from ..shared.finding import Finding
 from ..shared.logins import NAMESPACE
@@ -13,7 +14,6 @@ from ..shared.objects import ADAPTERS, GROUP
 from ..shared.workloads import RESTART_POLICY
 from ..workloads import grant
 from ..workloads.patch import BEFORE
-from .address import address, found
 
 _IN = f"--namespace={NAMESPACE}"
 _SET = "Set it with Helm, or with:"

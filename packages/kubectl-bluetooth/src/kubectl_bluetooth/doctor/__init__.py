@@ -1,0 +1,1 @@
+"""`kubectl bluetooth doctor`: the command, and its checks by subject."""

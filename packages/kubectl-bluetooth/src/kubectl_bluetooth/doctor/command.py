@@ -1,0 +1,68 @@
+"""`kubectl bluetooth doctor`: find out from outside the cluster why something does not work.
+
+Each check reads one answer of the API server. What cannot be read is reported as not visible, and
+never as correct. The checks of each node run there: `bluetooth-operator doctor`.
+"""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict, replace
+
+from .. import reading
+from ..kubectl import Kubectl, KubectlError
+from ..problem import OK, UNFINISHED
+from ..shared.finding import Finding
+from ..terminal import Terminal
+from ..terminal.output import write
+from . import leftovers
+from .cluster import checks, kubernetes, run_check, who_may_read_keys
+from .keys import left_keys
+from .nodes import on_node, running_operators
+from .page import findings as of_the_page
+from .workloads import findings as of_workloads
+
+_STYLES = {"ok": "green", "problem": "bold red", "warning": "yellow", "not visible here": "dim"}
+
+
+def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
+    """Run all checks and print the findings. Returns the exit status."""
+    terminal.wait()
+    # Not one of CHECKS: without a connection all of them would report the same error.
+    findings = list(kubernetes(kubectl.run("version", "--output=json")))
+    pods = running_operators(kubectl)
+    served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
+    left, about_keys = left_keys(kubectl.without_namespace())
+    about_rights = who_may_read_keys(kubectl)
+    findings.append(about_rights)
+    to_run = checks(served, left, lacks_rbac=about_rights.status == "problem")
+    with ThreadPoolExecutor() as pool:
+        for found in pool.map(lambda check: run_check(kubectl, check), to_run):
+            findings += found
+        findings += about_keys
+        findings += _workloads(kubectl)
+        findings += leftovers.findings(kubectl.without_namespace())
+        findings += of_the_page(kubectl.without_namespace())
+        for found in pool.map(lambda pod: on_node(kubectl, pod), pods or ()):
+            findings += found
+    if output:
+        terminal.ready()
+        findings = [replace(it, command=terminal.runnable(it.command)) for it in findings]
+        write({"findings": [asdict(finding) for finding in findings]}, output)
+    else:
+        _print(terminal, findings)
+    return UNFINISHED if any(finding.status == "problem" for finding in findings) else OK
+
+
+def _workloads(kubectl: Kubectl) -> list[Finding]:
+    try:
+        return of_workloads(reading.read(kubectl, kubectl.namespace))
+    except KubectlError as error:
+        return [Finding("not visible here", f"Pods and their claims: {error}")]
+
+
+def _print(terminal: Terminal, findings: list[Finding]) -> None:
+    for finding in findings:
+        terminal.result(f"{finding.status}: {finding.text}", _STYLES[finding.status])
+        if finding.command:
+            terminal.result(f"    {finding.command}")

@@ -1,0 +1,44 @@
+"""Runs `bluetooth-operator doctor` on each node, and collects its findings."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+from ..kubectl import Kubectl, KubectlError, Object
+from ..shared.finding import Finding
+
+# Status 3 means that there is a problem. kubectl would report it as an error.
+_ON_NODE = "bluetooth-operator doctor --json || [ $? = 3 ]"
+
+
+def running_operators(kubectl: Kubectl) -> list[Object] | None:
+    """Return the running pods of the operator, or None if the user may not list them."""
+    selector = "--selector=app.kubernetes.io/name=bluetooth-operator"
+    running = "--field-selector=status.phase=Running"
+    try:
+        return kubectl.items("pods", "--all-namespaces", selector, running)
+    except KubectlError:
+        return None
+
+
+def on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
+    """Run the checks of one node in its operator's pod."""
+    name, namespace = pod["metadata"]["name"], pod["metadata"]["namespace"]
+    node = pod["spec"]["nodeName"]
+    arguments = (name, f"--namespace={namespace}", "--container=operator")
+    try:
+        answer = kubectl.run("exec", *arguments, "--", "sh", "-c", _ON_NODE)
+    except KubectlError as error:
+        return [Finding("not visible here", f"node {node}: {error}")]
+    return list(node_findings(node, answer))
+
+
+def node_findings(node: str, answer: str) -> Iterator[Finding]:
+    """Return the findings of `bluetooth-operator doctor`, without those that refer to this command.
+
+    The checks of this command have seen what they are about.
+    """
+    for found in json.loads(answer)["findings"]:
+        if found["command"] != "kubectl bluetooth doctor":
+            yield Finding(found["status"], f"node {node}: {found['text']}", found["command"])

@@ -42,7 +42,7 @@ VERBS = {
     "Delete": "delete",
     "RemoveFinalizer": "patch",
     "WriteStatus": "patch",
-    # The constructors of Witness.
+    # The constructors of Precondition.
     "of": "get",
     "cls": "get",
     # draplugin.driver.claims only parses the objects, and the operator only names them in events.

@@ -20,7 +20,7 @@ from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret
 from bluetooth_operator.kinds.form import render
 from bluetooth_operator.kinds.lease import parse_lease
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, Ticket, digests
+from bluetooth_operator.kinds.ledger import Ledger, PairingRecord, StoredPairing, digests
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.plan.actions import RepairStatus, SaveBond, UpdateClaimNodes, WriteStatus
@@ -200,9 +200,9 @@ def test_a_ledger_has_its_pairings_and_its_tickets(data) -> None:
         assert ledger == Ledger()
     else:
         owner = "" if data.release == "0.2.0" else "games"
-        assert ledger.stored == {(RADIO, PAD): Pairing(keys, 0, owner)}
-        assert ledger.tickets == {
-            (RADIO, PAD): Ticket("u", "bluetooth-system", 7, True, {PAD: keys})
+        assert ledger.stored == {(RADIO, PAD): StoredPairing(keys, 0, owner)}
+        assert ledger.pairing_records == {
+            (RADIO, PAD): PairingRecord("u", "bluetooth-system", 7, True, {PAD: keys})
         }
 
 

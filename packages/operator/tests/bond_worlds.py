@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, Ticket, digests, receipt
+from bluetooth_operator.kinds.ledger import Ledger, PairingRecord, StoredPairing, digests, receipt
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.world import WindowState
 from bluezclient import Address
@@ -10,7 +10,7 @@ from bluezclient import Address
 from .conftest import PAD, RADIO
 
 OTHER_RADIO, PRIVATE = Address("11:22:33:44:55:66"), Address("4A:00:00:00:00:01")
-TICKET = Ticket("uid-pad", "games", 7, over=5)
+TICKET = PairingRecord("uid-pad", "games", 7, over=5)
 
 
 def files(digit):
@@ -26,7 +26,7 @@ def world_with(
     *,
     secret=None,
     shared=None,
-    ticket=None,
+    pairing_record=None,
     ticket_for=(RADIO, PAD),
     peripheral=None,
     request=None,
@@ -55,8 +55,8 @@ def world_with(
         else [build.request_object(PAD.colons, **{"phase": "Open"} | request)],
     )
     ledger = Ledger(
-        {} if shared is None else {(RADIO, PAD): Pairing(digests(shared[0]), shared[1])},
-        {} if ticket is None else {ticket_for: replace(TICKET, **ticket)},
+        {} if shared is None else {(RADIO, PAD): StoredPairing(digests(shared[0]), shared[1])},
+        {} if pairing_record is None else {ticket_for: replace(TICKET, **pairing_record)},
     )
     key, listed = (RADIO, PAD), [shared[0]] if shared and receipts is None else receipts or []
     name = receipt(key, digests(ON_DISK), is_held=True)

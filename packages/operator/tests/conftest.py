@@ -21,7 +21,7 @@ from bluetooth_operator.claims.prepared import (
 from bluetooth_operator.kinds.adapter import Adapter as AdapterObject
 from bluetooth_operator.kinds.bond_secret import StoredBond, write_snapshots
 from bluetooth_operator.kinds.form import RawObject, render
-from bluetooth_operator.kinds.ledger import Ledger, Ticket
+from bluetooth_operator.kinds.ledger import Ledger, PairingRecord
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.world import Cluster, Uninstall, WindowState, World
@@ -285,9 +285,9 @@ class Build:
         made = [w.bonding or w.paired for w in windows.values() if w.bonding or w.paired]
         is_saved = any(bond.request == "uid-pad" for bond in known.bonds.values())
         if (made or has_paired) and adapter and not is_saved:
-            ticket = Ticket("uid-pad", "games", 7, had_secret=bool(known.bonds))
-            facts["ledger"] = facts["ledger"].with_ticket(
-                (adapter.address, [*made, PAD][0]), ticket
+            pairing_record = PairingRecord("uid-pad", "games", 7, had_secret=bool(known.bonds))
+            facts["ledger"] = facts["ledger"].with_pairing_record(
+                (adapter.address, [*made, PAD][0]), pairing_record
             )
         return World(
             now=NOW,

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.bluez.blocking import HID_OVER_GATT
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers
@@ -75,11 +75,11 @@ async def bluez(broker: LoopbackBroker, fake_bluez: FakeBluez) -> AsyncIterator[
 
 
 @pytest.fixture
-def actor(api: FakeApi, bluez: Client, store: Store) -> Actor:
+def handler(api: FakeApi, bluez: Client, store: Store) -> ActionHandler:
     async def update_claim(uid: str, change: Callable[[Prepared], Prepared]) -> bool:
         return store.rewrite(uid, change)
 
-    return Actor(api, bluez, update_claim, None, None, "bluetooth-system")
+    return ActionHandler(api, bluez, update_claim, None, None, "bluetooth-system")
 
 
 BOND = StoredBond(RADIO, PAD, {"info": b"keys"})
@@ -137,17 +137,17 @@ API_CALLS: dict[str, tuple[Action, tuple[str, str, Any]]] = {
 
 @pytest.mark.parametrize(("action", "call"), API_CALLS.values(), ids=API_CALLS)
 async def test_a_call_to_the_api_server(
-    actor: Actor, api: FakeApi, action: Action, call: tuple[str, str, Any]
+    handler: ActionHandler, api: FakeApi, action: Action, call: tuple[str, str, Any]
 ) -> None:
-    await actor.execute(action)
+    await handler.execute(action)
     assert api.calls == [call]
 
 
 async def test_removing_the_finalizer_of_a_missing_object_is_no_error(
-    actor: Actor, api: FakeApi
+    handler: ActionHandler, api: FakeApi
 ) -> None:
     api.errors["patch"] = [NotFound("gone")]
-    await actor.execute(RemoveFinalizer(ADAPTERS, KNOWN, "f"))
+    await handler.execute(RemoveFinalizer(ADAPTERS, KNOWN, "f"))
 
 
 @pytest.mark.parametrize(
@@ -160,7 +160,7 @@ async def test_removing_the_finalizer_of_a_missing_object_is_no_error(
     ],
 )
 async def test_the_operator_is_uninstalled_while_a_kind_or_its_namespace_is_deleted(
-    actor: Actor, api: FakeApi, deleted: str, active: bool
+    handler: ActionHandler, api: FakeApi, deleted: str, active: bool
 ) -> None:
     crds = ("adapters.bluetooth.liken.sh", "peripherals.bluetooth.liken.sh")
     for kind, name in (
@@ -169,16 +169,18 @@ async def test_the_operator_is_uninstalled_while_a_kind_or_its_namespace_is_dele
     ):
         time = {"deletionTimestamp": "2027-01-15T08:00:00Z"} if name == deleted else {}
         api.objects[kind, name] = {"metadata": {"name": name, **time}}
-    await actor.execute(CheckUninstall(frozenset({"uid"})))
-    assert actor.uninstall == Uninstall(frozenset({"uid"}), active)
+    await handler.execute(CheckUninstall(frozenset({"uid"})))
+    assert handler.uninstall == Uninstall(frozenset({"uid"}), active)
 
 
-async def test_the_operator_is_uninstalled_if_a_kind_is_gone(actor: Actor, api: FakeApi) -> None:
+async def test_the_operator_is_uninstalled_if_a_kind_is_gone(
+    handler: ActionHandler, api: FakeApi
+) -> None:
     """Without controllers the kind Peripheral is gone at once, and that of the Adapters waits."""
     crd = "adapters.bluetooth.liken.sh"
     api.objects["CustomResourceDefinition", crd] = {"metadata": {"name": crd}}
-    await actor.execute(CheckUninstall(frozenset({"uid"})))
-    assert actor.uninstall.active
+    await handler.execute(CheckUninstall(frozenset({"uid"})))
+    assert handler.uninstall.active
 
 
 BLUEZ_CALLS: dict[str, tuple[Action, str]] = {
@@ -195,66 +197,70 @@ BLUEZ_CALLS: dict[str, tuple[Action, str]] = {
 
 @pytest.mark.parametrize(("action", "call"), BLUEZ_CALLS.values(), ids=BLUEZ_CALLS)
 async def test_a_call_to_bluetoothd_reaches_the_right_radio(
-    actor: Actor, fake_bluez: FakeBluez, action: Action, call: str
+    handler: ActionHandler, fake_bluez: FakeBluez, action: Action, call: str
 ) -> None:
     fake_bluez.calls.clear()
-    await actor.execute(action)
+    await handler.execute(action)
     (made,) = (made for made in fake_bluez.calls if made.member != "Get")
     assert str(made) == call.format(PAD.path_segment)
     assert made.path.startswith("/org/bluez/hci1")
 
 
-async def test_a_device_that_is_off_does_not_answer(actor: Actor, fake_bluez: FakeBluez) -> None:
+async def test_a_device_that_is_off_does_not_answer(
+    handler: ActionHandler, fake_bluez: FakeBluez
+) -> None:
     fake_bluez.fail_next("Connect", "Failed", "br-connection-page-timeout")
     with pytest.raises(NoAnswer):
-        await actor.execute(Call(RADIO, PAD))
+        await handler.execute(Call(RADIO, PAD))
 
 
 @pytest.mark.parametrize(("mode", "call"), [("device", []), ("any", ["Connect"])])
 async def test_a_device_is_disconnected_and_called_unless_it_connects_by_itself(
-    actor: Actor, bluez: Client, fake_bluez: FakeBluez, mode: str, call: list[str]
+    handler: ActionHandler, bluez: Client, fake_bluez: FakeBluez, mode: str, call: list[str]
 ) -> None:
     path = f"/org/bluez/hci0/{PAD.path_segment}"
     fake_bluez.announce(path, {"org.bluez.Input1": {"ReconnectMode": mode}})
     await bluez.until(lambda state: state.devices[path].reconnect_mode == mode, 30)
     fake_bluez.connect_device(path)
     fake_bluez.calls.clear()
-    await actor.execute(Reconnect(RADIO, PAD))
+    await handler.execute(Reconnect(RADIO, PAD))
     assert [call.member for call in fake_bluez.calls] == ["Disconnect", *call]
 
 
 async def test_an_le_input_device_is_untrusted_and_disconnected_before_it_is_blocked(
-    actor: Actor, bluez: Client, fake_bluez: FakeBluez
+    handler: ActionHandler, bluez: Client, fake_bluez: FakeBluez
 ) -> None:
     path = f"/org/bluez/hci0/{PAD.path_segment}"
     fake_bluez.change(path, "org.bluez.Device1", UUIDs=[HID_OVER_GATT])
     await bluez.until(lambda state: bool(state.devices[path].uuids), 30)
     fake_bluez.calls.clear()
-    await actor.execute(SetBlocked(RADIO, PAD, True))
+    await handler.execute(SetBlocked(RADIO, PAD, True))
     made = [call.arguments[1:] or call.member for call in fake_bluez.calls if call.member != "Get"]
     assert made == [("Trusted", False), "Disconnect", ("Blocked", True)]
 
 
-async def test_the_events_about_a_change_follow_its_status(actor: Actor, api: FakeApi) -> None:
+async def test_the_events_about_a_change_follow_its_status(
+    handler: ActionHandler, api: FakeApi
+) -> None:
     metadata, status = Metadata("pad", "games", "1"), PairingRequestStatus(phase="Open")
     action = WriteStatus(PAIRINGREQUESTS, metadata, status, (Event("Paired", "It is paired."),))
     api.errors["apply_status"] = [NotFound("it was deleted")]
     with pytest.raises(NotFound):
-        await actor.execute(action)
+        await handler.execute(action)
     assert api.events == []
-    await actor.execute(action)
+    await handler.execute(action)
     event = {"reason": "Paired", "note": "It is paired.", "type": "Normal"}
     assert api.events == [("pad", event)]
 
 
 async def test_a_prepared_claim_gets_the_present_mirrors_and_keeps_its_parameters(
-    actor: Actor, api: FakeApi, store: Store, build: Any
+    handler: ActionHandler, api: FakeApi, store: Store, build: Any
 ) -> None:
     claim = build.prepared_claim(nodes=[build.mirror(number=7)])
     store.write(claim.ref, claim.devices)
     (claimed,) = prepared_controllers(store.prepared())
     now = (build.mirror(number=9), build.mirror(build.remote_node, 10))
-    await actor.execute(UpdateClaimNodes(claimed, now, why="The relay was restarted."))
+    await handler.execute(UpdateClaimNodes(claimed, now, why="The relay was restarted."))
     note = "The relay was restarted. The pod has the old ones and is evicted."
     assert api.events == [
         (claim.ref.name, {"reason": "NodeMoved", "note": note, "type": "Warning"})
@@ -272,15 +278,15 @@ async def test_a_prepared_claim_gets_the_present_mirrors_and_keeps_its_parameter
 
 
 async def test_the_entries_names_and_joystick_of_a_claim_follow_its_new_nodes(
-    actor: Actor, store: Store, build: Any
+    handler: ActionHandler, store: Store, build: Any
 ) -> None:
-    actor._cdi = store.directory
+    handler._cdi = store.directory
     asked = Parameters(discovery=frozenset({"udev", "names", "joydev"}))
     claim = build.prepared_claim("c1", asked, [build.mirror(number=7)])
     recorded = {**claim.devices[0].annotations, "folder": "pad", "joysticks": '[[13, 0, "f", ""]]'}
     store.write(claim.ref, [replace(claim.devices[0], annotations=recorded)])
     (claimed,) = prepared_controllers(store.prepared())
-    await actor.execute(UpdateClaimNodes(claimed, (build.mirror(number=9, joystick=3),)))
+    await handler.execute(UpdateClaimNodes(claimed, (build.mirror(number=9, joystick=3),)))
     (device,) = store.read("c1").devices
     assert [
         (node.path.removeprefix("/dev/input/"), node.minor) for node in device.device_nodes
@@ -298,8 +304,8 @@ async def test_the_entries_names_and_joystick_of_a_claim_follow_its_new_nodes(
 
 
 async def test_a_claim_that_was_released_meanwhile_is_not_written_again(
-    actor: Actor, store: Store, build: Any
+    handler: ActionHandler, store: Store, build: Any
 ) -> None:
     claimed = build.claim(nodes=[build.mirror(number=7)])
-    await actor.execute(UpdateClaimNodes(claimed, (build.mirror(number=9),)))
+    await handler.execute(UpdateClaimNodes(claimed, (build.mirror(number=9),)))
     assert list(store.prepared()) == []

@@ -89,7 +89,7 @@ def test_a_radio_that_rfkill_blocks_is_not_switched_on(build: Any) -> None:
     world = build.world(adapter=build.radio(powered=False, power_state="off-blocked"))
     assert calls(world) == []
     assert conditions(world) == [("Ready", "False", "AdapterBlocked")]
-    assert plan(world).next_instant == world.now + READ_BLOCKS_EVERY
+    assert plan(world).next_deadline == world.now + READ_BLOCKS_EVERY
 
 
 def test_a_radio_is_pairable_only_while_a_window_pairs(build: Any) -> None:

@@ -29,7 +29,7 @@ CASES = {
     "no owner, and only it uses the device": ({"prepared": (OURS,)}, True),
     "no owner, and both use the device": ({"prepared": (OURS, OTHERS)}, False),
     "the owner is not read yet": ({"unread": True}, False),
-    "the owner may have changed": ({"is_connected": False}, False),
+    "the owner may have changed": ({"api_reachable": False}, False),
     "the stored key is not loaded yet": ({"secret": KNOWN, "device": None}, False),
     "it is being unpaired": ({"peripheral": RADIO, "deleting": True}, False),
     "the approval is not recorded": ({"request": {}}, False),
@@ -94,7 +94,7 @@ OPEN = {"conditions": recorded_approval(), "windowClosesAt": "2027-01-15T08:02:0
         ({"request": OPEN | {"phase": "Expired"}}, False),
         ({"adapter": None}, False),
         # After a restart of the operator a second pairing would remove the new key.
-        ({"ticket": {}}, False),
+        ({"pairing_record": {}}, False),
     ],
 )
 def test_a_window_is_open_only_while_its_request_needs_it(build, facts, is_open):
@@ -126,15 +126,15 @@ def test_a_namespace_has_a_limit_of_its_own_for_open_windows(build, others, wait
 @pytest.mark.parametrize(
     ("facts", "is_created"),
     [
-        ({"ticket": {}, "request": {}}, True),
+        ({"pairing_record": {}, "request": {}}, True),
         ({"secret": {"files": ON_DISK}}, True),
         ({"secret": {"files": ON_DISK}, "unread": True}, False),
-        ({"secret": ELSEWHERE, "ticket": {}, "request": {}}, False),
+        ({"secret": ELSEWHERE, "pairing_record": {}, "request": {}}, False),
     ],
 )
 def test_a_peripheral_is_created_only_for_a_secret_or_an_open_request(build, facts, is_created):
     adopted = [it for it in peripherals(world_with(build, **facts)) if isinstance(it, Adopt)]
-    assert [it.witness is not None for it in adopted] == [True] * is_created
+    assert [it.precondition is not None for it in adopted] == [True] * is_created
 
 
 @pytest.mark.parametrize(

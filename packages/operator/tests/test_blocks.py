@@ -17,7 +17,7 @@ from bluetooth_operator.act.bluez.blocking import set_blocked
 from bluetooth_operator.bonds.encryption import NO_KEYS
 from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_manifest, secret_name
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
+from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.observe.restores import Restores
 from bluetooth_operator.plan.actions import Adopt, HoldBond, SetBlocked, WriteStatus
@@ -79,13 +79,13 @@ def test_the_secret_repeats_the_block(build, trusted, is_marked, is_blocked):
 
 @each_block
 def test_a_new_pairing_does_not_change_the_block(build, trusted, is_marked, is_blocked):
-    world = world_with(build, secret={"is_blocked": is_marked}, ticket={})
+    world = world_with(build, secret={"is_blocked": is_marked}, pairing_record={})
     (action,) = secrets(with_peripheral(build, world, trusted))
     assert (action.bond.files, action.bond.is_blocked) == (ON_DISK, is_blocked)
 
 
 def test_a_malformed_peripheral_does_not_lift_the_block_of_the_secret(build):
-    world = world_with(build, secret={"is_blocked": True}, ticket={})
+    world = world_with(build, secret={"is_blocked": True}, pairing_record={})
     (action,) = secrets(with_peripheral(build, world, "no"))
     assert action.bond.is_blocked
 
@@ -98,14 +98,14 @@ def test_the_ledger_records_a_block_of_either_object(build, trusted, is_marked, 
 
 @pytest.mark.parametrize("is_blocked", [False, True])
 def test_the_next_process_reads_the_block_from_the_ledger(tmp_path, is_blocked):
-    ledger = Ledger({KEY: Pairing(digests(ON_DISK), 5, "games", is_blocked)})
+    ledger = Ledger({KEY: StoredPairing(digests(ON_DISK), 5, "games", is_blocked)})
     LedgerFile(tmp_path).write(ledger)
     assert LedgerFile(tmp_path).value == ledger
 
 
 @pytest.mark.parametrize("is_blocked", [False, True])
 def test_a_held_key_is_held_with_its_block(build, is_blocked):
-    ledger = Ledger({KEY: Pairing(digests(ON_DISK), 5, is_blocked=is_blocked)})
+    ledger = Ledger({KEY: StoredPairing(digests(ON_DISK), 5, is_blocked=is_blocked)})
     world = replace(world_with(build), ledger=ledger)
     (action,) = (action for action in local_bonds(world) if isinstance(action, HoldBond))
     assert parse_secret(secret_manifest(action.bond, "system")).is_blocked is is_blocked

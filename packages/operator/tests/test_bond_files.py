@@ -11,7 +11,7 @@ from bluetooth_operator.bonds import bluetoothd, disk
 from bluetooth_operator.bonds.disk import BondFiles
 from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.bonds.restore import write_bonds
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
+from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests
 from bluezclient.storage import read_bond
 
 from harness.waiting import until
@@ -30,7 +30,9 @@ def test_the_ledger_has_the_pairing_that_is_on_disk(build, tmp_path, options, ke
     write_bonds(tmp_path, [build.stored(files=OLD, pairing=5)], LedgerFile(tmp_path))
     write_bonds(tmp_path, [build.stored(files=NEW, pairing=6)], LedgerFile(tmp_path), **options)
     assert read_bond(tmp_path, *KEY).files == kept
-    assert LedgerFile(tmp_path).value == Ledger({KEY: Pairing(digests(kept), number, "games")})
+    assert LedgerFile(tmp_path).value == Ledger(
+        {KEY: StoredPairing(digests(kept), number, "games")}
+    )
     assert b"1" * 32 not in (tmp_path / "ledger.json").read_bytes()
 
 

@@ -11,7 +11,7 @@ from bluetooth_operator.plan.keys.ownership import (
     owned_bonds,
     paired_device,
 )
-from bluetooth_operator.plan.keys.pairing_records import ticket_of
+from bluetooth_operator.plan.keys.pairing_records import pairing_record_of
 from bluetooth_operator.plan.keys.states import BondState, bond_states
 
 from .bond_worlds import (
@@ -38,33 +38,33 @@ CASES = {
     "both have changed": ({"secret": {}, "shared": (A_THIRD, 4)}, SUPERSEDED),
     "only the disk has changed": ({"secret": {}, "shared": (ANOTHER, 5)}, NEWER),
     "the Secret is from an older backup": ({"secret": {}, "shared": (ON_DISK, 6)}, NEWER),
-    "a later ticket": ({"secret": {}, "ticket": {}}, NEWER),
-    "a ticket with the Secret's number": ({"secret": {}, "ticket": {"number": 5}}, DOUBTFUL),
-    "an overtaken ticket, whatever was shared": ({"secret": {}, "ticket": {"number": 4}, "shared": (ANOTHER, 5)}, DOUBTFUL),
-    "a ticket of another radio": ({"secret": {}, "ticket": {}, "ticket_for": (OTHER_RADIO, PAD)}, DOUBTFUL),
-    "a ticket of another device": ({"secret": {}, "ticket": {}, "ticket_for": (RADIO, PRIVATE)}, DOUBTFUL),
-    "a ticket that has made no new key": ({"secret": {}, "ticket": {"before": {PAD: digests(ON_DISK)}}}, DOUBTFUL),
-    "a ticket that has replaced a key": ({"secret": {}, "ticket": {"before": {PAD: digests(ANOTHER)}}}, NEWER),
-    "it moves here within its namespace": ({"secret": ELSEWHERE, "ticket": {}}, NEWER),
-    "it moves here without an owner": ({"secret": ELSEWHERE | {"namespace": ""}, "ticket": {}}, NEWER),
-    "another namespace takes it from another radio": ({"secret": ELSEWHERE | THEIRS, "ticket": {}}, DOUBTFUL),
-    "another namespace has overwritten its only key": ({"secret": THEIRS, "ticket": {}}, NEWER),
+    "a later ticket": ({"secret": {}, "pairing_record": {}}, NEWER),
+    "a ticket with the Secret's number": ({"secret": {}, "pairing_record": {"number": 5}}, DOUBTFUL),
+    "an overtaken ticket, whatever was shared": ({"secret": {}, "pairing_record": {"number": 4}, "shared": (ANOTHER, 5)}, DOUBTFUL),
+    "a ticket of another radio": ({"secret": {}, "pairing_record": {}, "ticket_for": (OTHER_RADIO, PAD)}, DOUBTFUL),
+    "a ticket of another device": ({"secret": {}, "pairing_record": {}, "ticket_for": (RADIO, PRIVATE)}, DOUBTFUL),
+    "a ticket that has made no new key": ({"secret": {}, "pairing_record": {"before": {PAD: digests(ON_DISK)}}}, DOUBTFUL),
+    "a ticket that has replaced a key": ({"secret": {}, "pairing_record": {"before": {PAD: digests(ANOTHER)}}}, NEWER),
+    "it moves here within its namespace": ({"secret": ELSEWHERE, "pairing_record": {}}, NEWER),
+    "it moves here without an owner": ({"secret": ELSEWHERE | {"namespace": ""}, "pairing_record": {}}, NEWER),
+    "another namespace takes it from another radio": ({"secret": ELSEWHERE | THEIRS, "pairing_record": {}}, DOUBTFUL),
+    "another namespace has overwritten its only key": ({"secret": THEIRS, "pairing_record": {}}, NEWER),
     "it has moved away": ({"secret": ELSEWHERE, "shared": (ON_DISK, 4), "peripheral": RADIO}, SUPERSEDED),
     "only its Secret was deleted": ({"peripheral": RADIO, "shared": (ON_DISK, 4)}, NEWER),
     "its Peripheral is on another radio": ({"peripheral": OTHER_RADIO}, FOREIGN),
     "it was unpaired": ({"shared": (ON_DISK, 4)}, REVOKED),
     "nobody knows it": ({}, FOREIGN),
-    "a first pairing": ({"ticket": {}, "request": {}}, NEWER),
-    "its request was deleted": ({"ticket": {}}, DOUBTFUL),
-    "its request has ended": ({"ticket": {}, "request": {"phase": "Expired"}}, DOUBTFUL),
-    "it was unpaired while it was paired again": ({"ticket": {"had_secret": True}, "request": {}}, REVOKED),
-    "a ticket, and a Peripheral on another radio": ({"ticket": {"had_secret": True}, "peripheral": OTHER_RADIO}, NEWER),
-    "a ticket, and objects that are not read yet": ({"ticket": {"had_secret": True}, "unread": True}, NEWER),
-    "an overtaken ticket of a known request": ({"secret": {}, "ticket": {"number": 4}, "request": {}}, SUPERSEDED),
-    "a later ticket, and a Secret that has changed since": ({"secret": {}, "ticket": {"over": 3}, "request": {}}, NEWER),
-    "the same, but its request may be from a lost history": ({"secret": {}, "ticket": {"over": 3}}, DOUBTFUL),
-    "it was unpaired before its second key was saved": ({"ticket": {"had_secret": True}, "shared": (ANOTHER, 5)}, REVOKED),
-    "it was unpaired, and a first pairing has followed": ({"ticket": {}, "shared": (ANOTHER, 5)}, DOUBTFUL),
+    "a first pairing": ({"pairing_record": {}, "request": {}}, NEWER),
+    "its request was deleted": ({"pairing_record": {}}, DOUBTFUL),
+    "its request has ended": ({"pairing_record": {}, "request": {"phase": "Expired"}}, DOUBTFUL),
+    "it was unpaired while it was paired again": ({"pairing_record": {"had_secret": True}, "request": {}}, REVOKED),
+    "a ticket, and a Peripheral on another radio": ({"pairing_record": {"had_secret": True}, "peripheral": OTHER_RADIO}, NEWER),
+    "a ticket, and objects that are not read yet": ({"pairing_record": {"had_secret": True}, "unread": True}, NEWER),
+    "an overtaken ticket of a known request": ({"secret": {}, "pairing_record": {"number": 4}, "request": {}}, SUPERSEDED),
+    "a later ticket, and a Secret that has changed since": ({"secret": {}, "pairing_record": {"over": 3}, "request": {}}, NEWER),
+    "the same, but its request may be from a lost history": ({"secret": {}, "pairing_record": {"over": 3}}, DOUBTFUL),
+    "it was unpaired before its second key was saved": ({"pairing_record": {"had_secret": True}, "shared": (ANOTHER, 5)}, REVOKED),
+    "it was unpaired, and a first pairing has followed": ({"pairing_record": {}, "shared": (ANOTHER, 5)}, DOUBTFUL),
     "a watch is late": ({"shared": (ON_DISK, 4), "unread": True}, UNREAD),
     "a stranger whose objects are being read": ({"unread": True}, FOREIGN),
     "first paired after the snapshot": ({"shared": (ON_DISK, 4), "receipts": []}, DOUBTFUL),
@@ -78,7 +78,7 @@ CASES = {
     "held and adopted": ({"secret": {"files": ON_DISK}, "held": "discarded"}, STORED),
     "held and discarded": ({"shared": (ON_DISK, 4), "receipts": [], "held": "discarded"}, REVOKED),
     **{
-        f"a ticket for its private address, and {name}": ({"ticket": {}, "ticket_for": (RADIO, PRIVATE), "request": {}} | facts, NEWER)
+        f"a ticket for its private address, and {name}": ({"pairing_record": {}, "ticket_for": (RADIO, PRIVATE), "request": {}} | facts, NEWER)
         for name, facts in {
             "a running pairing": {"window": {"bonding": PAD}},
             "a finished pairing": {"window": {"paired": PAD}},
@@ -99,11 +99,12 @@ def test_the_bonds_of_a_radio_that_is_not_served_have_no_state(build):
 
 
 def test_of_two_tickets_for_one_bond_the_later_counts(build):
-    world = world_with(build, ticket={}, request={"peripheral": PAD.dashes})
+    world = world_with(build, pairing_record={}, request={"peripheral": PAD.dashes})
     later = replace(TICKET, number=8)
     assert (
-        ticket_of(
-            replace(world, ledger=world.ledger.with_ticket((RADIO, PRIVATE), later)), (RADIO, PAD)
+        pairing_record_of(
+            replace(world, ledger=world.ledger.with_pairing_record((RADIO, PRIVATE), later)),
+            (RADIO, PAD),
         )
         == later
     )
@@ -123,8 +124,8 @@ def on_two_radios(build, world, **facts):
 
 @pytest.mark.parametrize(("number", "owner"), [(6, RADIO), (8, OTHER_RADIO)])
 def test_of_two_new_bonds_of_one_device_the_later_is_kept(build, number, owner):
-    world = on_two_radios(build, world_with(build, secret={}, ticket={}))
-    ledger = world.ledger.with_ticket((OTHER_RADIO, PAD), replace(TICKET, number=number))
+    world = on_two_radios(build, world_with(build, secret={}, pairing_record={}))
+    ledger = world.ledger.with_pairing_record((OTHER_RADIO, PAD), replace(TICKET, number=number))
     assert owned_bonds(replace(world, ledger=ledger)) == {PAD: owner}
 
 
@@ -149,13 +150,13 @@ def test_a_stranger_never_stands_in_for_a_stored_controller(build):
 @pytest.mark.parametrize(
     ("facts", "is_paired"),
     [
-        ({"ticket": {}}, True),
+        ({"pairing_record": {}}, True),
         ({"secret": {"files": ON_DISK}}, True),
         ({"secret": {"files": ON_DISK}, "request": {"phase": "Expired"}}, False),
         ({"secret": {"files": ON_DISK, "request": "uid-earlier"}}, False),
-        ({"secret": {}, "ticket": {"request": "uid-earlier"}}, False),
-        ({"secret": {}, "ticket": {"number": 4}}, False),
-        ({"secret": THEIRS, "ticket": {}}, False),
+        ({"secret": {}, "pairing_record": {"request": "uid-earlier"}}, False),
+        ({"secret": {}, "pairing_record": {"number": 4}}, False),
+        ({"secret": THEIRS, "pairing_record": {}}, False),
     ],
 )
 def test_a_request_has_paired_only_with_its_own_valid_key(build, facts, is_paired):

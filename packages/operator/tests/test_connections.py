@@ -8,10 +8,10 @@ import pytest
 from bluetooth_operator.kinds.peripheral import PeripheralStatus
 from bluetooth_operator.observe.missing_nodes import MissingNodes
 from bluetooth_operator.plan.actions import Call, Reconnect
-from bluetooth_operator.plan.controllers.connecting import connections, instants
+from bluetooth_operator.plan.controllers.connecting import connections, deadlines
 from bluetooth_operator.plan.events import peripheral_events
 from bluetooth_operator.plan.plan import plan
-from bluetooth_operator.world import Missing
+from bluetooth_operator.world import MissingInputNode
 
 from .test_peripherals import conditions, status_of
 
@@ -56,7 +56,7 @@ def test_the_time_without_an_input_node_counts_from_its_beginning(
     relay = build.observed(build.mirror(connected=has_node))
     assert missing.observe(bluez, None, 0) == {}, "without the relay nothing is known"
     missing.observe(bluez, relay, 100)
-    assert list(missing.observe(bluez, relay, 130).values()) == [Missing(100)] * is_missing
+    assert list(missing.observe(bluez, relay, 130).values()) == [MissingInputNode(100)] * is_missing
 
 
 def test_a_device_that_never_gets_a_node_is_connected_again_less_and_less_often(build) -> None:
@@ -65,7 +65,7 @@ def test_a_device_that_never_gets_a_node_is_connected_again_less_and_less_often(
     for has_node in (False, False, False, False, True, False):
         relay = build.observed(build.mirror(connected=has_node))
         world = replace(on, missing_nodes=missing.observe(on.bluez, relay, build.now))
-        waits.append(max(instants(world), default=build.now) - build.now)
+        waits.append(max(deadlines(world), default=build.now) - build.now)
         missing.observe(off.bluez, relay, build.now)
     assert waits == [15, 15, 30, 60, 0, 15]
 
@@ -80,12 +80,12 @@ def test_a_missing_input_node_is_reported_and_then_the_device_is_connected_again
     world = build.world(
         device=build.pad(),
         cluster=build.cluster(bonds=[build.stored()]),
-        missing_nodes={build.pad_address: Missing(build.now - seconds)},
+        missing_nodes={build.pad_address: MissingInputNode(build.now - seconds)},
     )
     assert conditions(world)["Ready"][1] == reason
     reconnect = Reconnect(build.radio_address, build.pad_address)
     assert list(connections(world)) == [reconnect] * is_reconnected
-    assert plan(world).next_instant == (build.now + wait if wait else None)
+    assert plan(world).next_deadline == (build.now + wait if wait else None)
     warnings = [
         e.reason for e in peripheral_events(PeripheralStatus(), status_of(world)) if e.warning
     ]

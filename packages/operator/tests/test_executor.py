@@ -7,7 +7,7 @@ from collections import Counter
 from itertools import pairwise
 
 import pytest
-from bluetooth_operator.act.retrying_runner import Executor
+from bluetooth_operator.act.retrying_runner import RetryingRunner
 from bluetooth_operator.plan.actions import Action, SetTrusted
 from bluezclient import Address
 from draplugin.kube import Conflict, Unavailable
@@ -36,58 +36,58 @@ class RecordingActor:
             raise OSError("no")
 
 
-async def submit_every_half_second(executor: Executor, *actions: Action, until: float) -> None:
+async def submit_every_half_second(runner: RetryingRunner, *actions: Action, until: float) -> None:
     loop = asyncio.get_running_loop()
     while loop.time() < until:
-        executor.submit(actions)
+        runner.submit(actions)
         await asyncio.sleep(0.5)
 
 
 async def test_a_failed_action_waits_longer_each_time_and_delays_no_other() -> None:
-    actor = RecordingActor(PAD)
-    executor = Executor(actor, lambda: None)
-    await submit_every_half_second(executor, trust(PAD), trust(OTHER), until=16)
-    assert actor.times[trust(PAD).target] == [0, 1, 3, 7, 15]
-    assert actor.times[trust(OTHER).target] == [0, 2, 4, 6, 8, 10, 12, 14]
+    handler = RecordingActor(PAD)
+    runner = RetryingRunner(handler, lambda: None)
+    await submit_every_half_second(runner, trust(PAD), trust(OTHER), until=16)
+    assert handler.times[trust(PAD).target] == [0, 1, 3, 7, 15]
+    assert handler.times[trust(OTHER).target] == [0, 2, 4, 6, 8, 10, 12, 14]
 
 
 async def test_a_finished_action_is_not_repeated_before_the_watch_can_report_it() -> None:
-    actor = RecordingActor()
-    executor = Executor(actor, lambda: None)
-    await submit_every_half_second(executor, trust(), until=1.9)
-    assert actor.times == {trust().target: [0]}
+    handler = RecordingActor()
+    runner = RetryingRunner(handler, lambda: None)
+    await submit_every_half_second(runner, trust(), until=1.9)
+    assert handler.times == {trust().target: [0]}
 
 
 async def test_a_different_action_on_the_same_target_runs_immediately() -> None:
-    actor = RecordingActor()
-    executor = Executor(actor, lambda: None)
-    executor.submit([trust()])
+    handler = RecordingActor()
+    runner = RetryingRunner(handler, lambda: None)
+    runner.submit([trust()])
     await asyncio.sleep(0.1)
-    executor.submit([trust(value=False)])
+    runner.submit([trust(value=False)])
     await asyncio.sleep(0.1)
-    assert actor.times == {trust().target: [0, 0.1]}
+    assert handler.times == {trust().target: [0, 0.1]}
 
 
 async def test_a_failure_delays_every_other_action_on_the_same_target() -> None:
-    actor = RecordingActor(PAD)
-    executor = Executor(actor, lambda: None)
-    executor.submit([trust()])
+    handler = RecordingActor(PAD)
+    runner = RetryingRunner(handler, lambda: None)
+    runner.submit([trust()])
     await asyncio.sleep(0.5)
-    executor.submit([trust(value=False)])
+    runner.submit([trust(value=False)])
     await asyncio.sleep(1)
-    executor.submit([trust(value=False)])
+    runner.submit([trust(value=False)])
     await asyncio.sleep(0.1)
-    assert actor.times == {trust().target: [0, 1.5]}
+    assert handler.times == {trust().target: [0, 1.5]}
 
 
 async def test_a_state_that_changes_all_the_time_is_written_every_three_seconds() -> None:
     """Such as that of a gamepad that reconnects five times a second; the first ten are immediate."""
-    actor = RecordingActor()
-    executor = Executor(actor, lambda: None)
+    handler = RecordingActor()
+    runner = RetryingRunner(handler, lambda: None)
     for number in range(300):
-        executor.submit([trust(value=bool(number % 2))])
+        runner.submit([trust(value=bool(number % 2))])
         await asyncio.sleep(0.1)
-    times = actor.times[trust().target]
+    times = handler.times[trust().target]
     assert times[:10] == [number / 10 for number in range(10)]
     assert [round(later - earlier) for earlier, later in pairwise(times[10:])] == [3] * 8
 
@@ -95,8 +95,8 @@ async def test_a_state_that_changes_all_the_time_is_written_every_three_seconds(
 async def test_the_loop_is_woken_when_an_action_has_ended_and_when_it_may_be_retried() -> None:
     wakes: Counter[float] = Counter()
     loop = asyncio.get_running_loop()
-    executor = Executor(RecordingActor(PAD), lambda: wakes.update([round(loop.time(), 3)]))
-    executor.submit([trust()])
+    runner = RetryingRunner(RecordingActor(PAD), lambda: wakes.update([round(loop.time(), 3)]))
+    runner.submit([trust()])
     await asyncio.sleep(5)
     assert wakes == {0: 1, 1.0: 1}
 
@@ -112,11 +112,11 @@ async def test_one_action_on_a_target_runs_at_a_time() -> None:
         await asyncio.sleep(3)
         running -= 1
 
-    executor = Executor(slow, lambda: None)
-    executor.submit([trust()])
+    runner = RetryingRunner(slow, lambda: None)
+    runner.submit([trust()])
     await asyncio.sleep(1)
-    executor.submit([trust(value=False)])
-    await executor.stop()
+    runner.submit([trust(value=False)])
+    await runner.stop()
     assert most == 1
 
 
@@ -128,9 +128,9 @@ async def times_of(error: Exception, until: float, step: float) -> tuple[list[fl
         times.append(loop.time())
         raise error
 
-    executor = Executor(execute, lambda: None, lambda: relists.append(loop.time()))
+    runner = RetryingRunner(execute, lambda: None, lambda: relists.append(loop.time()))
     while loop.time() < until:
-        executor.submit([trust()])
+        runner.submit([trust()])
         await asyncio.sleep(step)
     return times, relists
 

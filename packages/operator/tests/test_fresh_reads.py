@@ -6,18 +6,20 @@ from unittest import mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_name
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from bluetooth_operator.plan.actions import Adopt, Reading, RemoveFiles
+from bluetooth_operator.plan.actions import Adopt, ObservedVersions, RemoveFiles
 from bluetooth_operator.plan.controllers.trust import is_untrusted
 from draplugin.kube import Conflict
 
 from .conftest import PAD, RADIO
 from .fakes import FakeApi
 
-REMOVAL = RemoveFiles(RADIO, PAD, Reading(PAD, Version(), ("", False), "n", frozenset({"r"})))
+REMOVAL = RemoveFiles(
+    RADIO, PAD, ObservedVersions(PAD, Version(), ("", False), "n", frozenset({"r"}))
+)
 
 
 def lease(receipts):
@@ -28,7 +30,7 @@ def actor_with(objects, device=None):
     api, bluez, storage = FakeApi(), mock.Mock(), mock.Mock()
     api.objects, api.create = {("Lease", "n"): lease("r"), **objects}, mock.AsyncMock()
     bluez.state.device.return_value = device
-    return Actor(api, bluez, None, storage, None, "system"), api, storage
+    return ActionHandler(api, bluez, None, storage, None, "system"), api, storage
 
 
 @pytest.mark.parametrize("kind", ["Secret", "Peripheral", "Lease"])
@@ -38,16 +40,16 @@ async def test_no_key_is_removed_if_the_server_differs_from_the_copies(build, ki
         "Peripheral": (PAD.dashes, build.peripheral_object()),
         "Lease": ("n", lease("")),
     }[kind]
-    actor, _, storage = actor_with({(kind, name): found})
+    handler, _, storage = actor_with({(kind, name): found})
     with pytest.raises(Conflict):
-        await actor.execute(REMOVAL)
+        await handler.execute(REMOVAL)
     assert not storage.remove.called
 
 
 @pytest.mark.parametrize("is_loaded", [False, True])
 async def test_files_are_removed_unless_bluetoothd_has_loaded_them_meanwhile(build, is_loaded):
-    actor, _, storage = actor_with({}, build.pad() if is_loaded else None)
-    await actor.execute(REMOVAL)
+    handler, _, storage = actor_with({}, build.pad() if is_loaded else None)
+    await handler.execute(REMOVAL)
     assert storage.remove.called is not is_loaded
 
 
@@ -65,7 +67,7 @@ async def test_restored_settings_are_deleted_only_when_they_were_used(marker, is
     saved = b'{"metadata": {"labels": {}, "annotations": {}}, "spec": {"alias": "Sofa"}}'
     metadata = {"name": name, "annotations": {names.FORMAT_ANNOTATION: marker}}
     secret = {"metadata": metadata, "data": {"object": base64.b64encode(saved)}}
-    actor, api, _ = actor_with({("Secret", name): secret})
-    await actor.execute(Adopt(PERIPHERALS, PAD.dashes, "f"))
+    handler, api, _ = actor_with({("Secret", name): secret})
+    await handler.execute(Adopt(PERIPHERALS, PAD.dashes, "f"))
     assert ("alias" in api.create.call_args.args[1]["spec"]) is is_used
     assert any(verb == "delete" for verb, *_ in api.calls) is is_used

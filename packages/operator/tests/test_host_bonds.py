@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 from bluetooth_operator.bonds.cache import prune
 from bluetooth_operator.bonds.found import FILE, found_bonds
-from bluetooth_operator.kinds.ledger import Ledger, Pairing
+from bluetooth_operator.kinds.ledger import Ledger, StoredPairing
 from bluetooth_operator.observe.adverts import without_adverts
 from bluetooth_operator.plan.actions import Disconnect, Reset, SetBlocked
 from bluetooth_operator.plan.keys.host_bonds import host_bonds
@@ -43,7 +43,7 @@ def test_a_record_that_cannot_be_read_stays_and_blocks_no_keyboard(tmp_path, tex
 
 
 def test_a_bond_that_was_found_is_left_alone_and_the_adapter_says_so(build):
-    faults = LeFaults(dead=frozenset({KEY}), deaf=frozenset({RADIO}))
+    faults = LeFaults(stale_links=frozenset({KEY}), stalled_radios=frozenset({RADIO}))
     world = build.world(
         device=build.pad(connected=True),
         cluster=build.cluster(peripherals=[]),
@@ -64,7 +64,7 @@ def test_a_bond_that_was_found_is_left_alone_and_the_adapter_says_so(build):
     "facts", [{"secret": True}, {"peripheral": OTHER}, {"ledger": True}], ids=str
 )
 def test_a_bond_that_the_cluster_has_or_had_is_not_the_hosts(build, facts):
-    ledger = Ledger({KEY: Pairing({})} if "ledger" in facts else {})
+    ledger = Ledger({KEY: StoredPairing({})} if "ledger" in facts else {})
     assert not host_bonds(
         replace(world_with(build, facts), found_bonds=frozenset({KEY}), ledger=ledger)
     )

@@ -8,7 +8,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.api.calls import ApiCalls
 from bluetooth_operator.bonds import restore
 from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
@@ -112,8 +112,10 @@ async def load_in_new_pod(api, build, folder, monkeypatch):
 
 async def load_while_running(api, build, _folder, monkeypatch):
     monkeypatch.setattr(ApiCalls, "check", AsyncMock())
-    actor = Actor(api, Mock(), Mock(), AsyncMock(), Mock(), "system", Keyring("new", KEYS))
-    await actor.execute(LoadBonds((build.stored(),)))
+    handler = ActionHandler(
+        api, Mock(), Mock(), AsyncMock(), Mock(), "system", Keyring("new", KEYS)
+    )
+    await handler.execute(LoadBonds((build.stored(),)))
 
 
 @pytest.mark.parametrize("load", [load_in_new_pod, load_while_running])

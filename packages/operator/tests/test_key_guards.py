@@ -6,16 +6,16 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.bonds.identity import read_identities, write_privacy
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret, secret_manifest
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests, receipt
+from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests, receipt
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.plan.actions import (
     FinishUnpairing,
     HoldBond,
     LoadBonds,
-    Reading,
+    ObservedVersions,
     SaveBond,
     SetPrivacy,
     Unpair,
@@ -60,7 +60,7 @@ def identity_world(build, secret=None, receipts=(), is_held=False, is_read=True)
         cluster=cluster,
         privacy=PRIVATE,
         identities={RADIO: OWN},
-        ledger=Ledger(identities={RADIO: Pairing(OWN_DIGESTS, 5)}),
+        ledger=Ledger(identities={RADIO: StoredPairing(OWN_DIGESTS, 5)}),
         receipts=frozenset(receipts),
     )
 
@@ -89,7 +89,7 @@ def test_what_happens_to_the_identity_key_of_this_node(build, facts, expected):
     for action in actions:
         if isinstance(action, SetPrivacy):
             assert action.replaced == {RADIO}
-            assert action.reading.receipts == set(facts.get("receipts", ()))
+            assert action.observed_versions.receipts == set(facts.get("receipts", ()))
         else:
             written = parse_secret(secret_manifest(action.bond, "system"))
             assert written.files == {"identity": OWN}
@@ -99,7 +99,7 @@ def test_what_happens_to_the_identity_key_of_this_node(build, facts, expected):
 def test_an_identity_key_is_saved_only_over_the_version_that_was_judged(build):
     secret = identity(OTHER, 3, version=Version("uid", "8"))
     (action,) = identity_steps(identity_world(build, secret, [SEEN]))
-    assert (action.over, action.reading.receipts) == (secret.version, {SEEN})
+    assert (action.over, action.observed_versions.receipts) == (secret.version, {SEEN})
 
 
 def test_the_missing_identity_key_of_an_unplugged_radio_is_saved_again(build):
@@ -123,7 +123,7 @@ def test_only_a_secret_with_the_identity_key_gives_it_a_receipt_and_a_number(
 ):
     world = identity_world(build, **facts)
     assert identity_receipts(world) == receipts
-    assert ledger_entries(world) == {RADIO: Pairing(OWN_DIGESTS, number)}
+    assert ledger_entries(world) == {RADIO: StoredPairing(OWN_DIGESTS, number)}
 
 
 # The node's key, the Secret's key, whether the plan replaces the node's key, and the receipts that
@@ -149,9 +149,11 @@ async def test_which_identity_key_bluetoothd_gets(own, saved, is_replaced, liste
     if saved:
         api.objects["Secret", identity(saved).name] = secret_manifest(identity(saved), "system")
     storage = Mock(identities={RADIO: own} if own else {}, set_privacy=AsyncMock())
-    reading = Reading(Address.ZERO, Version(), ("", False), "n", frozenset({SEEN}))
-    action = SetPrivacy(PRIVATE, frozenset([RADIO] * is_replaced), reading)
-    executing = Actor(api, Mock(), None, storage, None, "system").execute(action)
+    observed_versions = ObservedVersions(
+        Address.ZERO, Version(), ("", False), "n", frozenset({SEEN})
+    )
+    action = SetPrivacy(PRIVATE, frozenset([RADIO] * is_replaced), observed_versions)
+    executing = ActionHandler(api, Mock(), None, storage, None, "system").execute(action)
     if written is None:
         with pytest.raises(Conflict):
             await executing
@@ -178,14 +180,14 @@ def test_only_an_identity_key_that_the_operator_has_written_is_protected(
     tmp_path, content, privacy, is_listed, is_ours
 ):
     write_privacy(tmp_path, privacy, {RADIO: content})
-    ledger = Ledger(identities={RADIO: Pairing(OWN_DIGESTS)} if is_listed else {})
+    ledger = Ledger(identities={RADIO: StoredPairing(OWN_DIGESTS)} if is_listed else {})
     assert read_identities(tmp_path, privacy, ledger) == ({RADIO: content} if is_ours else {})
 
 
 UNPAIRINGS = {
     "the Secret contains the key": ({"secret": {"files": ON_DISK}}, [Unpair]),
-    "the key was made for a request that exists": ({"secret": {}, "ticket": {}, "request": {}}, [Unpair]),
-    "the key was made after the restored snapshot": ({"secret": {}, "ticket": {}}, [HoldBond]),
+    "the key was made for a request that exists": ({"secret": {}, "pairing_record": {}, "request": {}}, [Unpair]),
+    "the key was made after the restored snapshot": ({"secret": {}, "pairing_record": {}}, [HoldBond]),
     "the key was stored after the restored snapshot": ({"secret": {}, "shared": (ON_DISK, 7), "receipts": [ANOTHER]}, [HoldBond]),
     "that key is held": ({"secret": {}, "shared": (ON_DISK, 7), "receipts": [ANOTHER], "held": True}, [FinishUnpairing]),
 }  # fmt: skip
@@ -223,7 +225,7 @@ def test_a_bond_that_a_pairing_has_removed_does_not_return(build):
 
 def test_a_secret_with_another_key_is_not_a_removed_bond(build):
     world = build.world(cluster=build.cluster(bonds=[build.stored(files=REMOVED)]))
-    earlier = Ledger({(RADIO, PAD): Pairing(digests(ANOTHER))})
+    earlier = Ledger({(RADIO, PAD): StoredPairing(digests(ANOTHER))})
     assert removed_bonds(replace(world, ledger=earlier)) == ()
 
 
@@ -237,10 +239,10 @@ def test_a_held_key_leaves_the_disk_only_if_its_radio_has_left_the_node(build, n
 
 BOND = StoredBond(RADIO, PAD, ON_DISK)
 # The plan has seen the receipt SEEN, and neither a Secret nor a Peripheral of the device.
-READING = Reading(PAD, Version(), ("", False), "n", frozenset({SEEN}))
+READING = ObservedVersions(PAD, Version(), ("", False), "n", frozenset({SEEN}))
 OVERWRITES = {
     "the key on disk": LoadBonds((), (READING,)),
-    "the key in the Secret": SaveBond(BOND, reading=READING),
+    "the key in the Secret": SaveBond(BOND, observed_versions=READING),
 }
 
 
@@ -252,23 +254,23 @@ def actor_with_receipts(listed):
     bluez = Mock()
     bluez.state.device.return_value = None
     storage = Mock(load=AsyncMock())
-    return Actor(api, bluez, None, storage, None, "system"), api, storage
+    return ActionHandler(api, bluez, None, storage, None, "system"), api, storage
 
 
 @pytest.mark.parametrize("is_restored", [False, True])
 @pytest.mark.parametrize("action", OVERWRITES.values(), ids=OVERWRITES)
 async def test_no_key_is_overwritten_if_a_restore_has_overtaken_the_plan(action, is_restored):
-    actor, api, storage = actor_with_receipts("" if is_restored else SEEN)
+    handler, api, storage = actor_with_receipts("" if is_restored else SEEN)
     with pytest.raises(Conflict) if is_restored else nullcontext():
-        await actor.execute(action)
+        await handler.execute(action)
     is_written = storage.load.called or any(verb != "get" for verb, *_ in api.calls)
     assert is_written is not is_restored
 
 
 @pytest.mark.parametrize("error", [None, Unavailable("the server is away")])
 async def test_a_doubtful_key_leaves_the_disk_only_after_it_is_held(error):
-    actor, api, storage = actor_with_receipts(SEEN)
+    handler, api, storage = actor_with_receipts(SEEN)
     api.create = AsyncMock(side_effect=error)
     with pytest.raises(Unavailable) if error else nullcontext():
-        await actor.execute(HoldBond(replace(BOND, held="1"), READING, is_removed=True))
+        await handler.execute(HoldBond(replace(BOND, held="1"), READING, is_removed=True))
     assert storage.remove.called is (error is None)

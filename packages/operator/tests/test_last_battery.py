@@ -58,7 +58,7 @@ def test_the_last_charge_stays_and_a_low_one_warns_once(
 
 def test_a_reading_of_0_is_looked_at_again(build):
     world = world_of(build, PeripheralStatus(address=PAD.colons), 0, 5)
-    assert plan(world).next_instant == NOW + WAKING - 5
+    assert plan(world).next_deadline == NOW + WAKING - 5
 
 
 def test_the_charge_in_a_status_of_0_2_0_is_kept(build):

@@ -8,13 +8,13 @@ from dataclasses import replace
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.bluez.le_commands import LeCommands
 from bluetooth_operator.names import HID_OVER_GATT
 from bluetooth_operator.observe.kernel_links import Links
 from bluetooth_operator.observe.le_faults import LeFaultWatch
 from bluetooth_operator.plan.actions import Disconnect, Reset, SetPowered
-from bluetooth_operator.plan.controllers.in_use import players
+from bluetooth_operator.plan.controllers.in_use import devices_in_use
 from bluetooth_operator.plan.controllers.le_kernel_entries import LeDevice, le_devices
 from bluetooth_operator.plan.controllers.le_repairs import le_repairs
 from bluetooth_operator.plan.radios.restart_pending import pending
@@ -52,7 +52,7 @@ DEVICES = {
     "no resolution": (
         {}, {"settings": check({"main.conf": b"CentralAddressResolution=0"})}, {"resolved": False}
     ),
-    "stuck": ({}, {"le_faults": LeFaults(stuck=frozenset({KEY}))}, {"is_stuck": True}),
+    "stuck": ({}, {"le_faults": LeFaults(stuck_connections=frozenset({KEY}))}, {"is_stuck": True}),
     "after a failure": ({}, {"le_faults": LeFaults(failures={RADIO: 2})}, {"failures": 2}),
 }  # fmt: skip
 
@@ -211,9 +211,9 @@ async def test_a_device_is_paused_before_the_commands_for_others(tmp_path_factor
 
 async def switch_on(folder, devices, set_powered):
     commands, bluez = LeCommands(folder), AsyncMock(set_powered=set_powered)
-    actor = Actor(None, bluez, None, None, None, "system", le_commands=commands)
+    handler = ActionHandler(None, bluez, None, None, None, "system", le_commands=commands)
     commands.set_desired(frozenset(devices))
-    await actor.execute(SetPowered(RADIO, True))
+    await handler.execute(SetPowered(RADIO, True))
     await commands.stop()
 
 
@@ -280,7 +280,7 @@ def test_only_evidence_leads_to_a_repair(build, device, links, seconds, reason, 
     world = replace(world, le_faults=watch.observe(world.bluez, build.now))
     assert (conditions(world)["Ready"][1], list(le_repairs(world))) == (reason, repair)
     assert not any(world.le_faults.failures.values())
-    assert not (repair and players(world)), "a dead link keeps nothing waiting"
+    assert not (repair and devices_in_use(world)), "a dead link keeps nothing waiting"
 
 
 def test_the_kernel_is_told_again_after_a_cancelled_attempt_and_after_a_dead_link(build):
@@ -290,7 +290,7 @@ def test_the_kernel_is_told_again_after_a_cancelled_attempt_and_after_a_dead_lin
     watch = LeFaultWatch(lambda _: {RADIO: next(links)})
     seen = [watch.observe(bluez, now) for now, (bluez, _) in enumerate(steps)]
     assert [faults.failures[RADIO] for faults in seen] == [0, 1, 1, 1, 2, 2]
-    assert [faults.look_at for faults in seen] == [None, None, 3, 4, None, None]
+    assert [faults.next_check_at for faults in seen] == [None, None, 3, 4, None, None]
 
 
 def test_a_radio_is_reset_less_and_less_often(build):
@@ -298,14 +298,14 @@ def test_a_radio_is_reset_less_and_less_often(build):
     watch = LeFaultWatch(lambda _: links)
     for _ in range(3):
         links[RADIO] = ATTEMPT
-        waits.append(next(now for now in range(999) if watch.observe(bluez, now).deaf))
+        waits.append(next(now for now in range(999) if watch.observe(bluez, now).stalled_radios))
         links[RADIO] = Links()
         watch.observe(bluez, 0)
     assert waits == [45, 90, 180]
 
 
 def test_a_reset_waits_for_a_player_and_says_so(build):
-    faults = LeFaults(deaf=frozenset({RADIO}))
+    faults = LeFaults(stalled_radios=frozenset({RADIO}))
     world = build.world(device=build.pad(), prepared=(build.claim(),), le_faults=faults)
     (condition,) = pending(world, RADIO)
     assert list(le_repairs(world)) == []
@@ -316,7 +316,7 @@ def test_a_reset_waits_for_a_player_and_says_so(build):
 
 
 def test_a_reset_waits_for_a_pairing(build):
-    world = build.world(le_faults=LeFaults(deaf=frozenset({RADIO})))
+    world = build.world(le_faults=LeFaults(stalled_radios=frozenset({RADIO})))
     assert list(le_repairs(world)) == [Reset(RADIO)]
     assert list(le_repairs(replace(world, windows=build.window(approved=PAD)))) == []
 
@@ -325,4 +325,4 @@ def test_a_reset_waits_for_a_pairing(build):
 def test_a_speaker_is_waited_for_while_its_media_bus_is_claimed(build, is_claimed):
     speaker = build.pad(uuids=frozenset({"0000110b-0000-1000-8000-00805f9b34fb"}))
     world = build.world(device=speaker, claimed_buses=frozenset([RADIO] * is_claimed))
-    assert bool(players(world)) is is_claimed
+    assert bool(devices_in_use(world)) is is_claimed

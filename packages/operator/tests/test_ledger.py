@@ -6,14 +6,15 @@ import pytest
 from bluetooth_operator import names
 from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.kinds.bond_secret import parse_secret
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, Ticket, digests
+from bluetooth_operator.kinds.ledger import Ledger, PairingRecord, StoredPairing, digests
 
 from .conftest import PAD, RADIO
 
 KEY = "7" * 32
 KEYS = digests({"info": f"[LinkKey]\nKey={KEY}".encode()})
 LEDGER = Ledger(
-    {(RADIO, PAD): Pairing(KEYS, 4)}, {(RADIO, PAD): Ticket("uid", "games", 9, True, {PAD: KEYS})}
+    {(RADIO, PAD): StoredPairing(KEYS, 4)},
+    {(RADIO, PAD): PairingRecord("uid", "games", 9, True, {PAD: KEYS})},
 )
 
 

@@ -9,7 +9,7 @@ from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.controllers.connecting import connections
 from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.plan.radios.adapters import _conditions
-from bluetooth_operator.world import Missing, PairingFailure
+from bluetooth_operator.world import MissingInputNode, PairingFailure
 from bluezclient import Address, SeenDevice
 from draplugin import Refused
 from uinputrelay import Observed, PeripheralState, Snapshot
@@ -65,7 +65,7 @@ def test_a_busy_radio_is_named_at_every_stage_that_it_can_explain(
 
 def test_the_hint_about_a_busy_radio_needs_no_other_event(build):
     request = open_request(build, closes="2027-01-15T08:02:50Z")
-    assert plan(world_with(build, request, window={}, device=build.pad())).next_instant == NOW + 20
+    assert plan(world_with(build, request, window={}, device=build.pad())).next_deadline == NOW + 20
 
 
 NEXT, WRAPPED, AFTER_NEXT = "D4:00:00:10:01:00", "D4:00:00:10:00:00", "D4:00:00:10:01:01"
@@ -119,7 +119,7 @@ def test_a_cable_is_named_and_not_repaired_by_connecting(build, connected, has_n
         device=build.pad(connected=connected, reconnect_mode="host"),
         cluster=build.cluster(bonds=[build.stored()]),
         relay=Observed((PeripheralState(PAD.colons, (build.mirror(),), on_usb=True),)),
-        missing_nodes={PAD: Missing(NOW - 60)} if connected and not has_nodes else {},
+        missing_nodes={PAD: MissingInputNode(NOW - 60)} if connected and not has_nodes else {},
         prepared=(build.claim(nodes=[build.mirror()]),),
     )
     found = peripherals.conditions(world)

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests, receipt
+from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests, receipt
 from bluetooth_operator.plan.actions import (
     Delete,
     HoldBond,
@@ -54,7 +54,7 @@ ACTIONS = {
     "a key that bluetoothd would refuse": (MISSING | {"secret": {"refusal": "debug key"}}, None),
     "a Secret without a key": (MISSING | {"secret": {"files": {}}}, None),
     "the same key": ({"secret": {"files": ON_DISK}}, None),
-    "a newer key on disk": ({"secret": {}, "ticket": {}}, None),
+    "a newer key on disk": ({"secret": {}, "pairing_record": {}}, None),
     "another privacy": ({"privacy": Privacy("device")}, SetPrivacy),
     "a privacy of a later release": ({"privacy": Privacy(problem="format 99")}, None),
 }  # fmt: skip
@@ -93,7 +93,7 @@ def test_a_node_whose_objects_may_be_outdated_neither_removes_nor_writes_a_key(b
 
     world = world_with(build, **facts)
     assert with_keys(world) == (True, True)
-    assert with_keys(replace(world, is_connected=False)) == (False, False)
+    assert with_keys(replace(world, api_reachable=False)) == (False, False)
 
 
 def unlisted(world):
@@ -106,27 +106,30 @@ def moved_away(world):
     return replace(world, cluster=replace(world.cluster, adapters=adapters))
 
 
-GONE, FAILED = UNPAIRED | {"device": None}, UNPAIRED | {"secret": {}, "device": None, "ticket": {}}
+GONE, FAILED = (
+    UNPAIRED | {"device": None},
+    UNPAIRED | {"secret": {}, "device": None, "pairing_record": {}},
+)
 EARLIER = {"request": "uid-earlier"}
 # What remains: the files, the ledger's number of the shared key, and the ticket.
 STORAGE = {
     "stored": ({"secret": {"files": ON_DISK}}, None, (True, 5, False)),
-    "stored for its ticket": ({"secret": {"files": ON_DISK, "pairing": 7}, "ticket": {}, "request": {}}, None, (True, 7, False)),
+    "stored for its ticket": ({"secret": {"files": ON_DISK, "pairing": 7}, "pairing_record": {}, "request": {}}, None, (True, 7, False)),
     "unpaired, and still in bluetoothd": (UNPAIRED, None, (True, 4, False)),
     "unpaired, and gone from bluetoothd": (GONE, None, (False, None, False)),
     "gone, but its objects are not read": (GONE | {"unread": True}, None, (True, 4, False)),
     "gone, but it has a Secret": (GONE | {"secret": {}}, None, (True, 4, False)),
     "gone, but its radio is not listed": (GONE, unlisted, (True, 4, False)),
     "its radio is on another node": (GONE | {"secret": {}, "adapter": None}, moved_away, (False, None, False)),
-    "a first pairing runs": ({"device": None, "ticket": {}, "request": {}}, None, (True, None, True)),
-    "a first pairing was given up": ({"device": None, "ticket": {}}, None, (False, None, False)),
-    "given up, and the radio is off": ({"device": None, "ticket": {}} | OFF, None, (False, None, False)),
+    "a first pairing runs": ({"device": None, "pairing_record": {}, "request": {}}, None, (True, None, True)),
+    "a first pairing was given up": ({"device": None, "pairing_record": {}}, None, (False, None, False)),
+    "given up, and the radio is off": ({"device": None, "pairing_record": {}} | OFF, None, (False, None, False)),
     "a second pairing runs": (FAILED | {"secret": EARLIER, "request": {}}, None, (True, 4, True)),
     "a second pairing has failed: the old key is loaded again": (FAILED, None, (True, None, False)),
-    "it has failed before it removed the old key": (UNPAIRED | {"secret": {}, "ticket": {"before": {PAD: digests(ON_DISK)}}}, None, (True, 4, False)),
+    "it has failed before it removed the old key": (UNPAIRED | {"secret": {}, "pairing_record": {"before": {PAD: digests(ON_DISK)}}}, None, (True, 4, False)),
     "it may have failed, but the radio is off": (FAILED | OFF, None, (True, 4, True)),
     "it may have failed, but the radio is unplugged": (FAILED | {"adapter": None}, None, (True, 4, True)),
-    "its new key is not saved yet": (UNPAIRED | {"secret": EARLIER, "ticket": {}}, None, (True, 4, True)),
+    "its new key is not saved yet": (UNPAIRED | {"secret": EARLIER, "pairing_record": {}}, None, (True, 4, True)),
 }  # fmt: skip
 
 
@@ -138,34 +141,36 @@ def test_what_a_node_keeps_of_a_bond(build, facts, change, expected):
     assert (
         KEY not in kept.removed,
         shared and shared.number,
-        KEY in kept.ledger.tickets,
+        KEY in kept.ledger.pairing_records,
     ) == expected
 
 
 def test_a_restored_key_does_not_count_as_that_of_an_earlier_ticket(build):
     ledger = (
-        Ledger().with_ticket(KEY, TICKET).with_restored([build.stored(files=ANOTHER, pairing=5)])
+        Ledger()
+        .with_pairing_record(KEY, TICKET)
+        .with_restored([build.stored(files=ANOTHER, pairing=5)])
     )
-    assert ledger == Ledger({KEY: Pairing(digests(ANOTHER), 5, "games")})
+    assert ledger == Ledger({KEY: StoredPairing(digests(ANOTHER), 5, "games")})
 
 
 OWN = {"peripheral": RADIO}
 # The namespace, the request and the number that are saved with the key on disk.
 SAVED = {
-    "a first pairing": (OWN | {"ticket": {}}, ("games", "uid-pad", 7)),
-    "a second pairing": ({"secret": EARLIER, "ticket": {}}, ("games", "uid-pad", 7)),
-    "it had no owner": ({"secret": {"namespace": ""}, "ticket": {}}, ("games", "uid-pad", 7)),
-    "another namespace stays its owner": ({"secret": THEIRS, "ticket": {}}, ("theirs", "", 7)),
-    "it moves here": ({"secret": ELSEWHERE, "ticket": {}}, ("games", "uid-pad", 7)),
+    "a first pairing": (OWN | {"pairing_record": {}}, ("games", "uid-pad", 7)),
+    "a second pairing": ({"secret": EARLIER, "pairing_record": {}}, ("games", "uid-pad", 7)),
+    "it had no owner": ({"secret": {"namespace": ""}, "pairing_record": {}}, ("games", "uid-pad", 7)),
+    "another namespace stays its owner": ({"secret": THEIRS, "pairing_record": {}}, ("theirs", "", 7)),
+    "it moves here": ({"secret": ELSEWHERE, "pairing_record": {}}, ("games", "uid-pad", 7)),
     "a new key without a request": ({"secret": {}, "shared": (ANOTHER, 5)}, ("games", "", 5)),
     "the Secret is from a backup": ({"secret": {}, "shared": (ON_DISK, 6)}, ("games", "", 6)),
     "the Secret is from a snapshot": ({"secret": {}, "shared": (ON_DISK, 900), "receipts": [ANOTHER]}, ("games", "", 6)),
     "the Secret was deleted": (OWN | UNPAIRED, ("", "", 4)),
     "the Secret is newer": (OWN | UNPAIRED | {"secret": {}}, None),
-    "the Secret cannot be read": ({"secret": {"problem": "format 99"}, "ticket": {}}, None),
-    "the Secret is not read yet": (OWN | {"ticket": {}, "unread": True}, None),
-    "it is being unpaired": (OWN | {"ticket": {}, "deleting": True}, None),
-    "no Peripheral shows that it is wanted": ({"ticket": {}, "request": {}}, None),
+    "the Secret cannot be read": ({"secret": {"problem": "format 99"}, "pairing_record": {}}, None),
+    "the Secret is not read yet": (OWN | {"pairing_record": {}, "unread": True}, None),
+    "it is being unpaired": (OWN | {"pairing_record": {}, "deleting": True}, None),
+    "no Peripheral shows that it is wanted": ({"pairing_record": {}, "request": {}}, None),
 }  # fmt: skip
 
 
@@ -187,5 +192,5 @@ def test_no_file_is_removed_while_bluetoothd_shows_nothing(build):
 
 
 def test_the_secret_of_another_radio_stays_until_the_new_key_is_complete(build):
-    world = world_with(build, secret=ELSEWHERE, ticket={})
+    world = world_with(build, secret=ELSEWHERE, pairing_record={})
     assert list(secrets(replace(world, bond_files={}, changing_files=world.bond_files))) == []

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import logs
-from bluetooth_operator.act.retrying_runner import Executor
+from bluetooth_operator.act.retrying_runner import RetryingRunner
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from bluetooth_operator.plan.actions import (
     Action,
@@ -101,8 +101,8 @@ async def test_the_key_of_a_bond_is_never_in_the_log(
     async def execute(action: object) -> None:
         raise ValueError(f"cannot write {action}")
 
-    executor = Executor(execute, lambda: None)
-    executor.submit([SaveBond(build.stored(files={"info": f"Key={secret}".encode()}))])
+    runner = RetryingRunner(execute, lambda: None)
+    runner.submit([SaveBond(build.stored(files={"info": f"Key={secret}".encode()}))])
     await asyncio.sleep(1)
     text = formatted("json", caplog)
     assert "cannot write SaveBond" in text

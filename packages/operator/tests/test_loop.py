@@ -10,7 +10,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from bluetooth_operator.act.plan_dispatcher import Reconciler
+from bluetooth_operator.act.plan_dispatcher import PlanDispatcher
 from bluetooth_operator.act.services import supervise
 from bluetooth_operator.loop import SETTLE, Loop
 from bluetooth_operator.plan.plan import Plan, plan
@@ -138,8 +138,8 @@ class Parts:
 
     def __init__(self) -> None:
         self.received: list[tuple[str, Any]] = []
-        self.reconciler = Reconciler(
-            executor=self._part("submit", "actions"),
+        self.dispatcher = PlanDispatcher(
+            runner=self._part("submit", "actions"),
             windows=self._part("set_desired", "windows"),
             relay=self._part("apply", "relay"),
             slices=self._part("set_devices", "devices"),
@@ -154,10 +154,10 @@ class Parts:
 
 async def test_each_part_of_a_plan_is_passed_to_the_component_that_applies_it(build: Any) -> None:
     decided, parts = plan(build.world(device=build.pad())), Parts()
-    due = parts.reconciler.apply(decided)
+    due = parts.dispatcher.apply(decided)
     assert due == 1.5
     await asyncio.sleep(1.5)
-    assert parts.reconciler.apply(decided) is None
+    assert parts.dispatcher.apply(decided) is None
     once = [
         ("windows", decided.windows),
         ("LE devices", decided.le_devices),
@@ -171,12 +171,12 @@ async def test_each_part_of_a_plan_is_passed_to_the_component_that_applies_it(bu
 
 async def test_before_all_objects_are_listed_relay_and_slice_do_not_change() -> None:
     parts = Parts()
-    assert parts.reconciler.apply(Plan()) is None
+    assert parts.dispatcher.apply(Plan()) is None
     assert parts.received == [
         ("windows", ()),
         ("LE devices", frozenset()),
         ("actions", ()),
         ("problem", None),
     ]
-    parts.reconciler.apply(Plan(relay=DesiredState()))
+    parts.dispatcher.apply(Plan(relay=DesiredState()))
     assert parts.received[-1] == ("relay", DesiredState())

@@ -19,7 +19,7 @@ ROWS: dict[str, tuple[dict[str, Any], Reason, str]] = {
         {"available": False}, Reason.BLUETOOTH_UNAVAILABLE, "log of the container bluetoothd",
     ),
     "bluetoothd was not started": (
-        {"available": False, "refusal": REFUSAL}, Reason.BLUETOOTH_UNAVAILABLE, f"Node node-1: {REFUSAL}",
+        {"available": False, "bluetoothd_start_error": REFUSAL}, Reason.BLUETOOTH_UNAVAILABLE, f"Node node-1: {REFUSAL}",
     ),
     "there has never been a radio": (
         {"adapter": None, "adapters": []}, Reason.NO_ADAPTER, "has no Bluetooth radio. Plug one in",

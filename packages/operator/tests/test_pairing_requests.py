@@ -784,7 +784,7 @@ def test_a_finished_request_is_deleted_after_its_time_and_not_before(build: Any)
         build, build.request_object(phase="Paired", finishedAt="2027-01-15T07:59:01Z")
     )
     assert list(pairing_requests(world)) == []
-    assert plan(world).next_instant == 1_800_000_001.0
+    assert plan(world).next_deadline == 1_800_000_001.0
     due = build.request_object(phase="Paired", finishedAt="2027-01-15T07:59:00Z")
     assert list(pairing_requests(world_with(build, due))) == [
         Delete(PAIRINGREQUESTS, "pad", "games", "uid-pad")

@@ -14,11 +14,11 @@ from bluetooth_operator.plan.actions import (
     Adopt,
     Disconnect,
     FinishUnpairing,
+    Precondition,
     SetDeviceAlias,
     SetPowered,
     SetTrusted,
     Unpair,
-    Witness,
     WriteStatus,
 )
 from bluetooth_operator.plan.claims import relay
@@ -26,7 +26,7 @@ from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.controllers.connected_condition import connected_condition
 from bluetooth_operator.plan.controllers.controller import controllers
 from bluetooth_operator.plan.peripherals import peripherals
-from bluetooth_operator.world import Loads
+from bluetooth_operator.world import BondLoads
 from bluezclient import Address, Battery, Reason
 from draplugin.kube import SECRETS
 from uinputrelay import Observed, PeripheralState
@@ -35,13 +35,13 @@ from .conftest import NOW
 
 RADIO, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")
 # With this the operator waits before it loads a missing bond again, and reports the bond meanwhile.
-JUST_LOADED = {(RADIO, PAD): Loads(1, NOW)}
+JUST_LOADED = {(RADIO, PAD): BondLoads(1, NOW)}
 ADOPTED = Adopt(
     PERIPHERALS,
     "a0-ab-51-33-b7-12",
     "bluetooth.liken.sh/unpair",
     {"bluetooth.liken.sh/adapter": "04-4a-69-66-92-27"},
-    witness=Witness(SECRETS, "bluetooth-bond-a0-ab-51-33-b7-12", ""),
+    precondition=Precondition(SECRETS, "bluetooth-bond-a0-ab-51-33-b7-12", ""),
 )
 
 
@@ -67,8 +67,8 @@ def test_a_peripheral_is_created_while_its_device_is_being_paired(build: Any) ->
         cluster=build.cluster(peripherals=[], requests=[request]),
         windows=build.window(bonding=PAD),
     )
-    witness = Witness(PAIRINGREQUESTS, "pad", "uid-pad", "games")
-    assert list(peripherals(world)) == [replace(ADOPTED, witness=witness)]
+    precondition = Precondition(PAIRINGREQUESTS, "pad", "uid-pad", "games")
+    assert list(peripherals(world)) == [replace(ADOPTED, precondition=precondition)]
 
 
 def test_a_peripheral_is_created_for_a_stored_bond(build: Any) -> None:

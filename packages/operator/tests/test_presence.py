@@ -8,7 +8,7 @@ from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.api.node_lease import Presence
+from bluetooth_operator.act.api.node_lease import NodeLease
 from bluetooth_operator.names import LEADER_LEASE
 from bluezclient import Address
 from draplugin.kube import LEASES, Api, Conflict, Forbidden, Unavailable
@@ -44,14 +44,14 @@ class Operator:
         self.changes: list[tuple[int, list[str]]] = []
         self.returns: list[int] = []
         api = Api(Connection(self.network))
-        self.presence = Presence(
+        self.node_lease = NodeLease(
             api, "system", node, lambda: self.radios, self._changed, self._back
         )
-        self.task = asyncio.create_task(self.presence.run())
+        self.task = asyncio.create_task(self.node_lease.run())
 
     @property
     def operators(self):
-        return self.presence.leadership.operators
+        return self.node_lease.leadership.operators
 
     def _changed(self) -> None:
         nodes = sorted(self.operators or {})
@@ -96,7 +96,7 @@ async def test_a_leader_that_ends_between_its_two_leases_is_gone_a_minute_later(
     await asyncio.sleep(5)
     one = start("one")
     await asyncio.sleep(20)
-    two.presence.leadership.step = AsyncMock(side_effect=asyncio.CancelledError)
+    two.node_lease.leadership.step = AsyncMock(side_effect=asyncio.CancelledError)
     await asyncio.sleep(180)
     assert one.changes == [(95, ["one", "two"]), (156, ["one"])]
 
@@ -108,7 +108,7 @@ async def test_nobody_is_gone_after_the_api_server_was_away_for_minutes(start) -
     await asyncio.sleep(20)
     one.server.available = False
     await asyncio.sleep(300)
-    assert not one.presence.is_connected
+    assert not one.node_lease.api_reachable
     one.server.available = True
     await asyncio.sleep(300)
     assert [nodes for _, nodes in one.changes] == [["one"], ["one", "two"], [], ["one", "two"]]
@@ -122,7 +122,7 @@ async def test_a_node_that_joins_is_not_abandoned_although_the_last_list_lacks_i
     start("two", RADIO)
     await asyncio.sleep(1)
     assert "two" not in one.operators
-    before, ask = len(one.network.requests), one.presence.leadership.is_abandoned
+    before, ask = len(one.network.requests), one.node_lease.leadership.is_abandoned
     answers = await asyncio.gather(*(ask(node, RADIO) for node in ("two", "", "three") * 9))
     assert answers == [False, False, True] * 9
     assert len(one.network.requests) - before <= 2
@@ -143,14 +143,14 @@ async def test_an_operator_of_0_1_0_never_leads_beside_the_elected_one(start) ->
 
 
 @pytest.mark.parametrize(
-    ("error", "wait", "is_connected"),
+    ("error", "wait", "api_reachable"),
     [(Unavailable("500"), 5, False), (Unavailable("429", retry_after=40), 40, False), (Forbidden("403"), 15, True)],
 )  # fmt: skip
-async def test_what_follows_a_failed_renewal(start, error, wait: int, is_connected: bool) -> None:
+async def test_what_follows_a_failed_renewal(start, error, wait: int, api_reachable: bool) -> None:
     one = start("one")
     one.network.errors.append(error)
     await asyncio.sleep(1)
-    assert one.presence.is_connected == is_connected
+    assert one.node_lease.api_reachable == api_reachable
     await asyncio.sleep(60)
     assert one.changes == [(wait, ["one"])]
 
@@ -170,7 +170,7 @@ async def test_a_lease_lists_the_radios_of_the_node_and_is_deleted_with_it(start
     }
     assert operator.operators == {"one": frozenset({RADIO})}
     operator.radios.clear()
-    operator.presence.follow()
+    operator.node_lease.follow()
     await asyncio.sleep(0.5)
     assert operator.operators == {"one": frozenset()}
 
@@ -200,7 +200,7 @@ async def test_a_leader_whose_renewal_has_a_conflict_stops_at_once(start, monkey
     one = start("one")
     await asyncio.sleep(1)
     monkeypatch.setattr(Api, "apply", AsyncMock(side_effect=Conflict("409")))
-    await one.presence.leadership.step({"name": "one", "uid": "one"}, now())
+    await one.node_lease.leadership.step({"name": "one", "uid": "one"}, now())
     assert one.operators is None
 
 
@@ -210,5 +210,5 @@ async def test_only_the_leader_calls_a_node_or_a_radio_abandoned(start) -> None:
     two = start("two")
     await asyncio.sleep(1)
     for node in ("three", ""):
-        answers = [await it.presence.leadership.is_abandoned(node, RADIO) for it in (one, two)]
+        answers = [await it.node_lease.leadership.is_abandoned(node, RADIO) for it in (one, two)]
         assert answers == [True, False]

@@ -6,7 +6,7 @@ from itertools import count
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.action_handler import Actor
+from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.bluez.le_commands import LeCommands
 from bluetooth_operator.doctor import checks
 from bluetooth_operator.doctor.facts import Facts
@@ -141,7 +141,7 @@ def test_neither_a_player_nor_a_lost_api_server_delays_the_reset(build):
     world = build.world(
         device=build.pad(), prepared=(build.claim(),), cluster=cluster, radio_faults=HUNG
     )
-    assert resets(world) == resets(replace(world, is_connected=False)) == [TakeDown(RADIO, "hci0")]
+    assert resets(world) == resets(replace(world, api_reachable=False)) == [TakeDown(RADIO, "hci0")]
     assert node_problem(world)[0] == conditions(world)["Ready"][1] == "AdapterNotResponding"
 
 
@@ -160,11 +160,13 @@ def test_a_radio_that_was_taken_down_is_switched_on(build):
 
 async def test_the_helper_takes_the_radio_down_and_without_it_the_error_says_so(tmp_path_factory):
     folder = tmp_path_factory.mktemp("b")
-    actor = Actor(None, AsyncMock(), None, None, None, "system", le_commands=LeCommands(folder))
+    handler = ActionHandler(
+        None, AsyncMock(), None, None, None, "system", le_commands=LeCommands(folder)
+    )
     with pytest.raises(OSError, match="needs the bluetoothd of the operator's pod"):
-        await actor.execute(TakeDown(RADIO, "hci0"))
+        await handler.execute(TakeDown(RADIO, "hci0"))
     async with kernel(folder, None) as received:
-        await actor.execute(TakeDown(RADIO, "hci0"))
+        await handler.execute(TakeDown(RADIO, "hci0"))
     assert received == ["1"]  # the low byte of the command
 
 

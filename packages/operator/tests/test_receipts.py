@@ -8,7 +8,7 @@ import asyncio
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.api.node_lease import RENEW_EVERY, Presence
+from bluetooth_operator.act.api.node_lease import RENEW_EVERY, NodeLease
 from draplugin.kube import LEASES, Api
 
 from .simulation.network import Connection, Network
@@ -24,11 +24,11 @@ pytestmark = pytest.mark.looptime
 async def test_receipts_go_back_with_the_lease(event, kept):
     server = Server()
     api = Api(Connection(Network(server)))
-    presence = Presence(api, "system", "one", list, lambda: None, lambda: None)
-    running = asyncio.create_task(presence.run())
+    node_lease = NodeLease(api, "system", "one", list, lambda: None, lambda: None)
+    running = asyncio.create_task(node_lease.run())
 
     async def renew_with(*receipts):
-        presence.set_receipts(frozenset(receipts) or None)
+        node_lease.set_receipts(frozenset(receipts) or None)
         await asyncio.sleep(RENEW_EVERY + 1)  # on the simulated clock
 
     try:
@@ -44,4 +44,4 @@ async def test_receipts_go_back_with_the_lease(event, kept):
     finally:
         running.cancel()
     listed = server.get("Lease", "one")["metadata"]["annotations"][names.RECEIPTS_ANNOTATION]
-    assert presence.receipts == set(listed.split()) == kept
+    assert node_lease.receipts == set(listed.split()) == kept

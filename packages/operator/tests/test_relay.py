@@ -171,7 +171,7 @@ def test_a_controller_gets_a_wake_press_after_a_sleep_of_ten_seconds(
     (peripheral,) = relay.desired_state(world).peripherals
     assert peripheral.awake is awake
     is_due_later = reason is Reason.ASLEEP and awake is None
-    assert plan(world).next_instant == (build.now + 1 if is_due_later else None)
+    assert plan(world).next_deadline == (build.now + 1 if is_due_later else None)
 
 
 MOVES = {

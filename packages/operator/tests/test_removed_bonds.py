@@ -10,7 +10,7 @@ from bluetooth_operator.plan.actions import LoadBonds
 from bluetooth_operator.plan.controllers.controller import controllers
 from bluetooth_operator.plan.peripherals import conditions_of
 from bluetooth_operator.plan.plan import plan
-from bluetooth_operator.world import Loads
+from bluetooth_operator.world import BondLoads
 from bluezclient import Address, Reason
 
 from .conftest import INFO, NOW, PAD, RADIO
@@ -46,13 +46,13 @@ CASES = {
     "at once": ({"ago": 59}, False),
     "a sensor": ({"info": SENSOR}, False),
     "a user unpairs it": ({"deleting": True}, False),
-    "the API server is away": ({"is_connected": False}, False),
-    "the second time, too early": ({"ago": 599, "loads": Loads(1, NOW - 700)}, False),
-    "the second time": ({"ago": 600, "loads": Loads(1, NOW - 700)}, True),
-    "the third time, too early": ({"ago": 3599, "loads": Loads(2, NOW - 3700)}, False),
-    "the third time": ({"ago": 3600, "loads": Loads(2, NOW - 3700)}, True),
-    "the fourth time": ({"ago": 9 * DAY, "loads": Loads(3, NOW - 9 * DAY - 1)}, False),
-    "the fourth time, after a quiet day": ({"loads": Loads(3, NOW - 2 * DAY)}, True),
+    "the API server is away": ({"api_reachable": False}, False),
+    "the second time, too early": ({"ago": 599, "loads": BondLoads(1, NOW - 700)}, False),
+    "the second time": ({"ago": 600, "loads": BondLoads(1, NOW - 700)}, True),
+    "the third time, too early": ({"ago": 3599, "loads": BondLoads(2, NOW - 3700)}, False),
+    "the third time": ({"ago": 3600, "loads": BondLoads(2, NOW - 3700)}, True),
+    "the fourth time": ({"ago": 9 * DAY, "loads": BondLoads(3, NOW - 9 * DAY - 1)}, False),
+    "the fourth time, after a quiet day": ({"loads": BondLoads(3, NOW - 2 * DAY)}, True),
 }
 
 
@@ -66,7 +66,7 @@ def test_an_open_pairing_window_is_waited_for(build):
 
 
 def test_the_plan_names_the_end_of_the_wait(build):
-    assert plan(removed(build, ago=50)).next_instant == NOW + 10
+    assert plan(removed(build, ago=50)).next_deadline == NOW + 10
 
 
 @pytest.mark.parametrize(
@@ -102,7 +102,7 @@ def test_which_connected_devices_keep_it_waiting(build, other, expected):
     ("facts", "words"),
     [
         ({"ago": 1}, "loads the bond again after a wait"),
-        ({"loads": Loads(3, NOW - 99)}, "keeps removing the device"),
+        ({"loads": BondLoads(3, NOW - 99)}, "keeps removing the device"),
         ({"info": SENSOR}, "Restart the operator's pod to restore the bond, or pair"),
     ],
 )

@@ -71,16 +71,18 @@ def test_a_device_in_use_stays_on(build):
 
 def test_a_new_connection_is_not_ended_for_the_idleness_of_the_one_before(build):
     world = world_of(build, spec=OWN, since=NOW - 1)
-    assert (list(switching_off(world)), plan(world).next_instant) == ([], NOW + 599)
+    assert (list(switching_off(world)), plan(world).next_deadline) == ([], NOW + 599)
 
 
 def test_without_the_api_server_an_idle_pad_is_switched_off_and_a_request_waits(build):
-    assert SwitchOff(RADIO, PAD, 600) in plan(world_of(build, spec=OWN, is_connected=False)).actions
+    assert (
+        SwitchOff(RADIO, PAD, 600) in plan(world_of(build, spec=OWN, api_reachable=False)).actions
+    )
     asked = build.peripheral_object()
     asked["metadata"]["annotations"][names.DISCONNECT_ANNOTATION] = ""
     world = world_of(build, cluster=build.cluster(peripherals=[asked], bonds=[build.stored()]))
     assert list(switching_off(world)) == [SwitchOff(RADIO, PAD)]
-    assert list(switching_off(replace(world, is_connected=False))) == []
+    assert list(switching_off(replace(world, api_reachable=False))) == []
 
 
 @pytest.mark.parametrize(("ago", "is_paused"), [(PAUSE - 1, True), (PAUSE, False), (-3600, False)])

@@ -5,10 +5,10 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.bluez.pairing_recorder import Tickets
+from bluetooth_operator.act.bluez.pairing_recorder import PairingRecorder
 from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_manifest
-from bluetooth_operator.kinds.ledger import Ledger, Pairing, digests
+from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.plan.actions import HoldBond, WriteStatus
 from bluetooth_operator.plan.pairing.phases import step
@@ -22,7 +22,7 @@ from .bond_worlds import ELSEWHERE, ON_DISK, THEIRS, TICKET, world_with
 from .conftest import PAD, RADIO, recorded_approval
 
 KEY = (RADIO, PAD)
-OF_MEDIA = {KEY: Pairing(digests(ON_DISK), 5, "media")}
+OF_MEDIA = {KEY: StoredPairing(digests(ON_DISK), 5, "media")}
 # The ledger, and the objects of the cluster -> the namespace of the held key. The ticket is of games.
 HELD_KEYS = {
     "a restore has lost its Secret": (Ledger(OF_MEDIA), {}, "media"),
@@ -72,14 +72,16 @@ async def test_a_pairing_begins_only_if_the_server_confirms_the_owner(
         listed.append({"metadata": {"name": "bond", "uid": fresh[0], "labels": labels}})
     api = Mock(list_with_version=AsyncMock(return_value=(listed, "9")))
     ledger = LedgerFile(tmp_path)
-    tickets = Tickets(api, ledger, lambda: world, Mock())
-    taking = tickets.take(DesiredWindow("uid-pad", "games", RADIO, PAD, ""), PAD)
+    recorder = PairingRecorder(api, ledger, lambda: world, Mock())
+    taking = recorder.begin(DesiredWindow("uid-pad", "games", RADIO, PAD, ""), PAD)
     if may_pair:
         await taking
     else:
         with pytest.raises(Conflict):
             await taking
-    assert [ticket.namespace for ticket in ledger.value.tickets.values()] == ["games"] * may_pair
+    assert [
+        pairing_record.namespace for pairing_record in ledger.value.pairing_records.values()
+    ] == ["games"] * may_pair
 
 
 @pytest.mark.parametrize(("namespace", "is_paired"), [("games", True), ("media", False)])

@@ -6,8 +6,8 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from aiohttp import test_utils, web
-from bluetooth_operator.act.action_handler import Actor
-from bluetooth_operator.act.api.write_limiter import Turns
+from bluetooth_operator.act.action_handler import ActionHandler
+from bluetooth_operator.act.api.write_limiter import WriteLimiter
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import Delete, IfAbandoned, MarkClaim, SetPowered
 from bluezclient import Address
@@ -33,8 +33,8 @@ async def test_the_lease_is_read_while_sixty_writes_wait_for_the_server(write):
     async with test_utils.RawTestServer(serve) as server:
         endpoint = AsyncMock(return_value=Endpoint(f"http://{server.host}:{server.port}"))
         async with Api(Transport(Mock(endpoint=endpoint))) as api:
-            actor = Actor(api, None, None, None, AsyncMock(), "system")
-            writes = asyncio.gather(*(actor.execute(write) for _ in range(60)))
+            handler = ActionHandler(api, None, None, None, AsyncMock(), "system")
+            writes = asyncio.gather(*(handler.execute(write) for _ in range(60)))
             await begun.wait()
             try:
                 assert await api.get(LEASES, "desk", "system") == {"kind": "Lease"}
@@ -64,7 +64,7 @@ async def gets_its_turn(turns, action):
     [(WRITE, False), (MarkClaim(Mock(), frozenset()), True), (SetPowered(RADIO, True), True)],
 )
 async def test_behind_writes_that_never_end_only_another_write_is_given_up(action, runs):
-    turns = Turns()
+    turns = WriteLimiter()
     async with AsyncExitStack() as stack:
         await take_all(turns, stack)
         assert await gets_its_turn(turns, action) is runs
@@ -73,7 +73,7 @@ async def test_behind_writes_that_never_end_only_another_write_is_given_up(actio
 @pytest.mark.looptime
 @pytest.mark.asyncio
 async def test_writes_that_fail_pass_their_turns_on():
-    turns = Turns()
+    turns = WriteLimiter()
 
     async def fail():
         async with AsyncExitStack() as stack:

@@ -23,7 +23,7 @@ from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.form import RawObject, render
 from bluetooth_operator.kinds.lease import lease_manifest
-from bluetooth_operator.kinds.ledger import Ledger, Ticket, digests
+from bluetooth_operator.kinds.ledger import Ledger, PairingRecord, digests
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.plan.actions import WriteStatus
@@ -116,8 +116,10 @@ def write(folder: Path) -> None:
     for claim in (values.CLAIM, values.ENDING_CLAIM):
         store.write(claim, [_prepared()])
     store.begin_unprepare(values.ENDING_CLAIM.uid)
-    ticket = Ticket("u", values.NAMESPACE, 7, had_secret=True, before={PAD: digests(BOND.files)})
-    LedgerFile(folder).write(world().ledger.with_ticket((RADIO, PAD), ticket))
+    pairing_record = PairingRecord(
+        "u", values.NAMESPACE, 7, had_secret=True, before={PAD: digests(BOND.files)}
+    )
+    LedgerFile(folder).write(world().ledger.with_pairing_record((RADIO, PAD), pairing_record))
     _write_hid_record(folder / "hid-devices.json")
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from bluetooth_operator.act.api.node_lease import Presence
+from bluetooth_operator.act.api.node_lease import NodeLease
 from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.bonds.found import found_bonds
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
@@ -53,9 +53,9 @@ def _lease(receipts: frozenset[str]) -> Any:
     api.apply.side_effect = lambda _, body: body
 
     async def renew() -> None:
-        presence = Presence(api, NAMESPACE, NODE, list, *[mock.Mock()] * 3)
-        presence.set_receipts(receipts)
-        await presence._write(lease_manifest(NODE_REFERENCE, [RADIO], NAMESPACE, NOW), None)
+        node_lease = NodeLease(api, NAMESPACE, NODE, list, *[mock.Mock()] * 3)
+        node_lease.set_receipts(receipts)
+        await node_lease._write(lease_manifest(NODE_REFERENCE, [RADIO], NAMESPACE, NOW), None)
 
     asyncio.run(renew())
     return api.apply.call_args.args[1]

@@ -419,8 +419,8 @@ def run(options: argparse.Namespace) -> int:
         case "test":
             from .test_command.command import try_device
 
-            wishes = (options.device, options.image, options.device_class, options.timeout)
-            return try_device(kubectl, terminal, *wishes)
+            requirements = (options.device, options.image, options.device_class, options.timeout)
+            return try_device(kubectl, terminal, *requirements)
         case "list" | "watch" | "unpair" | "block" | "unblock" | "disconnect" | "rename" | "claim":
             return _run_for_devices(options, kubectl, terminal)
         case "invite" | "logins" | "revoke":

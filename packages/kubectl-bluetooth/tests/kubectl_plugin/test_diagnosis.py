@@ -18,7 +18,7 @@ from kubectl_bluetooth.shared.objects import Condition, Peripheral
 from kubectl_bluetooth.shared.selectors import may_match
 from kubectl_bluetooth.workloads import conversion, patch
 from kubectl_bluetooth.workloads.replacing import combined
-from kubectl_bluetooth.workloads.template import Wishes, knows_order_paired, template
+from kubectl_bluetooth.workloads.template import Requirements, knows_order_paired, template
 
 GAME = Workload("games", "deployment", "game")
 PAD = {"input": True, "joystick": True, "inputKind": "gamepad", "name": "Ben"}
@@ -277,13 +277,13 @@ def test_a_device_matches_at_most_one_preset(attributes, preset):
     [([PAD, TV], "paired"), ([PAD, {"input": True}], "paired"), ([PAD, {"key": True}], "connected"), ([], "connected")],
 )  # fmt: skip
 def test_the_new_order_is_set_only_if_every_operator_knows_it(devices, order):
-    wishes = Wishes(players=2, by_pairing=knows_order_paired(cluster_with(*devices)))
-    (block,) = template(GAME, wishes)["spec"]["spec"]["devices"]["config"]
+    requirements = Requirements(players=2, by_pairing=knows_order_paired(cluster_with(*devices)))
+    (block,) = template(GAME, requirements)["spec"]["spec"]["devices"]["config"]
     assert block["opaque"]["parameters"]["order"] == order
 
 
 def test_a_game_gets_the_keys_of_its_pad_but_no_wake_press():
-    (block,) = template(GAME, Wishes())["spec"]["spec"]["devices"]["config"]
+    (block,) = template(GAME, Requirements())["spec"]["spec"]["devices"]["config"]
     parameters = block["opaque"]["parameters"]
     assert (parameters["inputs"], parameters["wakePress"]) == (
         ["joystick", "key", "keyboard"],
@@ -300,27 +300,32 @@ def controller(alias, number=0):
 
 
 WISHES = [
-    Wishes(players=1),
-    Wishes(players=4, device_class="den"),
-    Wishes(preset="kiosk", players=2, wake_press=False),
-    Wishes(preset="reader"),
-    Wishes(preset="reader", players=3),
-    *(Wishes([(controller(alias), True)], players=2) for alias in ('Ann\'s "pad" $HOME', "-x")),
-    Wishes([(controller("TV"), False)]),
+    Requirements(players=1),
+    Requirements(players=4, device_class="den"),
+    Requirements(preset="kiosk", players=2, wake_press=False),
+    Requirements(preset="reader"),
+    Requirements(preset="reader", players=3),
+    *(
+        Requirements([(controller(alias), True)], players=2)
+        for alias in ('Ann\'s "pad" $HOME', "-x")
+    ),
+    Requirements([(controller("TV"), False)]),
 ]
 
 
-@pytest.mark.parametrize("wishes", WISHES, ids=range(len(WISHES)))
-def test_the_command_that_is_read_from_a_template_makes_the_same_template(wishes):
-    made = template(GAME, wishes)
+@pytest.mark.parametrize("requirements", WISHES, ids=range(len(WISHES)))
+def test_the_command_that_is_read_from_a_template_makes_the_same_template(requirements):
+    made = template(GAME, requirements)
     _, _, *words = shlex.split(Selection.of(made).command(GAME))
     options = __main__.parser().parse_args(words)
     named = [
         (known, text != known.address)
-        for (known, _), text in zip(wishes.named, options.devices, strict=True)
+        for (known, _), text in zip(requirements.named, options.devices, strict=True)
     ]
-    assert options.devices == [it.alias if by_name else it.address for it, by_name in wishes.named]
-    again = Wishes(
+    assert options.devices == [
+        it.alias if by_name else it.address for it, by_name in requirements.named
+    ]
+    again = Requirements(
         named, options.players, options.preset, options.device_class, wake_press=options.wake_press
     )
     assert template(GAME, again) == made
@@ -349,7 +354,7 @@ def test_the_selection_that_keeps_both(before, after, both):
     [(True, "Bob", True), (True, "Ben", False), (False, "Bob", False)],
 )
 def test_a_rename_breaks_only_a_workload_that_selects_by_the_name(by_name, new_name, is_broken):
-    made = template(GAME, Wishes([(controller("Ben"), by_name)]))
+    made = template(GAME, Requirements([(controller("Ben"), by_name)]))
     now = replace(
         cluster_with(PAD), templates={f"games/{made['metadata']['name']}": made}, is_partial=True
     )

@@ -7,18 +7,18 @@ from kubectl_bluetooth.kubectl import KubectlError
 from kubectl_bluetooth.shared.objects import Peripheral
 from kubectl_bluetooth.test_command import pod
 from kubectl_bluetooth.test_command.command import _how_to_stop, obstacle
-from kubectl_bluetooth.test_command.steps import PROMPTS, Trial
+from kubectl_bluetooth.test_command.steps import PROMPTS, DeviceTest
 
 PRESS, RELEASE, OFF = {"keys": [["BTN_SOUTH", 1]]}, {"keys": [["BTN_SOUTH", 0]]}, None
 PAD = {"metadata": {"name": "a0-ab-51-33-b7-12"}}
 
 
 def after(*happenings):
-    trial = Trial(is_connected=True)
+    device_test = DeviceTest(is_connected=True)
     for it in happenings:
-        trial.is_connected &= it is not OFF
-        trial.read(it) if isinstance(it, dict) else trial.answer(it or "")
-    return trial
+        device_test.is_connected &= it is not OFF
+        device_test.read(it) if isinstance(it, dict) else device_test.answer(it or "")
+    return device_test
 
 
 @pytest.mark.parametrize(
@@ -33,8 +33,11 @@ def after(*happenings):
     ],
 )
 def test_the_results_follow_what_has_happened(happenings, results, has_passed):
-    trial = after(*happenings)
-    assert (", ".join(trial.results.get(step, "-") for step in PROMPTS), trial.has_passed) == (
+    device_test = after(*happenings)
+    assert (
+        ", ".join(device_test.results.get(step, "-") for step in PROMPTS),
+        device_test.has_passed,
+    ) == (
         results,
         has_passed,
     )

@@ -11,7 +11,7 @@ from kubectl_bluetooth.shared.objects import Condition, Peripheral
 from kubectl_bluetooth.shared.selectors import may_match
 from kubectl_bluetooth.shared.workloads import workload_of
 from kubectl_bluetooth.workloads import patch
-from kubectl_bluetooth.workloads.template import Wishes, template
+from kubectl_bluetooth.workloads.template import Requirements, template
 
 HAS, GAME = 'device.attributes["bluetooth.liken.sh"]', Workload("games", "deployment", "game")
 PAD = Peripheral("a0-ab-51-33-b7-12", "A0:AB:51:33:B7:12", "Pad 1", Condition(), Condition())
@@ -55,19 +55,19 @@ def test_a_selector_excludes_a_device_only_if_that_is_understood(expression, mat
 
 
 @pytest.mark.parametrize(
-    ("wishes", "requests"),
+    ("requirements", "requests"),
     [
-        (Wishes(), {"pad": 1}),
-        (Wishes(preset="kiosk"), {"remote": None}),
-        (Wishes(preset="kiosk", players=2), {"remote": None, "pad": 1}),
-        (Wishes(preset="reader"), {"controller": None}),
-        (Wishes(preset="reader", players=2), {"pad": None}),
-        (Wishes([(REMOTE, True), (PAD, True)]), {"tv": None, "pad-1": 1}),
-        (Wishes([(PAD, False)], players=3), {f"controller-{PAD.name}": 1, "pad": 2}),
+        (Requirements(), {"pad": 1}),
+        (Requirements(preset="kiosk"), {"remote": None}),
+        (Requirements(preset="kiosk", players=2), {"remote": None, "pad": 1}),
+        (Requirements(preset="reader"), {"controller": None}),
+        (Requirements(preset="reader", players=2), {"pad": None}),
+        (Requirements([(REMOTE, True), (PAD, True)]), {"tv": None, "pad-1": 1}),
+        (Requirements([(PAD, False)], players=3), {f"controller-{PAD.name}": 1, "pad": 2}),
     ],
 )
-def test_each_wish_has_its_requests_and_first_players(wishes, requests):
-    config = template(GAME, wishes)["spec"]["spec"]["devices"]["config"]
+def test_each_wish_has_its_requests_and_first_players(requirements, requests):
+    config = template(GAME, requirements)["spec"]["spec"]["devices"]["config"]
     lights = {it["requests"][0]: it["opaque"]["parameters"].get("lights", {}) for it in config}
     assert {name: shown.get("player") for name, shown in lights.items()} == requests
 
@@ -76,7 +76,9 @@ def test_other_wishes_and_other_workloads_get_other_names_that_fit():
     long = [GAME._replace(name="x" * 199 + f".{end}" * 27) for end in "ab"]
     workloads = (GAME, GAME._replace(kind="statefulset"), *long)
     names = {
-        template(it, Wishes(players=n))["metadata"]["name"] for it in workloads for n in (2, 4)
+        template(it, Requirements(players=n))["metadata"]["name"]
+        for it in workloads
+        for n in (2, 4)
     }
     assert (len(names), len({it.label for it in workloads})) == (8, 4)
     assert max(map(len, names)) <= 253
@@ -99,7 +101,9 @@ def test_an_annotation_that_is_nearly_ours_is_named(key, is_misspelt):
 
 def test_a_named_keyboard_with_axes_keeps_its_keys():
     keyboard = replace(PAD, inputs=("key", "keyboard", "joystick"))
-    (config,) = template(GAME, Wishes([(keyboard, False)]))["spec"]["spec"]["devices"]["config"]
+    (config,) = template(GAME, Requirements([(keyboard, False)]))["spec"]["spec"]["devices"][
+        "config"
+    ]
     assert "inputs" not in config["opaque"]["parameters"]
 
 

@@ -18,19 +18,19 @@ from draplugin.driver.cdi import Store
 from draplugin.kube import Api
 
 from . import names
-from .act.action_handler import Actor
+from .act.action_handler import ActionHandler
 from .act.api.event_recorder import EventRecorder
 from .act.api.node_events import NodeEvents
-from .act.api.node_lease import Presence
+from .act.api.node_lease import NodeLease
 from .act.bluez.le_commands import LeCommands
-from .act.bluez.pairing_recorder import Tickets
+from .act.bluez.pairing_recorder import PairingRecorder
 from .act.bluez.pairing_windows import Windows
 from .act.bluez.storage import BondStorage
 from .act.kubelet.health import HealthReports
 from .act.kubelet.prepare import ControllerHandler
-from .act.plan_dispatcher import Reconciler
+from .act.plan_dispatcher import PlanDispatcher
 from .act.relay import RelayConnection
-from .act.retrying_runner import Executor
+from .act.retrying_runner import RetryingRunner
 from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
 from .bonds.found import found_bonds
@@ -86,7 +86,7 @@ class Components:
 
         self.objects = Objects(api, config.node, config.namespace, wakeup, keyring)
         self._restores = Restores()
-        self.presence = Presence(
+        self.node_lease = NodeLease(
             api,
             config.namespace,
             config.node,
@@ -105,8 +105,8 @@ class Components:
 
         self._storage = BondStorage(config.bluetooth, bluez)
         self._le_commands = LeCommands(config.bluetooth)
-        self._actor = self._create_actor()
-        self.reconciler = self._create_reconciler(measurements)
+        self._action_handler = self._create_action_handler()
+        self.dispatcher = self._create_dispatcher(measurements)
 
         self.batteries = Batteries(lambda: bluez.state, wakeup)
         self.radios = RadioWatch(lambda: bluez.state, wakeup)
@@ -119,22 +119,22 @@ class Components:
         return replace(
             self.sources.observe(),
             allocated=self._clients.allocations.claims(),
-            awaited=self._kubelet.awaited(),
+            requested_devices=self._kubelet.requested_devices(),
             awaiting_rumble=self._kubelet.awaiting_rumble(),
             batteries=self.batteries.charge,
             bond_key=self._keyring.current,
-            failures=self.reconciler.executor.failures(),
+            failures=self.dispatcher.runner.failures(),
             found_bonds=self._found_bonds,
-            is_connected=self.presence.is_connected,
+            api_reachable=self.node_lease.api_reachable,
             is_loading=self._storage.is_loading,
             kernel_radios=self._kernel_radios(),
             loads=self._storage.loads,
             privacy=self._storage.privacy,
             radio_faults=self.radios.faults(),
-            receipts=self.presence.receipts,
-            refusal=_text(self._config.refused),
+            receipts=self.node_lease.receipts,
+            bluetoothd_start_error=_text(self._config.refused),
             settings=self._storage.settings,
-            switched_off=self._actor.switch_offs.last,
+            switched_off=self._action_handler.switch_offs.last,
         )
 
     def _relist(self) -> None:
@@ -143,32 +143,32 @@ class Components:
         self._clients.slices.relist()
         self._clients.allocations.watch.relist()
 
-    def _create_actor(self) -> Actor:
-        return Actor(
+    def _create_action_handler(self) -> ActionHandler:
+        return ActionHandler(
             self._clients.api,
             self._clients.bluez,
             self.plugin.update_claim,
             self._storage,
-            self.presence.leadership,
+            self.node_lease.leadership,
             self._config.namespace,
             self._keyring,
             self._config.cdi,
             self._le_commands,
         )
 
-    def _create_reconciler(self, measurements: Measurements) -> Reconciler:
+    def _create_dispatcher(self, measurements: Measurements) -> PlanDispatcher:
         clients = self._clients
-        execute = measurements.executing(self._actor.execute)
-        tickets = Tickets(clients.api, self._storage.ledger, self.observe, self._relist)
-        return Reconciler(
-            executor=Executor(execute, self._wakeup, self._relist),
-            windows=Windows(clients.bluez, clients.agent, tickets, self._wakeup),
+        execute = measurements.executing(self._action_handler.execute)
+        recorder = PairingRecorder(clients.api, self._storage.ledger, self.observe, self._relist)
+        return PlanDispatcher(
+            runner=RetryingRunner(execute, self._wakeup, self._relist),
+            windows=Windows(clients.bluez, clients.agent, recorder, self._wakeup),
             relay=RelayConnection(str(self._config.relay), self._wakeup),
             slices=clients.slices,
             storage=self._storage,
             events=NodeEvents(clients.api, self._config.node),
             le_commands=self._le_commands,
-            set_receipts=self.presence.set_receipts,
+            set_receipts=self.node_lease.set_receipts,
             set_health=self._health.set_desired,
         )
 
@@ -179,18 +179,18 @@ class Components:
             node=self._config.node,
             namespace=self._config.namespace,
             bluez=lambda: with_blocks(bluez.state),
-            relay=lambda: self.reconciler.relay.observed,
-            windows=self.reconciler.windows.states,
-            operators=lambda: self.presence.leadership.operators,
+            relay=lambda: self.dispatcher.relay.observed,
+            windows=self.dispatcher.windows.states,
+            operators=lambda: self.node_lease.leadership.operators,
             dropped_fields=lambda: frozenset(slices.publication.dropped_fields),
-            uninstall=lambda: self._actor.uninstall,
+            uninstall=lambda: self._action_handler.uninstall,
             ledger=lambda: self._storage.ledger.value,
             objects=self.objects,
             bonds=BondFiles(self._config.bluetooth, lambda: bluez.state, self._wakeup),
             claims=self._claims,
             identities=lambda: self._storage.identities,
             le_faults=LeFaultWatch(KernelLinks(self._wakeup).read),
-            plugged=plugged_in,
+            kernel_radio_addresses=plugged_in,
             restores=self._restores,
             slices=lambda: slices.slices.values(),
         )

@@ -80,8 +80,8 @@ class Loop:
         due = self._act(decided)
         if due is not None:
             delays.append(due)
-        if decided.next_instant is not None:
-            delays.append(decided.next_instant - world.now + SETTLE)
+        if decided.next_deadline is not None:
+            delays.append(decided.next_deadline - world.now + SETTLE)
         # asyncio calls timers slightly too early (base_events.py, _run_once). Without a lower limit
         # the loop would then run passes without a pause until the instant has come.
         return max(min(delays), SETTLE)

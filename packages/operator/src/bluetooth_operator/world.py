@@ -84,7 +84,7 @@ class Cluster:
 
 
 @dataclass(frozen=True, slots=True)
-class Restore:
+class DatastoreRestore:
     """When the API server was found at an earlier state, and the bonds that this has let in."""
 
     at: float
@@ -105,7 +105,7 @@ class Uninstall:
 
 
 @dataclass(frozen=True, slots=True)
-class Missing:
+class MissingInputNode:
     """Since when a device has had no input node, and how many connections before had none."""
 
     since: float
@@ -136,18 +136,18 @@ class Privacy:
 class LeFaults:
     """What failed LE connections have left behind: see `observe.le_faults`.
 
-    `dead`: devices that are connected only for bluetoothd, or whose link is never encrypted.
-    `stuck`: devices that the kernel has been connecting for too long.
-    `deaf`: the radios on which that does not end.
+    `stale_links`: devices that are connected only for bluetoothd, or whose link is never encrypted.
+    `stuck_connections`: devices that the kernel has been connecting for too long.
+    `stalled_radios`: the radios on which that does not end.
     `failures`: for each radio a number that rises when the kernel may have stopped scanning.
-    `look_at`: when any of this may change without an event.
+    `next_check_at`: when any of this may change without an event.
     """
 
-    dead: frozenset[BondKey] = frozenset()
-    stuck: frozenset[BondKey] = frozenset()
-    deaf: frozenset[Address] = frozenset()
+    stale_links: frozenset[BondKey] = frozenset()
+    stuck_connections: frozenset[BondKey] = frozenset()
+    stalled_radios: frozenset[Address] = frozenset()
     failures: Mapping[Address, int] = field(default_factory=dict)
-    look_at: float | None = None
+    next_check_at: float | None = None
     # How often each device has connected again after it had refused its key.
     returns_after_refusal: Mapping[BondKey, int] = field(default_factory=dict)
 
@@ -168,7 +168,7 @@ class RadioFaults:
 
 
 @dataclass(frozen=True, slots=True)
-class Loads:
+class BondLoads:
     """How often in a row bluetoothd was restarted to load one bond, and when that last happened."""
 
     count: int
@@ -209,7 +209,7 @@ class World:
     # The radios and devices that bluetoothd shows on D-Bus.
     bluez: State = field(default_factory=State)
     # Why bluetoothd's container did not start the daemon, as one sentence with the remedy.
-    refusal: str = ""
+    bluetoothd_start_error: str = ""
     # Whether bluetoothd is being restarted so that it loads bonds.
     is_loading: bool = False
     # The privacy setting with which bluetoothd was started.
@@ -225,7 +225,7 @@ class World:
 
     # The addresses of the radios that the kernel lists. They are read only while bluetoothd is
     # unavailable, and are None otherwise.
-    plugged: frozenset[Address] | None = None
+    kernel_radio_addresses: frozenset[Address] | None = None
     # The address of each radio, by the kernel's name for it, such as hci0.
     kernel_radios: Mapping[str, Address] = field(default_factory=dict)
     # The faults and limits of radios that bluetoothd does not show.
@@ -250,7 +250,7 @@ class World:
     # The bonds that were in the storage directory before the operator first started.
     found_bonds: frozenset[BondKey] = frozenset()
     # The bonds that this process has loaded into bluetoothd; see `plan.storage.removed_bonds`.
-    loads: Mapping[BondKey, Loads] = field(default_factory=dict)
+    loads: Mapping[BondKey, BondLoads] = field(default_factory=dict)
     # Why the storage directory cannot be written; empty if it can.
     storage_problem: str = ""
     # The name of the key that encrypts the Secrets with bonds; empty without encryption.
@@ -261,11 +261,11 @@ class World:
     # The watched Kubernetes objects; None until they have been listed once.
     cluster: Cluster | None = None
     # Whether the last renewal of this node's Lease has reached the API server.
-    is_connected: bool = True
+    api_reachable: bool = True
     # The radios of each node with a running operator; None unless this operator is the leader.
     operators: Mapping[str, frozenset[Address]] | None = None
     # The last restore of the datastore from a snapshot; None unless one was noticed recently.
-    restore: Restore | None = None
+    restore: DatastoreRestore | None = None
     # Whether the operator is being uninstalled.
     uninstall: Uninstall = Uninstall()
     # Whether the API server stores device taints. It drops them if their feature gate is off.
@@ -282,7 +282,7 @@ class World:
     # The radios whose media bus is in a prepared claim.
     claimed_buses: frozenset[Address] = frozenset()
     # The names of the devices that the kubelet has asked for, and that could not be prepared.
-    awaited: frozenset[str] = frozenset()
+    requested_devices: frozenset[str] = frozenset()
     # The controllers of the claims with rumble that are being prepared.
     awaiting_rumble: frozenset[Address] = frozenset()
     # The paths of the CDI files that cannot be parsed, so that their devices are unknown.
@@ -292,7 +292,7 @@ class World:
     # The state that the relay has last reported; None while the relay is unavailable.
     relay: Observed | None = None
     # The connected input devices for which the kernel has created no input node.
-    missing_nodes: Mapping[Address, Missing] = field(default_factory=dict)
+    missing_nodes: Mapping[Address, MissingInputNode] = field(default_factory=dict)
 
     # -- the operator itself
 
@@ -309,8 +309,8 @@ class World:
     @property
     def bluetoothd_problem(self) -> str:
         """Why bluetoothd is unavailable, and what a user can do."""
-        if self.refusal:
-            return f"Node {self.node}: {self.refusal}"
+        if self.bluetoothd_start_error:
+            return f"Node {self.node}: {self.bluetoothd_start_error}"
         detail = self.bluez.detail or "it does not answer"
         return (
             f"The operator cannot reach bluetoothd on node {self.node}: {detail}. If this lasts,"
@@ -320,7 +320,7 @@ class World:
     @property
     def is_stale(self) -> bool:
         """Whether the objects may be outdated by more than a moment."""
-        return not self.is_connected or self.objects.is_stale
+        return not self.api_reachable or self.objects.is_stale
 
     @property
     def is_leader(self) -> bool:

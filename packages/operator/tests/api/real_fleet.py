@@ -27,24 +27,24 @@ class LeaseClock:
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.rounds = 0
-        self._has_tried: dict[node_lease.Presence, bool] = {}
-        run, renew = node_lease.Presence.run, node_lease.Presence._renew
+        self._has_tried: dict[node_lease.NodeLease, bool] = {}
+        run, renew = node_lease.NodeLease.run, node_lease.NodeLease._renew
 
-        async def watched_run(operator: node_lease.Presence) -> None:
+        async def watched_run(operator: node_lease.NodeLease) -> None:
             self._has_tried[operator] = False
             try:
                 await run(operator)
             finally:
                 del self._has_tried[operator]
 
-        async def watched_renew(operator: node_lease.Presence) -> None:
+        async def watched_renew(operator: node_lease.NodeLease) -> None:
             try:
                 await renew(operator)
             finally:
                 self._has_tried[operator] = True
 
-        monkeypatch.setattr(node_lease.Presence, "run", watched_run)
-        monkeypatch.setattr(node_lease.Presence, "_renew", watched_renew)
+        monkeypatch.setattr(node_lease.NodeLease, "run", watched_run)
+        monkeypatch.setattr(node_lease.NodeLease, "_renew", watched_renew)
         monkeypatch.setattr(node_lease, "RENEW_EVERY", self.ROUND)
         monkeypatch.setattr(node_lease, "RETRY_AFTER", self.ROUND)
         monkeypatch.setattr(leadership, "_now", lambda: self.rounds)

@@ -31,7 +31,7 @@ def go_objects(kubectl, radio, node, device):
 async def test_the_radios_of_the_go_operator_are_left_alone_here_and_on_other_nodes(
     system, kubectl, monkeypatch
 ):
-    monkeypatch.setattr(node_events, "PATIENCE", 0)
+    monkeypatch.setattr(node_events, "REPORT_AFTER", 0)
     objects = go_objects(kubectl, RADIO, NODE, PAD) + go_objects(
         kubectl, OTHER_RADIO, "gone", OTHER_PAD
     )

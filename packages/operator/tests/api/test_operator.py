@@ -280,7 +280,7 @@ async def test_the_adapter_says_why_bluetoothd_was_not_started(system: System) -
 async def test_kubectl_describe_node_shows_why_there_is_no_adapter(
     system: System, kubectl: Kubectl, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(node_events, "PATIENCE", 0)
+    monkeypatch.setattr(node_events, "REPORT_AFTER", 0)
     events = node_events.NodeEvents(system.api, NODE)
     events.set_problem((Reason.NO_ADAPTER, "Plug in a radio."))
 

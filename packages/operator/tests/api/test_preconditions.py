@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from bluetooth_operator.kinds.metadata import Version, precondition
+from bluetooth_operator.kinds.metadata import Version, version_precondition
 from bluetooth_operator.kinds.resources import ADAPTERS
 from draplugin.kube import SECRETS, Api, ApiError, Conflict
 
@@ -43,7 +43,8 @@ async def test_an_apply_changes_only_the_version_that_was_read(system: System, r
             await write("second")
         try:
             await write(
-                "third", **precondition(over and Version(read["uid"], read["resourceVersion"]))
+                "third",
+                **version_precondition(over and Version(read["uid"], read["resourceVersion"])),
             )
         except ApiError as error:
             return not isinstance(error, Conflict) and error

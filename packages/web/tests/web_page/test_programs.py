@@ -8,7 +8,7 @@ from bluetooth_web.programs import _KINDS
 from draplugin.kube import RESOURCECLAIMTEMPLATES
 from kubectl_bluetooth.shared.diagnosis.cluster import Workload
 from kubectl_bluetooth.shared.objects import Peripheral
-from kubectl_bluetooth.workloads.template import Wishes, template
+from kubectl_bluetooth.workloads.template import Requirements, template
 
 from .conftest import DEN, OTHER_PAD, PAD
 
@@ -17,9 +17,10 @@ GAME = f"{OWN}/programs/games.deployment.game"
 READY = {"observedGeneration": 1, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1}
 
 
-def put_game(api, wishes=None, kind="deployment", status=READY, uses=None, **spec):
+def put_game(api, requirements=None, kind="deployment", status=READY, uses=None, **spec):
     made = api.put(
-        RESOURCECLAIMTEMPLATES, template(Workload("games", kind, "game"), wishes or Wishes())
+        RESOURCECLAIMTEMPLATES,
+        template(Workload("games", kind, "game"), requirements or Requirements()),
     )
     claim = {"name": "bluetooth", "resourceClaimTemplateName": uses or made["metadata"]["name"]}
     container = {"name": "game", "resources": {"claims": [{"name": "bluetooth"}]}}
@@ -40,17 +41,21 @@ def put_pad(api, pod="", inputs=("joystick",)):
 
 def named(name, alias=""):
     known = Peripheral.parse({"metadata": {"name": name}, "spec": {"alias": alias}})
-    return Wishes([(known, True)])
+    return Requirements([(known, True)])
 
 
 OFFERS = {
     "a game and a pad": ({}, {}, True),
     "a game and a remote": ({}, {"inputs": ["key"]}, False),
-    "a kiosk and a remote": ({"wishes": Wishes(preset="kiosk")}, {"inputs": ["key"]}, True),
-    "four players": ({"wishes": Wishes(players=4)}, {}, True),
-    "its name": ({"wishes": named(OTHER_PAD, "Mine")}, {}, True),
-    "another name": ({"wishes": named(OTHER_PAD, "Yours")}, {}, False),
-    "another address": ({"wishes": named(OTHER_PAD)}, {}, False),
+    "a kiosk and a remote": (
+        {"requirements": Requirements(preset="kiosk")},
+        {"inputs": ["key"]},
+        True,
+    ),
+    "four players": ({"requirements": Requirements(players=4)}, {}, True),
+    "its name": ({"requirements": named(OTHER_PAD, "Mine")}, {}, True),
+    "another name": ({"requirements": named(OTHER_PAD, "Yours")}, {}, False),
+    "another address": ({"requirements": named(OTHER_PAD)}, {}, False),
     "a pad in use": ({}, {"pod": "games/other"}, False),
     "a template of an earlier use": ({"uses": "game-00000000"}, {}, False),
     "a game without pods": ({"replicas": 0}, {}, False),
@@ -85,7 +90,7 @@ IN_GAME = "games/game-5d9f7c8b64-x7k2p"
 
 @pytest.mark.parametrize(("players", "has_room"), [(4, True), (1, False)])
 async def test_a_page_that_may_not_restart_names_the_next_step(closed, api, players, has_room):
-    put_game(api, Wishes(players=players))
+    put_game(api, Requirements(players=players))
     put_pad(api, IN_GAME)
     playing = api.objects["Peripheral", None, PAD]
     api.put(PERIPHERALS, playing | {"metadata": {"name": OTHER_PAD}})
@@ -122,7 +127,7 @@ async def test_a_rename_that_no_program_notices_needs_no_question(closed, api):
     ("game", "pod", "words"),
     [
         ({"status": READY | {"readyReplicas": 0}}, IN_GAME, "game is starting, or has failed"),
-        ({"wishes": named(PAD, "Old name")}, "", "It asks for &#34;Old name&#34;"),
+        ({"requirements": named(PAD, "Old name")}, "", "It asks for &#34;Old name&#34;"),
         ({}, IN_GAME, ""),
     ],
 )

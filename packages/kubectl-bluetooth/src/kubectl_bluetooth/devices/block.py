@@ -6,7 +6,7 @@ from ..kubectl import Kubectl
 from ..problem import OK, UNFINISHED, Problem
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..terminal import Terminal
-from ..terminal.operator_timeout import Patience
+from ..terminal.operator_timeout import OperatorTimeout
 from .lookup import find
 
 TICK = 1.0  # seconds
@@ -17,7 +17,7 @@ def set_blocked(kubectl: Kubectl, terminal: Terminal, device: str, is_blocked: b
     terminal.wait()
     known = find(kubectl, device)
     kubectl.patch(PERIPHERALS, known.name, {"trusted": not is_blocked})
-    patience = Patience(terminal, "It makes the change when it runs again. ")
+    operator_timeout = OperatorTimeout(terminal, "It makes the change when it runs again. ")
     for event in kubectl.watch(PERIPHERALS, known.name, tick=TICK):
         if event is not None and event.type == "DELETED":
             raise Problem(f"{known.label} was unpaired meanwhile.", UNFINISHED)
@@ -25,7 +25,7 @@ def set_blocked(kubectl: Kubectl, terminal: Terminal, device: str, is_blocked: b
             known = Peripheral.parse(event.object)
             if _is_done(known, is_blocked):
                 break
-        patience.check(False)
+        operator_timeout.check(False)
     terminal.say(f"{known.label} ({known.address}) is {'' if is_blocked else 'un'}blocked.")
     if is_blocked and known.users:
         terminal.say(f"{', '.join(known.users)} keeps running, and gets no input from it.")

@@ -8,7 +8,7 @@ from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
 from ..shared.objects import DISCONNECT, PERIPHERALS
 from ..terminal import Terminal
-from ..terminal.operator_timeout import Patience
+from ..terminal.operator_timeout import OperatorTimeout
 from .lookup import find
 
 TICK = 1.0  # seconds
@@ -40,11 +40,13 @@ def disconnect(kubectl: Kubectl, terminal: Terminal, device: str) -> int:
 
 
 def _wait(kubectl: Kubectl, terminal: Terminal, name: str, title: str) -> None:
-    patience = Patience(terminal, "Nothing was changed. One of 0.2.0 cannot disconnect a device. ")
+    operator_timeout = OperatorTimeout(
+        terminal, "Nothing was changed. One of 0.2.0 cannot disconnect a device. "
+    )
     for event in kubectl.watch(PERIPHERALS, name, tick=TICK):
         if event is not None and event.type == "DELETED":
             raise Problem(f"{title} was unpaired meanwhile.", UNFINISHED)
         metadata = event.object.get("metadata") if event is not None else None
         if metadata and DISCONNECT not in metadata.get("annotations", {}):
             return
-        patience.check(False)
+        operator_timeout.check(False)

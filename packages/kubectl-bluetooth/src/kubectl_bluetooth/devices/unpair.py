@@ -8,7 +8,7 @@ from ..kubectl import Kubectl
 from ..problem import OK, UNFINISHED
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..terminal import Terminal
-from ..terminal.operator_timeout import Patience
+from ..terminal.operator_timeout import OperatorTimeout
 from .listing import with_pods
 from .lookup import find, is_part_of_name
 
@@ -40,10 +40,10 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
 def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
     """Delete the Peripheral, and print each step until it is gone."""
     is_deleted = False
-    patience = Patience(terminal, "Nothing was changed. ")
+    operator_timeout = OperatorTimeout(terminal, "Nothing was changed. ")
     terminal.wait()
     for event in kubectl.watch(PERIPHERALS, known.name, tick=TICK):
-        patience.check(known.ready.reason == "Unpairing")
+        operator_timeout.check(known.ready.reason == "Unpairing")
         if event is None or not event.object:
             continue
         if event.type == "DELETED":
@@ -52,7 +52,9 @@ def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
             # The watch has begun, so it reports the end however soon it comes.
             kubectl.delete(PERIPHERALS, known.name)
             is_deleted = True
-            patience = Patience(terminal, "It unpairs the device when it runs again. ")
+            operator_timeout = OperatorTimeout(
+                terminal, "It unpairs the device when it runs again. "
+            )
         current = Peripheral.parse(event.object)
         for step in steps(known, current):
             terminal.say(step)

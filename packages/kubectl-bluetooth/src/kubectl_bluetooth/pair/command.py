@@ -30,7 +30,7 @@ from ..shared.objects import (
     name_of,
 )
 from ..terminal import Terminal
-from ..terminal.operator_timeout import Patience
+from ..terminal.operator_timeout import OperatorTimeout
 from ..terminal.output import write
 from .dialog import Declined, Dialog, in_use, news
 
@@ -194,7 +194,7 @@ class _Pairing:
         self._dialog = Dialog(options.pattern)
         self._started_at = time.monotonic()
         self._opened_at: float | None = None
-        self._patience = Patience(terminal)
+        self._operator_timeout = OperatorTimeout(terminal)
         self._heard_at: dict[str, float] = {}
 
     def follow(self) -> Request:
@@ -222,7 +222,7 @@ class _Pairing:
         waited = time.monotonic() - self._started_at
         longest = self._seconds + (_OVERDUE_WITH_DEVICE if request.device else _OVERDUE)
         is_over = self._opened_at is not None and time.monotonic() > self._opened_at + longest
-        self._patience.check(request.is_answered and not is_over)
+        self._operator_timeout.check(request.is_answered and not is_over)
         is_late = request.is_answered and self._opened_at is None and waited > self._seconds
         if is_late or request.reason == "AdapterUnknown":
             raise Problem("The radio was not available for pairing.", UNFINISHED)

@@ -12,7 +12,7 @@ SAY_AFTER, GIVE_UP_AFTER = 5.0, 45.0
 _DOCTOR = '"kubectl bluetooth doctor" says why.'
 
 
-class Patience:
+class OperatorTimeout:
     """`then` says what becomes of the user's wish if the command gives up."""
 
     def __init__(self, terminal: Terminal, then: str = "") -> None:

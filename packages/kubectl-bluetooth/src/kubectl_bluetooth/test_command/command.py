@@ -17,7 +17,7 @@ from ..shared.objects import PERIPHERALS, Peripheral
 from ..shared.text import readable
 from ..terminal import Terminal
 from . import pod
-from .steps import Trial
+from .steps import DeviceTest
 
 _TICK = 0.1  # seconds
 _SHARE = 'Please paste this into an issue of the kind "Controller report", even if all has passed:'
@@ -38,18 +38,20 @@ def try_device(
         advice = 'Name another with --class, or run "kubectl bluetooth doctor".'
         raise Problem(f"There is no DeviceClass {device_class}. {advice}", UNFINISHED)
     image = image or pod.operator_image(kubectl, device.node)
-    trial = Trial({"plugin": __version__}, is_connected=device.connected.status == "True")
+    device_test = DeviceTest(
+        {"plugin": __version__}, is_connected=device.connected.status == "True"
+    )
     with pod.created(kubectl, device, image, device_class) as name:
         terminal.say(f"Starting the pod {name}. Its log has each key, so type no password.")
         pod.wait_for_start(kubectl, name, seconds)
         try:
             with terminal.live(), kubectl.lines("logs", "--follow", name) as lines:
-                _converse(kubectl, terminal, device, trial, lines)
+                _converse(kubectl, terminal, device, device_test, lines)
         finally:
             terminal.say(f"{_SHARE}\n")
-            print(trial.report(), flush=True)
+            print(device_test.report(), flush=True)
             terminal.say("\nDeleting the pod and its claim.")
-    return OK if trial.has_passed else UNFINISHED
+    return OK if device_test.has_passed else UNFINISHED
 
 
 def obstacle(device: Peripheral) -> str:
@@ -80,26 +82,26 @@ def _converse(
     kubectl: Kubectl,
     terminal: Terminal,
     device: Peripheral,
-    trial: Trial,
+    device_test: DeviceTest,
     lines: queue.SimpleQueue[str],
 ) -> None:
     shown, errors = "", list[str]()
     for event in kubectl.watch(PERIPHERALS, device.name, tick=_TICK):
         if event and event.object:
-            trial.is_connected = Peripheral.parse(event.object).connected.status == "True"
+            device_test.is_connected = Peripheral.parse(event.object).connected.status == "True"
         while not lines.empty():
             if not (line := lines.get()):
                 raise Problem(f"The pod's log has ended. {''.join(errors[-1:])}", UNFINISHED)
             try:
-                trial.read(json.loads(line))
+                device_test.read(json.loads(line))
             except ValueError:
                 errors.append(readable(line))
         keys = terminal.read()
-        if "model" not in trial.facts:  # the pod has not opened the nodes yet
+        if "model" not in device_test.facts:  # the pod has not opened the nodes yet
             continue
         for key in (*keys, ""):
-            trial.answer(key)
-        if not trial.step:
+            device_test.answer(key)
+        if not device_test.step:
             return
-        if shown != (shown := trial.screen()):
+        if shown != (shown := device_test.screen()):
             terminal.show(shown)

@@ -20,7 +20,7 @@ _ADDRESS = r"(?i)[0-9a-f]{2}([:_-]?[0-9a-f]{2}){5}"
 
 
 @dataclass
-class Trial:
+class DeviceTest:
     """What is known so far. A step is over when it has a result."""
 
     facts: dict[str, str] = field(default_factory=dict)

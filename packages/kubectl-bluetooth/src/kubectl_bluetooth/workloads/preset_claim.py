@@ -14,7 +14,7 @@ from ..shared.diagnosis.cluster import Cluster, key_of
 from ..terminal import Terminal
 from ..terminal.output import write
 from .target import named_controllers
-from .template import Wishes, devices_for, knows_order_paired
+from .template import Requirements, devices_for, knows_order_paired
 
 
 @dataclass(frozen=True)
@@ -38,8 +38,10 @@ def print_claim(
     cluster = Cluster()
     with suppress(KubectlError):  # the claim then works with every operator
         cluster = Cluster(slices={key_of(item): item for item in kubectl.items(*OUR_SLICES)})
-    wishes = Wishes(named, options.players, options.preset, by_pairing=knows_order_paired(cluster))
-    devices = devices_for(wishes)
+    requirements = Requirements(
+        named, options.players, options.preset, by_pairing=knows_order_paired(cluster)
+    )
+    devices = devices_for(requirements)
     given = {key: value for key, value in more.items() if value or value is False}
     for block in devices["config"]:
         block["opaque"]["parameters"] |= given

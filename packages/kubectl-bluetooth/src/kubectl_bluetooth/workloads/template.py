@@ -30,7 +30,7 @@ _LIGHTS = 4  # the most that a gamepad shows
 
 
 @dataclass(frozen=True)
-class Wishes:
+class Requirements:
     """`named` are controllers, each with whether the user gave its name and not its address.
 
     With `by_pairing`, several gamepads are numbered by their first pairing.
@@ -55,10 +55,10 @@ def knows_order_paired(cluster: Cluster) -> bool:
     return bool(known) and all(known)
 
 
-def devices_for(wishes: Wishes) -> Object:
+def devices_for(requirements: Requirements) -> Object:
     """Return the member `devices` of the claim."""
-    parts = list(_parts(wishes))
-    switches = {"hostUsers": wishes.host_users, "wakePress": wishes.wake_press}
+    parts = list(_parts(requirements))
+    switches = {"hostUsers": requirements.host_users, "wakePress": requirements.wake_press}
     more = {name: False for name, is_on in switches.items() if not is_on}
     config = [
         {"requests": [request["name"]], "opaque": {"driver": GROUP, "parameters": given | more}}
@@ -67,9 +67,9 @@ def devices_for(wishes: Wishes) -> Object:
     return {"requests": [request for request, _ in parts], "config": config}
 
 
-def template(workload: Workload, wishes: Wishes) -> Object:
+def template(workload: Workload, requirements: Requirements) -> Object:
     """Return the template. It cannot be changed, so its name has a hash of its content."""
-    spec = {"spec": {"devices": devices_for(wishes)}}
+    spec = {"spec": {"devices": devices_for(requirements)}}
     name = _prefix(workload) + digest([workload.kind, workload.name, spec])
     metadata = {"name": name, "namespace": workload.namespace, "labels": {LABEL: workload.label}}
     kind = {"apiVersion": API_VERSION, "kind": "ResourceClaimTemplate"}
@@ -85,29 +85,34 @@ def _prefix(workload: Workload) -> str:
     return f"{workload.name[:200].rstrip('.-')}-"
 
 
-def _parts(wishes: Wishes) -> Iterator[tuple[Object, Object]]:
+def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
     """Yield each request with its parameters."""
-    player, taken = 0, {"pad", *(f"pad-{n}" for n in range(1, 9))} if wishes.players else set()
-    for known, by_name in wishes.named:
+    player, taken = (
+        0,
+        {"pad", *(f"pad-{n}" for n in range(1, 9))} if requirements.players else set(),
+    )
+    for known, by_name in requirements.named:
         name = request_name(known)
         name = f"controller-{known.name}" if name in taken else name
         taken.add(name)
-        is_player = known.is_gamepad and wishes.preset in ("", "game")
-        preset = "game" if is_player else "reader" if wishes.preset == "reader" else "kiosk"
+        is_player = known.is_gamepad and requirements.preset in ("", "game")
+        preset = "game" if is_player else "reader" if requirements.preset == "reader" else "kiosk"
         parameters = _parameters(preset, player)
         if "keyboard" in known.inputs and not known.input_kind:
             # With an operator of 0.3.0 it can be a keyboard with axes, which needs all its events.
             parameters.pop("inputs", None)
-        yield _one(wishes, name, _selector(known, by_name)), parameters
+        yield _one(requirements, name, _selector(known, by_name)), parameters
         player += is_player
-    if not wishes.named and wishes.preset == "kiosk":
-        yield _one(wishes, "remote", REMOTE), PRESETS["kiosk"]
-    if wishes.players or not (wishes.named or wishes.preset in ("kiosk", "reader")):
-        preset = "reader" if wishes.preset == "reader" else "game"
-        order = "paired" if wishes.by_pairing and wishes.players > 1 else "connected"
-        yield _gamepads(wishes), _parameters(preset, player) | {"order": order}
-    elif not wishes.named and wishes.preset == "reader":
-        yield _one(wishes, "controller"), PRESETS["reader"]
+    if not requirements.named and requirements.preset == "kiosk":
+        yield _one(requirements, "remote", REMOTE), PRESETS["kiosk"]
+    if requirements.players or not (
+        requirements.named or requirements.preset in ("kiosk", "reader")
+    ):
+        preset = "reader" if requirements.preset == "reader" else "game"
+        order = "paired" if requirements.by_pairing and requirements.players > 1 else "connected"
+        yield _gamepads(requirements), _parameters(preset, player) | {"order": order}
+    elif not requirements.named and requirements.preset == "reader":
+        yield _one(requirements, "controller"), PRESETS["reader"]
 
 
 def _parameters(preset: str, earlier_players: int) -> Object:
@@ -123,24 +128,29 @@ def _selector(known: Peripheral, by_name: bool) -> str:
     return f'{ATTRIBUTES}.address == "{known.address}"'
 
 
-def _option(wishes: Wishes, *expressions: str) -> Object:
+def _option(requirements: Requirements, *expressions: str) -> Object:
     selectors = {"selectors": [{"cel": {"expression": text}} for text in expressions]}
-    option = {"deviceClassName": wishes.device_class, **(selectors if expressions else {})}
+    option = {"deviceClassName": requirements.device_class, **(selectors if expressions else {})}
     return {**option, "tolerations": [TOLERATES_SLEEP]}
 
 
-def _one(wishes: Wishes, name: str, *expressions: str) -> Object:
-    return {"name": name, "exactly": _option(wishes, *expressions)}
+def _one(requirements: Requirements, name: str, *expressions: str) -> Object:
+    return {"name": name, "exactly": _option(requirements, *expressions)}
 
 
-def _gamepads(wishes: Wishes) -> Object:
+def _gamepads(requirements: Requirements) -> Object:
     """The scheduler prefers the node that has an earlier alternative, since Kubernetes 1.35."""
-    if wishes.players <= 1:
-        connected = {"name": "connected", **_option(wishes, GAMEPAD, f"{ATTRIBUTES}.connected")}
+    if requirements.players <= 1:
+        connected = {
+            "name": "connected",
+            **_option(requirements, GAMEPAD, f"{ATTRIBUTES}.connected"),
+        }
         return {
             "name": "pad",
-            "firstAvailable": [connected, {"name": "any", **_option(wishes, GAMEPAD)}],
+            "firstAvailable": [connected, {"name": "any", **_option(requirements, GAMEPAD)}],
         }
-    counts = range(wishes.players, 0, -1)
-    alternatives = [{"name": f"count-{n}", "count": n, **_option(wishes, GAMEPAD)} for n in counts]
+    counts = range(requirements.players, 0, -1)
+    alternatives = [
+        {"name": f"count-{n}", "count": n, **_option(requirements, GAMEPAD)} for n in counts
+    ]
     return {"name": "pad", "firstAvailable": alternatives}

@@ -44,7 +44,7 @@ from . import conversion, grant, patch, replacing, rollout
 from .conversion import still_privileged
 from .grant import Step
 from .target import named_controllers, workload_and_devices
-from .template import Wishes, knows_order_paired, template
+from .template import Requirements, knows_order_paired, template
 
 _DRY_RUN = "Nothing was changed, because of --dry-run."
 
@@ -124,7 +124,7 @@ def _goal(
     kubectl: Kubectl, now: Cluster, program: Program, item: Object, options: Options
 ) -> _Goal:
     spec = item["spec"]["template"]["spec"]
-    wishes = Wishes(
+    requirements = Requirements(
         named=named_controllers(kubectl, options.devices),
         players=options.players,
         preset=options.preset,
@@ -133,7 +133,7 @@ def _goal(
         wake_press=options.wake_press,
         by_pairing=knows_order_paired(now),
     )
-    wanted = template(program.workload, wishes)
+    wanted = template(program.workload, requirements)
     container = patch.container_of(item, options.container, program.stated_container)
     wanted["metadata"]["annotations"] = _marks(program, wanted, container["name"], options)
     with_udev = mounts.has_udev_entries(now, PodClaim({}, devices_of(wanted)))

@@ -29,6 +29,7 @@ from ..plan.actions import (
     HoldBond,
     IfAbandoned,
     LoadBonds,
+    Precondition,
     RemoveFiles,
     SetPowered,
     SetPrivacy,
@@ -36,7 +37,6 @@ from ..plan.actions import (
     TakeDown,
     Unpair,
     UpdateClaimNodes,
-    Witness,
     log_keys,
 )
 from ..plan.events import NEW_IDENTITY_KEY
@@ -44,7 +44,7 @@ from ..world import Uninstall
 from .api.calls import ApiCalls
 from .api.event_recorder import EventRecorder, regarding
 from .api.leadership import Leadership
-from .api.write_limiter import Turns
+from .api.write_limiter import WriteLimiter
 from .bluez.calls import call_bluez
 from .bluez.le_commands import NEEDS_POD, LeCommands
 from .bluez.storage import BondStorage
@@ -56,7 +56,7 @@ _log = logging.getLogger(__name__)
 UpdateClaim = Callable[[str, Callable[[Prepared], Prepared]], Awaitable[bool]]
 
 
-class Actor:
+class ActionHandler:
     """Executes single actions of a plan. `update_claim` is `draplugin.Plugin.update_claim`.
 
     `uninstall` is the result of the last `CheckUninstall`.
@@ -79,7 +79,7 @@ class Actor:
         self._keyring, self._cdi, self._le_commands = keyring, cdi, le_commands
         self._events = EventRecorder(api)
         self._calls = ApiCalls(api, namespace, keyring, self._events)
-        self._turns = Turns()
+        self._write_limiter = WriteLimiter()
         self.uninstall = Uninstall()
         self.switch_offs = SwitchOffs(api, bluez)
 
@@ -90,7 +90,7 @@ class Actor:
             action.node, action.adapter
         ):
             return
-        async with self._turns.of(action):
+        async with self._write_limiter.of(action):
             await self._execute(action)
 
     async def _execute(self, action: Action) -> None:
@@ -128,7 +128,7 @@ class Actor:
             if own and identity_key(own) != identity_key(stored):
                 if radio not in action.replaced:
                     raise Conflict(f"the identity key of radio {radio} differs from its Secret")
-                await self._calls.confirm(action.reading)
+                await self._calls.confirm(action.observed_versions)
             identities[radio] = stored
         await self._storage.set_privacy(action.privacy, identities)
 
@@ -155,14 +155,14 @@ class Actor:
         """Each of these can destroy a key, so each begins with a fresh read."""
         if isinstance(action, LoadBonds):
             for bond in action.bonds:
-                await self._calls.check(Witness.secret(bond))
-            for reading in action.readings:
-                await self._calls.confirm(reading)
+                await self._calls.check(Precondition.secret(bond))
+            for observed_versions in action.observed_versions_of_replaced:
+                await self._calls.confirm(observed_versions)
             await self._storage.load(action.bonds)
             for radio in {bond.adapter for bond in action.bonds}:
                 await encrypt_identity(self._api, self._namespace, self._keyring, radio)
             return
-        await self._calls.confirm(action.reading)
+        await self._calls.confirm(action.observed_versions)
         match action:
             case HoldBond(bond, _, is_removed):
                 await self._calls.hold(bond)

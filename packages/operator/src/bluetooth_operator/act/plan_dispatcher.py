@@ -16,14 +16,14 @@ from .bluez.le_commands import LeCommands
 from .bluez.pairing_windows import Windows
 from .bluez.storage import BondStorage
 from .relay import RelayConnection
-from .retrying_runner import Executor
+from .retrying_runner import RetryingRunner
 
 
 @dataclass(slots=True)
-class Reconciler:
+class PlanDispatcher:
     """Applies plans; each part reconciles on its own afterwards."""
 
-    executor: Executor
+    runner: RetryingRunner
     windows: Windows
     relay: RelayConnection
     slices: SlicePublisher
@@ -38,7 +38,7 @@ class Reconciler:
         """Apply a plan; returns the seconds after which a delayed publication is due, if any."""
         self.windows.set_desired(plan.windows)
         self.le_commands.set_desired(plan.le_devices)
-        self.executor.submit(plan.actions)
+        self.runner.submit(plan.actions)
         self.set_receipts(plan.receipts)
         self.set_health(plan.health)
         self.events.set_problem(plan.problem)
@@ -59,6 +59,6 @@ class Reconciler:
     async def stop(self) -> None:
         """End the calls that are running, and close the pairing windows."""
         self.events.stop()
-        await self.executor.stop()
+        await self.runner.stop()
         await self.le_commands.stop()
         await self.windows.stop()

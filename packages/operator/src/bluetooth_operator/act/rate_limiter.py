@@ -13,7 +13,7 @@ INTERVAL = 3.0  # seconds
 
 
 @dataclass(slots=True)
-class Pace:
+class RateLimiter:
     """The pace of one object's writes; times are seconds of one monotonic clock."""
 
     interval: float = INTERVAL

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from draplugin.kube import ApiError, Conflict, NotFound, Unavailable
 
 from ..plan.actions import Action, NoAnswer, log_keys
-from .rate_limiter import Pace
+from .rate_limiter import RateLimiter
 
 _log = logging.getLogger(__name__)
 
@@ -30,12 +30,12 @@ ECHO = 2.0
 class _Attempt:
     action: Action
     wait_until: float
-    pace: Pace
+    limiter: RateLimiter
     failures: int = 0
     error: Exception | None = None
 
 
-class Executor:
+class RetryingRunner:
     """Executes actions; calls `changed` when one has ended and when one may be tried again.
 
     A conflict is normal, and the changed object leads to another action. If the same action
@@ -82,19 +82,19 @@ class Executor:
             return False
         if attempt.action == action or (attempt.error and not _is_outdated(attempt.error)):
             return attempt.wait_until > now
-        return attempt.pace.next(now) > now
+        return attempt.limiter.next(now) > now
 
     async def _run(self, action: Action) -> None:
         loop = asyncio.get_running_loop()
-        before = self._attempts.get(action.target) or _Attempt(action, 0.0, Pace())
-        before.pace.count(loop.time())
+        before = self._attempts.get(action.target) or _Attempt(action, 0.0, RateLimiter())
+        before.limiter.count(loop.time())
         try:
             await self._execute(action)
         except Exception as error:
             attempt = self._failed(action, error, before)
         else:
-            earliest = before.pace.next(loop.time())
-            attempt = _Attempt(action, max(loop.time() + ECHO, earliest), before.pace)
+            earliest = before.limiter.next(loop.time())
+            attempt = _Attempt(action, max(loop.time() + ECHO, earliest), before.limiter)
         finally:
             self._running.pop(action.target, None)
         self._attempts[action.target] = attempt
@@ -117,7 +117,7 @@ class Executor:
         message = "%s failed; retrying in %.0f s: %s"
         _log.log(level, message, action.target, wait, cause, extra=log_keys(action))
         until = asyncio.get_running_loop().time() + wait
-        return _Attempt(action, until, before.pace, failures, error)
+        return _Attempt(action, until, before.limiter, failures, error)
 
     async def stop(self) -> None:
         """Cancel what runs; the next plan contains it again."""

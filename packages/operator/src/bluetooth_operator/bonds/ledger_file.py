@@ -10,7 +10,7 @@ from typing import Any
 from bluezclient import Address
 
 from ..kinds.formats import FORMAT, format_problem
-from ..kinds.ledger import BondKey, Ledger, Pairing, Ticket
+from ..kinds.ledger import BondKey, Ledger, PairingRecord, StoredPairing
 
 _log = logging.getLogger(__name__)
 
@@ -58,14 +58,14 @@ def _to_json(ledger: Ledger) -> dict[str, Any]:
         },
         "tickets": {
             "/".join(map(str, key)): {
-                "request": ticket.request,
-                "namespace": ticket.namespace,
-                "number": ticket.number,
-                "hadSecret": ticket.had_secret,
-                "before": {str(device): keys for device, keys in ticket.before.items()},
-                "over": ticket.over,
+                "request": pairing_record.request,
+                "namespace": pairing_record.namespace,
+                "number": pairing_record.number,
+                "hadSecret": pairing_record.had_secret,
+                "before": {str(device): keys for device, keys in pairing_record.before.items()},
+                "over": pairing_record.over,
             }
-            for key, ticket in ledger.tickets.items()
+            for key, pairing_record in ledger.pairing_records.items()
         },
     }
 
@@ -76,21 +76,21 @@ def _from_json(form: Any) -> Ledger:
     return Ledger(
         {_key(text): _pairing(entry) for text, entry in form["stored"].items()},
         {
-            _key(text): Ticket(
-                str(ticket["request"]),
-                str(ticket["namespace"]),
-                int(ticket["number"]),
-                bool(ticket["hadSecret"]),
-                {Address(device): dict(keys) for device, keys in ticket["before"].items()},
-                int(ticket.get("over", 0)),
+            _key(text): PairingRecord(
+                str(pairing_record["request"]),
+                str(pairing_record["namespace"]),
+                int(pairing_record["number"]),
+                bool(pairing_record["hadSecret"]),
+                {Address(device): dict(keys) for device, keys in pairing_record["before"].items()},
+                int(pairing_record.get("over", 0)),
             )
-            for text, ticket in form["tickets"].items()
+            for text, pairing_record in form["tickets"].items()
         },
         {Address(radio): _pairing(entry) for radio, entry in form.get("identities", {}).items()},
     )
 
 
-def _pairing_to_json(pairing: Pairing) -> dict[str, Any]:
+def _pairing_to_json(pairing: StoredPairing) -> dict[str, Any]:
     return {
         "keys": pairing.keys,
         "number": pairing.number,
@@ -99,9 +99,11 @@ def _pairing_to_json(pairing: Pairing) -> dict[str, Any]:
     }
 
 
-def _pairing(form: Any) -> Pairing:
+def _pairing(form: Any) -> StoredPairing:
     namespace = str(form.get("namespace", ""))
-    return Pairing(dict(form["keys"]), int(form["number"]), namespace, bool(form.get("blocked")))
+    return StoredPairing(
+        dict(form["keys"]), int(form["number"]), namespace, bool(form.get("blocked"))
+    )
 
 
 def _key(text: str) -> BondKey:

@@ -232,7 +232,7 @@ def bluetoothd(facts: Facts) -> Iterator[Finding]:
     if not facts.bluez.available:
         world = World(
             now=0, node=facts.node, namespace=facts.namespace, bluez=facts.bluez,
-            refusal=facts.files.refusal,
+            bluetoothd_start_error=facts.files.refusal,
         )  # fmt: skip
         command = f"kubectl logs {selector} --container=bluetoothd --prefix"
         yield _problem(f"{world.bluetoothd_problem} No controller works until then.", command)

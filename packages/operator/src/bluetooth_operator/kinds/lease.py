@@ -15,7 +15,7 @@ from bluezclient import Address
 from .. import names
 from .form import RawObject, renamed, section
 from .formats import FORMAT
-from .metadata import Version, parse_address, parse_metadata, precondition
+from .metadata import Version, parse_address, parse_metadata, version_precondition
 
 GONE_AFTER = 60.0  # seconds without a renewal
 
@@ -87,5 +87,5 @@ def leader_manifest(
 ) -> dict[str, Any]:
     """The Lease that makes this node the leader, if the present one has the version `over`."""
     manifest = lease_manifest(node, (), namespace, now)
-    manifest["metadata"] |= {"name": names.LEADER_LEASE, **precondition(over)}
+    manifest["metadata"] |= {"name": names.LEADER_LEASE, **version_precondition(over)}
     return manifest

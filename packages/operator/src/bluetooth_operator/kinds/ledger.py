@@ -42,7 +42,7 @@ def receipt(key: BondKey, keys: Digests, *, is_held: bool = False) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Pairing:
+class StoredPairing:
     """The keys of a pairing, and the number and the namespace of its ticket, if they are known."""
 
     keys: Digests
@@ -53,7 +53,7 @@ class Pairing:
 
 
 @dataclass(frozen=True, slots=True)
-class Ticket:
+class PairingRecord:
     """Taken just before a device is paired for the `request` with this UID.
 
     `number` orders all pairings of the cluster without a clock: it is the API server's resource
@@ -73,40 +73,48 @@ class Ticket:
 class Ledger:
     """`stored` is the last pairing of each bond that bluetoothd and the Secret both had.
 
-    `tickets` has the last attempt to pair each device, until its bond is stored.
+    `pairing_records` has the last attempt to pair each device, until its bond is stored.
     `identities` has an entry for each radio whose identity key the operator has written.
     """
 
-    stored: Mapping[BondKey, Pairing] = field(default_factory=dict)
-    tickets: Mapping[BondKey, Ticket] = field(default_factory=dict)
-    identities: Mapping[Address, Pairing] = field(default_factory=dict)
+    stored: Mapping[BondKey, StoredPairing] = field(default_factory=dict)
+    pairing_records: Mapping[BondKey, PairingRecord] = field(default_factory=dict)
+    identities: Mapping[Address, StoredPairing] = field(default_factory=dict)
 
-    def pairing_of(self, key: BondKey) -> Pairing | None:
+    def pairing_of(self, key: BondKey) -> StoredPairing | None:
         """Return the entry of a bond, or of an identity key if the device address is zero."""
         return self.identities.get(key[0]) if key[1] == Address.ZERO else self.stored.get(key)
 
     @property
     def bonds(self) -> frozenset[BondKey]:
         """All that have an entry."""
-        return frozenset((*self.stored, *self.tickets))
+        return frozenset((*self.stored, *self.pairing_records))
 
     def without(self, bond: BondKey) -> Ledger:
         """The ledger after the files of a bond were removed."""
         stored = {key: pairing for key, pairing in self.stored.items() if key != bond}
-        tickets = {key: ticket for key, ticket in self.tickets.items() if key != bond}
-        return replace(self, stored=stored, tickets=tickets)
+        pairing_records = {
+            key: pairing_record
+            for key, pairing_record in self.pairing_records.items()
+            if key != bond
+        }
+        return replace(self, stored=stored, pairing_records=pairing_records)
 
     def with_restored(self, bonds: Iterable[StoredBond]) -> Ledger:
         """The ledger after these bonds were written to the disk."""
         restored = {
-            (bond.adapter, bond.device): Pairing(
+            (bond.adapter, bond.device): StoredPairing(
                 digests(bond.files), bond.pairing, bond.namespace, bond.is_blocked
             )
             for bond in bonds
         }
-        tickets = {key: ticket for key, ticket in self.tickets.items() if key not in restored}
-        return replace(self, stored={**self.stored, **restored}, tickets=tickets)
+        pairing_records = {
+            key: pairing_record
+            for key, pairing_record in self.pairing_records.items()
+            if key not in restored
+        }
+        return replace(self, stored={**self.stored, **restored}, pairing_records=pairing_records)
 
-    def with_ticket(self, key: BondKey, ticket: Ticket) -> Ledger:
+    def with_pairing_record(self, key: BondKey, pairing_record: PairingRecord) -> Ledger:
         """The ledger with this ticket instead of an earlier one for the same bond."""
-        return replace(self, tickets={**self.tickets, key: ticket})
+        return replace(self, pairing_records={**self.pairing_records, key: pairing_record})

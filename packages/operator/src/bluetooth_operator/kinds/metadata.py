@@ -19,7 +19,7 @@ class Version:
     resource_version: str = ""
 
 
-def precondition(over: Version | None) -> dict[str, str]:
+def version_precondition(over: Version | None) -> dict[str, str]:
     """The metadata with which an apply only changes this version or, with None, only creates.
 
     The server compares the resource version only if the object exists, and none has the version 1.

@@ -24,11 +24,11 @@ from ..names import HID_OVER_GATT
 from ..world import LeFaults
 from .kernel_links import Links
 
-DEAD_AFTER = 1.0  # seconds; bluetoothd learns of each disconnection a moment after the kernel
+STALE_AFTER = 1.0  # seconds; bluetoothd learns of each disconnection a moment after the kernel
 UNENCRYPTED_AFTER = 15.0  # bluetoothd encrypts a bonded device's link before anything else
 STUCK_AFTER = 5.0  # a device that has just advertised answers sooner
 # Longer than any attempt that works: the kernel's take up to 20 s, and bluetoothd's 40 s.
-DEAF_AFTER = 45.0
+STALLED_AFTER = 45.0
 MOST_DOUBLINGS = 6
 LOOK_EVERY = 1.0
 
@@ -63,20 +63,22 @@ class LeFaultWatch:
         self._lost = _since(lost, self._lost, now)
         self._unencrypted = _since(unencrypted, self._unencrypted, now)
         self._connecting = _since(connecting, self._connecting, now)
-        dead = _lasting(self._lost, DEAD_AFTER, now)
-        dead |= _lasting(self._unencrypted, UNENCRYPTED_AFTER, now)
+        stale_links = _lasting(self._lost, STALE_AFTER, now)
+        stale_links |= _lasting(self._unencrypted, UNENCRYPTED_AFTER, now)
         waits = {key: now - since for key, since in self._connecting.items()}
-        deaf = frozenset(key[0] for key, wait in waits.items() if wait >= self._patience(key[0]))
-        self._ended.update(radio for radio, _ in self._last.dead - dead)
-        self._cured.update(self._last.deaf - deaf)
+        stalled_radios = frozenset(
+            key[0] for key, wait in waits.items() if wait >= self._stall_timeout(key[0])
+        )
+        self._ended.update(radio for radio, _ in self._last.stale_links - stale_links)
+        self._cured.update(self._last.stalled_radios - stalled_radios)
         # The kernel reports nothing when it forgets a link, and does that only to a silent device.
         is_open = any(device.connected and not device.services_resolved for device, _ in shown)
         self._last = LeFaults(
-            dead=dead,
-            stuck=frozenset(key for key, wait in waits.items() if wait >= STUCK_AFTER),
-            deaf=deaf,
+            stale_links=stale_links,
+            stuck_connections=frozenset(key for key, wait in waits.items() if wait >= STUCK_AFTER),
+            stalled_radios=stalled_radios,
             failures={radio: of.cancelled + self._ended[radio] for radio, of in links.items()},
-            look_at=now + LOOK_EVERY if is_open or self._lost or waits else None,
+            next_check_at=now + LOOK_EVERY if is_open or self._lost or waits else None,
             returns_after_refusal=self._count_returns(bluez, devices),
         )
         return self._last
@@ -96,8 +98,8 @@ class LeFaultWatch:
                 self._returns[device.key] += 1
         return dict(self._returns)
 
-    def _patience(self, radio: Address) -> float:
-        return DEAF_AFTER * (1 << min(self._cured[radio], MOST_DOUBLINGS))
+    def _stall_timeout(self, radio: Address) -> float:
+        return STALLED_AFTER * (1 << min(self._cured[radio], MOST_DOUBLINGS))
 
 
 def _is_unencrypted(device: Device, links: Links) -> bool:

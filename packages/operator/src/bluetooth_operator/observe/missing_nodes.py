@@ -7,19 +7,19 @@ from collections.abc import Mapping
 from bluezclient import Address, Device, State, classify
 from uinputrelay import Observed
 
-from ..world import Missing
+from ..world import MissingInputNode
 
 
 class MissingNodes:
     """Each connection has no nodes at its beginning and its end, so only time shows a fault."""
 
     def __init__(self) -> None:
-        self._missing: Mapping[Address, Missing] = {}
+        self._missing: Mapping[Address, MissingInputNode] = {}
         self._connections: dict[str, int] = {}  # without a node, in a row
 
     def observe(
         self, bluez: State, relay: Observed | None, now: float
-    ) -> Mapping[Address, Missing]:
+    ) -> Mapping[Address, MissingInputNode]:
         """Each such device. `now` is in seconds since the epoch."""
         self._connections = {
             state.address: self._connections.get(state.address, 0)
@@ -35,11 +35,11 @@ class MissingNodes:
         }
         return self._missing
 
-    def _noted(self, address: Address, now: float) -> Missing:
+    def _noted(self, address: Address, now: float) -> MissingInputNode:
         if (known := self._missing.get(address)) is not None:
-            return Missing(min(known.since, now), known.earlier)
+            return MissingInputNode(min(known.since, now), known.earlier)
         self._connections[address.colons] += 1
-        return Missing(now, self._connections[address.colons] - 1)
+        return MissingInputNode(now, self._connections[address.colons] - 1)
 
 
 def _needs_one(device: Device) -> bool:

@@ -8,7 +8,7 @@ from bluezclient import Address
 
 from ..kinds.adapter import NO_PRIVACY
 from ..kinds.ledger import BondKey
-from ..world import Cluster, Restore
+from ..world import Cluster, DatastoreRestore
 
 _log = logging.getLogger(__name__)
 
@@ -28,7 +28,7 @@ class Restores:
         self._privacy: dict[Address, str] = {}
         self._recent_privacy: list[tuple[Address, str]] = []
         self._is_due = False
-        self._restore: Restore | None = None
+        self._restore: DatastoreRestore | None = None
 
     def renewed(self, has_gone_back: bool) -> None:
         """The Lease was read or written. After `has_gone_back` the objects are listed again."""
@@ -37,7 +37,7 @@ class Restores:
             self._throughout = self._latest
             self._recent_privacy = list(self._privacy.items())
 
-    def observe(self, cluster: Cluster | None, now: float) -> Restore | None:
+    def observe(self, cluster: Cluster | None, now: float) -> DatastoreRestore | None:
         """The last restore, with the revived devices that may still connect."""
         if cluster is None or cluster.is_stale:
             return self._restore
@@ -50,7 +50,7 @@ class Restores:
             listed = ", ".join(sorted(str(device) for _, device in revived)) or "none"
             _log.warning("the API server is back at an earlier state; revived devices: %s", listed)
         self._throughout &= self._latest
-        restore = Restore(at, revived & self._latest, lost_privacy)
+        restore = DatastoreRestore(at, revived & self._latest, lost_privacy)
         self._restore = restore if now - at < REPORT_FOR else None
         return self._restore
 

@@ -22,10 +22,10 @@ from .actions import (
     Action,
     Adopt,
     FinishUnpairing,
+    Precondition,
     SetBlocked,
     SetDeviceAlias,
     SetTrusted,
-    Witness,
     WriteStatus,
 )
 from .claims.cdi_updates import reason_to_evict
@@ -36,11 +36,11 @@ from .controllers.blocking import awaits_restart
 from .controllers.connected_condition import connected_condition
 from .controllers.controller import Controller, controllers, is_connected, last_connected_at
 from .controllers.descriptions import classes_of, input_kind_of
-from .controllers.in_use import players
+from .controllers.in_use import devices_in_use
 from .controllers.le_repairs import has_failed
 from .controllers.unpairing import is_being_unpaired, unpair
 from .events import peripheral_events
-from .keys.pairing_records import is_pairing, open_requests, ticket_of
+from .keys.pairing_records import is_pairing, open_requests, pairing_record_of
 from .radios.adapters import radio_problem
 from .radios.faults import not_responding
 from .radios.restart_pending import waiting_reset, waiting_restart
@@ -78,21 +78,23 @@ def _served(world: World, controller: Controller) -> Iterator[Action]:
 
 def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) -> Iterator[Adopt]:
     """Create the Peripheral, or move it to this radio. It follows the Secret, if there is one."""
-    stored, witness = controller.stored, None
+    stored, precondition = controller.stored, None
     if stored is not None and stored.adapter != controller.adapter:
         return
     if stored is not None:
-        witness = Witness.secret(stored)
+        precondition = Precondition.secret(stored)
     elif peripheral is None:
-        ticket = ticket_of(world, (controller.adapter, controller.address))
-        request = open_requests(world).get(ticket.request) if ticket else None
+        pairing_record = pairing_record_of(world, (controller.adapter, controller.address))
+        request = open_requests(world).get(pairing_record.request) if pairing_record else None
         if request is None:
             return
-        witness = Witness.of(PAIRINGREQUESTS, request.metadata)
+        precondition = Precondition.of(PAIRINGREQUESTS, request.metadata)
     name, labels = controller.address.dashes, {names.ADAPTER_LABEL: controller.adapter.dashes}
     over = peripheral.metadata.version if peripheral else None
     is_blocked = peripheral is None and stored is not None and stored.is_blocked
-    yield Adopt(PERIPHERALS, name, names.PERIPHERAL_FINALIZER, labels, over, witness, is_blocked)
+    yield Adopt(
+        PERIPHERALS, name, names.PERIPHERAL_FINALIZER, labels, over, precondition, is_blocked
+    )
 
 
 def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
@@ -125,7 +127,7 @@ def _spec(world: World, peripheral: Peripheral, controller: Controller) -> Itera
     device, spec = controller.device, peripheral.spec
     if device is None or not device.bonded:
         return
-    has_to_wait = is_pairing(world) or (awaits_restart(world, controller) and players(world))
+    has_to_wait = is_pairing(world) or (awaits_restart(world, controller) and devices_in_use(world))
     if device.blocked and spec.trusted and not has_to_wait:
         yield SetBlocked(controller.adapter, controller.address, False)
     if device.trusted != spec.trusted:

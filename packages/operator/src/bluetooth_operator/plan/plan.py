@@ -35,7 +35,7 @@ class Plan:
     """Actions and desired states.
 
     A desired state that is None stays as it is. Without any device the slice is deleted.
-    `next_instant` is the time at which the plan changes without any event, in seconds since the
+    `next_deadline` is the time at which the plan changes without any event, in seconds since the
     epoch. `problem` says why the node has no usable radio.
     """
 
@@ -44,7 +44,7 @@ class Plan:
     devices: tuple[Device, ...] | None = None
     relay: DesiredState | None = None
     storage: Storage | None = None
-    next_instant: float | None = None
+    next_deadline: float | None = None
     problem: tuple[Reason, str] | None = None
     le_devices: frozenset[LeDevice] = frozenset()
     receipts: frozenset[str] | None = None
@@ -74,18 +74,18 @@ def _without_writes(whole: Plan) -> Plan:
 def _plan(world: World) -> Plan:
     if world.uninstall.active:
         return Plan(tuple(uninstall.uninstall(world)))
-    instants = (
-        *adapters.instants(world),
-        *battery.instants(world),
-        *connecting.instants(world),
-        *hints.instants(world),
-        *switching_off.instants(world),
-        *le_repairs.instants(world),
-        *phases.instants(world),
-        *removed_bonds.instants(world),
-        *retention.instants(world),
-        *tolerations.instants(world),
-        *wake_press.instants(world),
+    deadlines = (
+        *adapters.deadlines(world),
+        *battery.deadlines(world),
+        *connecting.deadlines(world),
+        *hints.deadlines(world),
+        *switching_off.deadlines(world),
+        *le_repairs.deadlines(world),
+        *phases.deadlines(world),
+        *removed_bonds.deadlines(world),
+        *retention.deadlines(world),
+        *tolerations.deadlines(world),
+        *wake_press.deadlines(world),
     )
     listed = resource_slice.devices(world)
     return Plan(
@@ -111,7 +111,7 @@ def _plan(world: World) -> Plan:
         relay=relay.desired_state(world),
         storage=ledger_and_receipts.storage(world) if world.bluez.available else None,
         receipts=ledger_and_receipts.receipts(world),
-        next_instant=min((at for at in instants if at > world.now), default=None),
+        next_deadline=min((at for at in deadlines if at > world.now), default=None),
         problem=node_problem.node_problem(world),
         le_devices=frozenset(le_kernel_entries.le_devices(world)),
         health=health(world),

@@ -11,7 +11,7 @@ from draplugin.kube import SECRETS, Api, Invalid, NotFound, Object
 
 from ... import names
 from ...kinds.formats import format_problem
-from ...kinds.metadata import precondition
+from ...kinds.metadata import version_precondition
 from ...kinds.resources import ADAPTERS
 from ...plan.actions import Adopt
 
@@ -28,7 +28,7 @@ async def adopt(api: Api, namespace: str, action: Adopt) -> None:
     }
     saved = await _saved(api, namespace, action) if action.over is None else None
     if saved is None and not action.is_blocked:
-        body = {"metadata": metadata | precondition(action.over), "spec": {}}
+        body = {"metadata": metadata | version_precondition(action.over), "spec": {}}
         await api.apply(action.resource, body)
         return
     # Not with an apply, because the next one would remove the spec.

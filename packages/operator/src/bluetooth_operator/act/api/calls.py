@@ -32,7 +32,7 @@ from ...kinds.bond_secret import StoredBond, parse_secret, secret_manifest, secr
 from ...kinds.form import MalformedObject, RawObject, render
 from ...kinds.lease import parse_lease
 from ...kinds.liken_status import joined
-from ...kinds.metadata import Metadata, Version, parse_metadata, precondition
+from ...kinds.metadata import Metadata, Version, parse_metadata, version_precondition
 from ...kinds.resource_claim import marks_manifest
 from ...kinds.resources import ADAPTERS, PERIPHERALS
 from ...plan.actions import (
@@ -43,11 +43,11 @@ from ...plan.actions import (
     FinishUnpairing,
     IfAbandoned,
     MarkClaim,
-    Reading,
+    ObservedVersions,
+    Precondition,
     RemoveFinalizer,
     RepairStatus,
     SaveBond,
-    Witness,
     WriteStatus,
 )
 from .adoption import adopt
@@ -68,7 +68,7 @@ class ApiCalls:
         api = self._api
         match action:
             case Adopt():
-                await self.check(action.witness)
+                await self.check(action.precondition)
                 await adopt(api, self._namespace, action)
             case WriteStatus():
                 await self._write_status(action)
@@ -78,9 +78,9 @@ class ApiCalls:
                 await self._patch(resource, known, {"status": members}, "status")
             case Annotate(resource, known, name, value):
                 await self._patch(resource, known, {"metadata": {"annotations": {name: value}}})
-            case SaveBond(bond, over, witness, reading):
-                await self.check(witness)
-                await self.confirm(reading)
+            case SaveBond(bond, over, precondition, observed_versions):
+                await self.check(precondition)
+                await self.confirm(observed_versions)
                 await self._save(bond, over)
             case Delete(resource, name, namespace, uid):
                 await api.delete(resource, name, namespace, uid=uid)
@@ -91,46 +91,48 @@ class ApiCalls:
             case _:
                 assert_never(action)
 
-    async def check(self, witness: Witness | None) -> None:
+    async def check(self, precondition: Precondition | None) -> None:
         """Raise Conflict unless the object is still as the plan needs it."""
-        if witness is None:
+        if precondition is None:
             return
-        namespace = self._namespace if witness.resource is SECRETS else witness.namespace or None
-        found = await self._get(witness.resource, witness.name, namespace)
+        namespace = (
+            self._namespace if precondition.resource is SECRETS else precondition.namespace or None
+        )
+        found = await self._get(precondition.resource, precondition.name, namespace)
         metadata = _metadata(found)
         if (
-            metadata.uid != witness.uid
+            metadata.uid != precondition.uid
             or metadata.deleting
-            or witness.resource_version not in ("", metadata.resource_version)
+            or precondition.resource_version not in ("", metadata.resource_version)
             or (found.get("status") or {}).get("phase", "Open") != "Open"
         ):
-            raise Conflict(f"{witness.resource.kind} {witness.name} has changed")
+            raise Conflict(f"{precondition.resource.kind} {precondition.name} has changed")
 
-    async def confirm(self, reading: Reading | None) -> None:
+    async def confirm(self, observed_versions: ObservedVersions | None) -> None:
         """Raise Conflict unless the server has what the plan has read.
 
         The Lease is last, so that it shows a restore that has changed one of the others.
         """
-        if reading is None:
+        if observed_versions is None:
             return
-        raw = await self._get(SECRETS, secret_name(reading.device), self._namespace)
+        raw = await self._get(SECRETS, secret_name(observed_versions.device), self._namespace)
         secret = Version()
         with suppress(MalformedObject):  # plans ignore it too
             secret = parse_secret(cast("RawObject", raw)).version
-        peripheral = _metadata(await self._get(PERIPHERALS, reading.device.dashes))
-        lease = await self._get(LEASES, reading.node, self._namespace)
+        peripheral = _metadata(await self._get(PERIPHERALS, observed_versions.device.dashes))
+        lease = await self._get(LEASES, observed_versions.node, self._namespace)
         receipts = parse_lease(cast("RawObject", lease)).receipts if lease else frozenset()
         if (
-            secret != reading.secret
-            or (peripheral.uid, peripheral.deleting) != reading.peripheral
-            or not reading.receipts <= receipts
+            secret != observed_versions.secret
+            or (peripheral.uid, peripheral.deleting) != observed_versions.peripheral
+            or not observed_versions.receipts <= receipts
         ):
-            raise Conflict(f"the objects of {reading.device} have changed")
+            raise Conflict(f"the objects of {observed_versions.device} have changed")
 
     async def _save(self, bond: StoredBond, over: Version | None) -> None:
         """An apply removes nothing that a restore has written, such as the name of an old key."""
         manifest = self._keyring.encrypt(bond, secret_manifest(bond, self._namespace))
-        metadata = manifest["metadata"] = manifest["metadata"] | precondition(over)
+        metadata = manifest["metadata"] = manifest["metadata"] | version_precondition(over)
         found = await self._get(SECRETS, bond.name, self._namespace) if over else {}
         data = dict.fromkeys((found.get("data") or {}).keys() - manifest["data"].keys())
         labels, annotations = (
@@ -174,7 +176,7 @@ class ApiCalls:
             known = _metadata(
                 await self._patch(resource, known, {"status": {"battery": None}}, "status")
             )
-        place = {"name": known.name, **precondition(known.version)}
+        place = {"name": known.name, **version_precondition(known.version)}
         if known.namespace:
             place["namespace"] = known.namespace
         written = await self._api.apply_status(resource, {"metadata": place, "status": status})

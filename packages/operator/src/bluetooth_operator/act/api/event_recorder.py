@@ -13,7 +13,7 @@ from draplugin import ClaimRef
 from draplugin.kube import RESOURCECLAIMS, Api, Resource
 
 from ...plan.events import Event
-from ..rate_limiter import Pace
+from ..rate_limiter import RateLimiter
 
 # As client-go allows for one object (tools/record/events_cache.go), here for one of its reasons.
 INTERVAL = 300.0  # seconds
@@ -37,7 +37,7 @@ class EventRecorder:
 
     def __init__(self, api: Api) -> None:
         self._api = api
-        self._paces: dict[tuple[str, str], Pace] = {}
+        self._limiters: dict[tuple[str, str], RateLimiter] = {}
 
     async def record(self, about: Mapping[str, str], events: Iterable[Event]) -> None:
         """Create the events about one object; errors are logged and not raised."""
@@ -53,10 +53,10 @@ class EventRecorder:
 
     def _may_record(self, uid: str, reason: str) -> bool:
         now = asyncio.get_running_loop().time()
-        pace = self._paces.setdefault((uid, reason), Pace(INTERVAL))
-        if len(self._paces) > MAX_KNOWN:
-            self._paces.pop(next(iter(self._paces)))
-        if pace.next(now) > now:
+        limiter = self._limiters.setdefault((uid, reason), RateLimiter(INTERVAL))
+        if len(self._limiters) > MAX_KNOWN:
+            self._limiters.pop(next(iter(self._limiters)))
+        if limiter.next(now) > now:
             return False
-        pace.count(now)
+        limiter.count(now)
         return True

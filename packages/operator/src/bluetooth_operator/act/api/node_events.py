@@ -12,7 +12,7 @@ from ...kinds.reasons import Reason
 _log = logging.getLogger(__name__)
 
 # Seconds. A radio needs some time after a start of the node, until it has loaded its firmware.
-PATIENCE = 30.0
+REPORT_AFTER = 30.0
 # The API server deletes events after an hour.
 REPEAT = 1800.0
 
@@ -43,7 +43,7 @@ class NodeEvents:
             self._reporting = None
 
     async def _report(self) -> None:
-        await asyncio.sleep(PATIENCE)
+        await asyncio.sleep(REPORT_AFTER)
         assert self._problem is not None
         _log.warning(self._problem[1])
         while True:

@@ -32,7 +32,7 @@ from draplugin.kube import (
 from ... import names
 from ...kinds.form import RawObject
 from ...kinds.lease import GONE_AFTER, lease_manifest, parse_lease
-from ...kinds.metadata import Version, parse_metadata, precondition
+from ...kinds.metadata import Version, parse_metadata, version_precondition
 from .leadership import Leadership
 
 _log = logging.getLogger(__name__)
@@ -43,7 +43,7 @@ RENEW_EVERY = 15.0  # seconds
 TIMEOUT, RETRY_AFTER = 15.0, 5.0
 
 
-class Presence:
+class NodeLease:
     """`radios` returns the radios of this node. `changed` is called after each attempt to renew
     that changes something, and `returned` when the objects may be outdated: after the first renewal
     that follows a failed one, or when the Lease is not as it was written. `receipts` are its own.
@@ -67,7 +67,7 @@ class Presence:
         self._due = asyncio.Event()
         self._was_away = False
         self.leadership = Leadership(api, namespace, node, changed)
-        self.is_connected = False
+        self.api_reachable = False
         self._report = renewed
         self._version: Version | None = None
         self._desired: frozenset[str] | None = None
@@ -105,14 +105,14 @@ class Presence:
             lease = lease_manifest(self._owner, self._renewed, self._namespace, now)
             if self._version is None or not await self._write(lease, self._version):
                 await self._write_over_another(lease)
-            self._set_connected(True)
+            self._set_reachable(True)
             await self.leadership.step(self._owner, now)
 
     async def _write(self, lease: Object, over: Version | None) -> bool:
         """Returns whether the Lease had this version."""
         receipts = self.receipts if self._desired is None else self._desired
         listed = {names.RECEIPTS_ANNOTATION: " ".join(sorted(receipts))}
-        metadata = lease["metadata"] | precondition(over)
+        metadata = lease["metadata"] | version_precondition(over)
         metadata["annotations"] = metadata["annotations"] | listed
         try:
             written = await self._api.apply(LEASES, {**lease, "metadata": metadata})
@@ -148,15 +148,15 @@ class Presence:
         self._owner = None  # the Node may have been replaced
         self.leadership.give_up()
         # A refusal is an answer, and must not stop the operator.
-        self._set_connected(not is_away)
+        self._set_reachable(not is_away)
         self._was_away = is_away
         asked = error.retry_after if isinstance(error, ApiError) else None
         return min(max(RETRY_AFTER if is_away else RENEW_EVERY, asked or 0), GONE_AFTER)
 
-    def _set_connected(self, is_connected: bool) -> None:
-        if is_connected and self._was_away:
+    def _set_reachable(self, api_reachable: bool) -> None:
+        if api_reachable and self._was_away:
             self._was_away = False
             self._returned()
-        if is_connected != self.is_connected:
-            self.is_connected = is_connected
+        if api_reachable != self.api_reachable:
+            self.api_reachable = api_reachable
             self._changed()

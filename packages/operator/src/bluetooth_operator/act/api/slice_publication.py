@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 from draplugin import Device
 
-from ..rate_limiter import Pace
+from ..rate_limiter import RateLimiter
 
 QUIET = 1.5  # seconds without a change
 LONGEST_DELAY = 10.0
@@ -31,7 +31,7 @@ class Publication:
         self._desired: tuple[Device, ...] = ()
         self._first_change: float | None = None
         self._last_change = 0.0
-        self._pace = Pace()
+        self._limiter = RateLimiter()
 
     def offer(self, devices: Sequence[Device], now: float) -> tuple[Device, ...] | None:
         """Take the desired devices; returns them when they have to be published now."""
@@ -45,7 +45,7 @@ class Publication:
             self._first_change = now
         if now < self.due(now):
             return None
-        self._pace.count(now)
+        self._limiter.count(now)
         self._published, self._first_change = devices, None
         return devices
 
@@ -54,5 +54,5 @@ class Publication:
         if self._first_change is None:
             return now
         if is_urgent(self._published or (), self._desired):
-            return self._pace.next(now)
+            return self._limiter.next(now)
         return min(self._last_change + QUIET, self._first_change + LONGEST_DELAY)

@@ -19,12 +19,12 @@ from ...plan.actions import Action, ApiCall, IfAbandoned, MarkClaim
 LONGEST_WAIT = 30.0  # seconds
 
 
-def _takes_turns(action: Action) -> bool:
+def _is_limited(action: Action) -> bool:
     # The slice must not overtake a mark, because its taints begin the eviction.
     return isinstance(action, ApiCall | IfAbandoned) and not isinstance(action, MarkClaim)
 
 
-class Turns:
+class WriteLimiter:
     """Writes begin in the order of their arrival; other actions do not wait."""
 
     def __init__(self) -> None:
@@ -33,7 +33,7 @@ class Turns:
     @asynccontextmanager
     async def of(self, action: Action) -> AsyncIterator[None]:
         """Wait until the action may run. Raises Unavailable if that takes too long."""
-        if not _takes_turns(action):
+        if not _is_limited(action):
             yield
             return
         try:

@@ -13,14 +13,14 @@ from ... import names
 from ...bonds.ledger_file import LedgerFile
 from ...kinds.bond_secret import secret_name
 from ...kinds.form import RawObject
-from ...kinds.ledger import Ticket
+from ...kinds.ledger import PairingRecord
 from ...kinds.metadata import parse_metadata
 from ...plan.keys.pairing_records import local_keys
 from ...plan.pairing.window import DesiredWindow
 from ...world import World
 
 
-class Tickets:
+class PairingRecorder:
     """`observe` returns the World at this instant. `relist` is called if its Secret is outdated."""
 
     def __init__(
@@ -32,7 +32,7 @@ class Tickets:
     ) -> None:
         self._api, self._ledger, self._observe, self._relist = api, ledger, observe, relist
 
-    async def take(self, request: DesiredWindow, device: Address) -> None:
+    async def begin(self, request: DesiredWindow, device: Address) -> None:
         """Raises ApiError or OSError, and then no pairing may begin: its keys would be lost."""
         query = [("fieldSelector", f"metadata.name={secret_name(device)}")]
         namespace = self._observe().namespace
@@ -51,8 +51,12 @@ class Tickets:
             if adapter == request.adapter
         }
         over = known.pairing if known else 0
-        ticket = Ticket(request.uid, request.namespace, int(version), bool(found), before, over)
-        self._ledger.write(self._ledger.value.with_ticket((request.adapter, device), ticket))
+        pairing_record = PairingRecord(
+            request.uid, request.namespace, int(version), bool(found), before, over
+        )
+        self._ledger.write(
+            self._ledger.value.with_pairing_record((request.adapter, device), pairing_record)
+        )
 
     def paired(self, request: DesiredWindow, identity: Address) -> None:
         """Record that the bond is new, whatever its key is. Raises OSError.
@@ -60,8 +64,12 @@ class Tickets:
         `identity` differs from the approved address if the device has advertised a private one.
         """
         ledger = self._ledger.value
-        ticket = ledger.tickets.get((request.adapter, request.device or identity))
-        if ticket is not None:
-            before = {device: keys for device, keys in ticket.before.items() if device != identity}
-            ticket = replace(ticket, before=before)
-            self._ledger.write(ledger.with_ticket((request.adapter, identity), ticket))
+        pairing_record = ledger.pairing_records.get((request.adapter, request.device or identity))
+        if pairing_record is not None:
+            before = {
+                device: keys for device, keys in pairing_record.before.items() if device != identity
+            }
+            pairing_record = replace(pairing_record, before=before)
+            self._ledger.write(
+                ledger.with_pairing_record((request.adapter, identity), pairing_record)
+            )

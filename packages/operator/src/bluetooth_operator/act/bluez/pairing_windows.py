@@ -31,7 +31,7 @@ from ...claims.input_kind import ANNOUNCED_GAMEPADS
 from ...kinds.reasons import Reason
 from ...plan.pairing.window import DesiredWindow
 from ...world import PairingFailure, WindowState
-from .pairing_recorder import Tickets
+from .pairing_recorder import PairingRecorder
 from .sensors import release
 
 _log = logging.getLogger(__name__)
@@ -52,10 +52,10 @@ class Windows:
         self,
         client: Client,
         agent: AgentRegistration,
-        tickets: Tickets,
+        recorder: PairingRecorder,
         changed: Callable[[], None],
     ) -> None:
-        self._client, self._agent, self._tickets, self._changed = client, agent, tickets, changed
+        self._client, self._agent, self._recorder, self._changed = client, agent, recorder, changed
         self._windows: dict[Address, _Window] = {}
 
     def states(self) -> Mapping[str, WindowState]:
@@ -71,7 +71,7 @@ class Windows:
             self._windows.pop(adapter).task.cancel()
         for adapter, sharing in requests.items():
             if adapter not in self._windows:
-                window = _Window(self._client, self._agent, self._tickets, self._changed, adapter)
+                window = _Window(self._client, self._agent, self._recorder, self._changed, adapter)
                 self._windows[adapter] = window
             self._windows[adapter].set_requests(sharing)
 
@@ -91,15 +91,15 @@ class _Window:
         self,
         client: Client,
         agent: AgentRegistration,
-        tickets: Tickets,
+        recorder: PairingRecorder,
         changed: Callable[[], None],
         adapter: Address,
     ) -> None:
         self._client, self._agent, self._changed, self._adapter = client, agent, changed, adapter
-        self._tickets = tickets
+        self._recorder = recorder
         self._requests: Mapping[str, DesiredWindow] = {}
         self._pairings: dict[str, WindowState] = {}
-        self._turns: Counter[str] = Counter()
+        self._write_limiter: Counter[str] = Counter()
         self._resting: set[str] = set()
         self._problem = ""
         self._seen: dict[Address, SeenDevice] = {}
@@ -184,8 +184,8 @@ class _Window:
                 if self._may_pair(request.uid) and self._is_in_pairing_mode(request.device)
             ]
             if ready:
-                request = min(ready, key=lambda request: self._turns[request.namespace])
-                self._turns[request.namespace] += 1
+                request = min(ready, key=lambda request: self._write_limiter[request.namespace])
+                self._write_limiter[request.namespace] += 1
                 return request
             await self._woken.wait()
 
@@ -211,7 +211,7 @@ class _Window:
         keys = {"adapter": str(request.adapter), "peripheral": str(device)}
         self._set(request, WindowState(approved=device))
         try:
-            await self._tickets.take(request, device)
+            await self._recorder.begin(request, device)
         except (ApiError, OSError) as error:
             message = f"it was not begun, because its bond could not be saved: {error}"
             self._failed(request, PairingFailure(Reason.BOND_NOT_SAVED, message), keys)
@@ -224,7 +224,7 @@ class _Window:
             return
         _log.info("paired %s", paired.address, extra=keys)
         with suppress(OSError):  # the next pass writes the ledger again, and reports a failure
-            self._tickets.paired(request, paired.address)
+            self._recorder.paired(request, paired.address)
         self._set(request, WindowState(paired=paired.address))
         await asyncio.shield(release(self._client, paired))
 

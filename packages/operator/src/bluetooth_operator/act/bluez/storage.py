@@ -22,7 +22,7 @@ from ...kinds.ledger import BondKey
 from ...plan.storage.ledger_and_receipts import Storage
 from ...plan.storage.removed_bonds import FORGET_LOADS_AFTER
 from ...settings import files as settings
-from ...world import Loads, Privacy
+from ...world import BondLoads, Privacy
 
 _log = logging.getLogger(__name__)
 
@@ -41,7 +41,7 @@ class BondStorage:
         self.privacy = read_privacy(root)
         self.identities = read_identities(root, self.privacy, self.ledger.value)
         self.is_loading = False
-        self.loads: Mapping[BondKey, Loads] = {}
+        self.loads: Mapping[BondKey, BondLoads] = {}
         self._loading = asyncio.Lock()
         self.settings = settings.read(root)
         if (root / bluetoothd.HOLD).exists() and not self.privacy.problem:
@@ -85,9 +85,9 @@ class BondStorage:
         now = time.time()
         loads = dict(self.loads)
         for bond in bonds:
-            earlier = loads.get((bond.adapter, bond.device), Loads(0, now))
+            earlier = loads.get((bond.adapter, bond.device), BondLoads(0, now))
             count = earlier.count if now <= earlier.last_at + FORGET_LOADS_AFTER else 0
-            loads[bond.adapter, bond.device] = Loads(count + 1, now)
+            loads[bond.adapter, bond.device] = BondLoads(count + 1, now)
         self.loads = loads
 
     async def set_privacy(self, privacy: Privacy, identities: Mapping[Address, bytes]) -> None:

@@ -60,8 +60,8 @@ class _Begun(NamedTuple):
 class ControllerHandler:
     """The driver's half of the kubelet plugin; `observe` returns the World at this instant.
 
-    Calls `changed` when `awaited` or `awaiting_rumble` may have changed. `cdi` is the folder of the
-    CDI files, and `warn` creates an event with a reason and a note.
+    Calls `changed` when `requested_devices` or `awaiting_rumble` may have changed. `cdi` is the
+    folder of the CDI files, and `warn` creates an event with a reason and a note.
     """
 
     def __init__(
@@ -81,14 +81,14 @@ class ControllerHandler:
         """The reports for the status of pods."""
         return self._health.reports()
 
-    def awaited(self) -> frozenset[str]:
+    def requested_devices(self) -> frozenset[str]:
         """The devices of refused claims. After a restart, the kubelet soon asks for them again."""
         return frozenset[str]().union(*self._refused.values())
 
     def awaiting_rumble(self) -> frozenset[Address]:
         """The controllers whose mirrors need force feedback, even if no record says so yet."""
-        wishes = (item for begun in self._begun.values() for item in begun.rumble.items())
-        return frozenset(address for address, rumble in wishes if rumble)
+        wants_rumble = (item for begun in self._begun.values() for item in begun.rumble.items())
+        return frozenset(address for address, rumble in wants_rumble if rumble)
 
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
         """Return the devices of the claim, with the mirrors that exist now.
@@ -128,16 +128,16 @@ class ControllerHandler:
         )
         for allocation in controllers.values():
             _refuse_unusable(world, claim, allocation)
-        wishes = {
+        wants_rumble = {
             address: RUMBLE in parameters_of(claim, allocation).feedback
             for address, allocation in controllers.items()
         }
-        self._begun[claim.uid] = _Begun(world.now, wishes)
-        if any(wishes.values()):
+        self._begun[claim.uid] = _Begun(world.now, wants_rumble)
+        if any(wants_rumble.values()):
             self._changed()
         return await self._until(
             world,
-            lambda world: not any(_changes_rumble(world, *wish) for wish in wishes.items()),
+            lambda world: not any(_changes_rumble(world, *wish) for wish in wants_rumble.items()),
             "The relay has not replaced the input nodes for rumble yet.",
         )
 

@@ -53,11 +53,13 @@ def devices(world: World) -> tuple[Device, ...]:
         # Some radios have a new address after each boot. One without bonds leaves no bus behind.
         known &= {*world.radios(), *(controller.adapter for controller in controllers(world))}
     suffix = names.MEDIA_SUFFIX
-    awaited_buses = _addresses(n.removesuffix(suffix) for n in world.awaited if n.endswith(suffix))
+    awaited_buses = _addresses(
+        n.removesuffix(suffix) for n in world.requested_devices if n.endswith(suffix)
+    )
     radios = sorted(known | world.claimed_buses | awaited_buses)
     buses = [_media_bus(world, adapter) for adapter in radios]
     listed = {controller.address for controller in controllers(world)}
-    claimed = {claimed.address for claimed in world.prepared} | _addresses(world.awaited)
+    claimed = {claimed.address for claimed in world.prepared} | _addresses(world.requested_devices)
     moved_away = sorted(claimed - listed)
     return (
         *(_controller(world, controller) for controller in preferred(world)),

@@ -50,7 +50,7 @@ def has_expired(world: World, device: str) -> bool:
     return any(at <= world.now for at in ends)
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When the tolerations for disconnected devices run out, and when their claims are marked."""
     for name, at in _ends(world):
         if any(it.key == DISCONNECTED.key for it in world.published_taints.get(name, ())):

@@ -61,7 +61,7 @@ def kept_battery(status: PeripheralStatus, ended: float) -> LastBattery | None:
     return last and replace(last, time=last.time or rfc3339(ended))
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When each reading of 0 begins to count, in seconds since the epoch."""
     for controller in controllers(world):
         reading = _reading(world, controller.device)

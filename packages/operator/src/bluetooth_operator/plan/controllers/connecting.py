@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from bluezclient import Address, Device, classify
 
-from ...world import Missing, World
+from ...world import MissingInputNode, World
 from ..actions import Call, Reconnect
 from .controller import controllers
 from .switching_off import is_paused
@@ -51,7 +51,7 @@ def lacks_input_node(world: World, address: Address) -> bool:
     return missing is not None and missing.since + REPORT_AFTER <= world.now
 
 
-def _reconnect_at(missing: Missing) -> float:
+def _reconnect_at(missing: MissingInputNode) -> float:
     """The wait doubles, up to an hour, because some devices never get a node.
 
     The first one does not count: it can be the last moment of a connection that had its nodes.
@@ -59,7 +59,7 @@ def _reconnect_at(missing: Missing) -> float:
     return missing.since + RECONNECT_AFTER * (1 << min(max(missing.earlier - 1, 0), 8))
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When a missing input node is reported and when it is acted on, in seconds since the epoch."""
     for missing in world.missing_nodes.values():
         yield from (missing.since + REPORT_AFTER, _reconnect_at(missing))

@@ -17,19 +17,19 @@ MAX_LISTED = 8  # devices in one message
 
 
 @derived
-def players(world: World) -> tuple[Controller, ...]:
+def devices_in_use(world: World) -> tuple[Controller, ...]:
     """The connected devices of this node that a pod uses."""
-    return tuple(controller for controller in controllers(world) if _plays(world, controller))
+    return tuple(controller for controller in controllers(world) if _is_in_use(world, controller))
 
 
-def players_of(world: World, radio: Address) -> tuple[Controller, ...]:
+def devices_in_use_on(world: World, radio: Address) -> tuple[Controller, ...]:
     """Those of one radio."""
-    return tuple(player for player in players(world) if player.adapter == radio)
+    return tuple(controller for controller in devices_in_use(world) if controller.adapter == radio)
 
 
-def _plays(world: World, controller: Controller) -> bool:
+def _is_in_use(world: World, controller: Controller) -> bool:
     device = controller.device
-    if device is None or not device.connected or device.key in world.le_faults.dead:
+    if device is None or not device.connected or device.key in world.le_faults.stale_links:
         return False
     is_speaker = "audioSink" in classify.profile_flags(device.uuids)
     has_sound = is_speaker and controller.adapter in world.claimed_buses
@@ -38,7 +38,7 @@ def _plays(world: World, controller: Controller) -> bool:
 
 def waiting_for(world: World, these: Sequence[Controller]) -> str:
     """Two sentences that follow what has to be done: what that waits for, and how to force it."""
-    listed = ", ".join(player.address.dashes for player in these[:MAX_LISTED])
+    listed = ", ".join(controller.address.dashes for controller in these[:MAX_LISTED])
     more = f" and {len(these) - MAX_LISTED} more" if len(these) > MAX_LISTED else ""
     return (
         f"That waits until these devices are off or no longer claimed: {listed}{more}."

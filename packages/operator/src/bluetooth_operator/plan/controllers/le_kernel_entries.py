@@ -77,7 +77,7 @@ def le_devices(world: World) -> Iterator[LeDevice]:
                 resolved=resolves_addresses(world.settings),
                 device_privacy=not world.privacy.mode.endswith("network"),
                 timing=_timing(world, device, was_removed=pauses or returns > 0),
-                is_stuck=device.key in world.le_faults.stuck,
+                is_stuck=device.key in world.le_faults.stuck_connections,
                 is_paused=pauses,
                 is_le_only=device.class_of_device is None,
                 needs_unfiltered_scan=radio.powered and _may_use_private_address(world, device),

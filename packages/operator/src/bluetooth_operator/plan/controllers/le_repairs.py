@@ -14,17 +14,17 @@ from ..actions import Disconnect, Reset
 from ..keys.host_bonds import host_bonds
 from ..keys.pairing_records import is_pairing
 from .controller import Controller
-from .in_use import players_of
+from .in_use import devices_in_use_on
 
 
 def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
     """End the links that carry nothing, and reset the deaf radios that nobody uses."""
     faults, of_host = world.le_faults, host_bonds(world)
-    dead = sorted(faults.dead - of_host.keys())
-    yield from (Disconnect(*key) for key in dead if key[0] in world.radios())
+    stale_links = sorted(faults.stale_links - of_host.keys())
+    yield from (Disconnect(*key) for key in stale_links if key[0] in world.radios())
     used_by_host = {radio for (radio, _), device in of_host.items() if device.connected}
-    for radio in sorted((faults.deaf - used_by_host) & world.radios().keys()):
-        if not (players_of(world, radio) or is_pairing(world)):
+    for radio in sorted((faults.stalled_radios - used_by_host) & world.radios().keys()):
+        if not (devices_in_use_on(world, radio) or is_pairing(world)):
             yield Reset(radio)
 
 
@@ -33,11 +33,11 @@ def has_failed(world: World, controller: Controller) -> bool:
     device, faults = controller.device, world.le_faults
     if device is None or HID_OVER_GATT not in device.uuids:
         return False
-    is_stuck = any(radio == controller.adapter for radio, _ in faults.stuck)
-    return device.key in faults.dead or (is_stuck and not device.connected)
+    is_stuck = any(radio == controller.adapter for radio, _ in faults.stuck_connections)
+    return device.key in faults.stale_links or (is_stuck and not device.connected)
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When to look at the kernel's links again, in seconds since the epoch."""
-    if world.le_faults.look_at is not None:
-        yield world.le_faults.look_at
+    if world.le_faults.next_check_at is not None:
+        yield world.le_faults.next_check_at

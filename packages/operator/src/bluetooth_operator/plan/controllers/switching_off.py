@@ -103,7 +103,7 @@ def why_off(world: World, controller: Controller) -> SwitchedOff | None:
     return done if abs(link.since - done.at) < PAUSE else None
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When each pause ends and each connection is old enough, in seconds since the epoch."""
     yield from (done.at + PAUSE for done in world.switched_off.values())
     yield from filter(None, (_earliest(world, controller) for controller in controllers(world)))

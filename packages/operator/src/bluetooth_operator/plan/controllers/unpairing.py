@@ -8,7 +8,7 @@ from bluezclient import Address
 
 from ...kinds.peripheral import Peripheral
 from ...world import World
-from ..actions import Action, Disconnect, FinishUnpairing, Reading, SetTrusted, Unpair
+from ..actions import Action, Disconnect, FinishUnpairing, ObservedVersions, SetTrusted, Unpair
 from ..keys.states import BondState, bond_states
 from .controller import Controller
 
@@ -43,6 +43,6 @@ def unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iter
     elif world.claims_on(address) or state is BondState.DOUBTFUL:
         return
     elif device is not None and device.bonded and state is not BondState.HELD:
-        yield Unpair(adapter, address, Reading.of(world, address))
+        yield Unpair(adapter, address, ObservedVersions.of(world, address))
     else:
         yield FinishUnpairing(peripheral.metadata)

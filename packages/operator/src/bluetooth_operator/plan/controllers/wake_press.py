@@ -44,7 +44,7 @@ def is_awake(world: World, controller: Controller) -> bool | None:
     return False if slept else None
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When each sleep is long enough, in seconds since the epoch."""
     for controller in controllers(world):
         reason, since = last_disconnection(world, controller)

@@ -13,9 +13,9 @@ from collections.abc import Iterator, Mapping
 from bluezclient import Address
 
 from ...kinds.bond_secret import IDENTITY_FILE, StoredBond
-from ...kinds.ledger import Digests, Pairing, digests, receipt
+from ...kinds.ledger import Digests, StoredPairing, digests, receipt
 from ...world import World, derived
-from ..actions import HoldBond, Reading, SaveBond
+from ..actions import HoldBond, ObservedVersions, SaveBond
 from .states import BondState, Copies, held_receipts, judge
 
 # In these states the node may overwrite its own key with the key in the Secret.
@@ -59,24 +59,26 @@ def identity_steps(world: World) -> Iterator[SaveBond | HoldBond]:
     for radio, state in identity_states(world).items():
         files = {IDENTITY_FILE: world.identities[radio]}
         stored = world.objects.identities.get(radio)
-        reading = Reading.of(world, Address.ZERO)
+        observed_versions = ObservedVersions.of(world, Address.ZERO)
         if state is BondState.NEWER and not (stored and stored.problem):
-            number = world.ledger.identities.get(radio, Pairing({})).number
+            number = world.ledger.identities.get(radio, StoredPairing({})).number
             bond = StoredBond(radio, Address.ZERO, files, key=world.bond_key, pairing=number)
-            yield SaveBond(bond, stored.version if stored else None, reading=reading)
+            yield SaveBond(
+                bond, stored.version if stored else None, observed_versions=observed_versions
+            )
         elif state is BondState.DOUBTFUL:
             name = receipt((radio, Address.ZERO), _digests(world, radio), is_held=True)
-            yield HoldBond(StoredBond(radio, Address.ZERO, files, held=name), reading)
+            yield HoldBond(StoredBond(radio, Address.ZERO, files, held=name), observed_versions)
 
 
-def ledger_entries(world: World) -> dict[Address, Pairing]:
+def ledger_entries(world: World) -> dict[Address, StoredPairing]:
     """Return the ledger's entry for each identity key, with the number that its Secret last had."""
     entries = {}
     for radio, state in identity_states(world).items():
-        number = world.ledger.identities.get(radio, Pairing({})).number
+        number = world.ledger.identities.get(radio, StoredPairing({})).number
         if state is BondState.STORED:
             number = world.objects.identities[radio].pairing
-        entries[radio] = Pairing(_digests(world, radio), number)
+        entries[radio] = StoredPairing(_digests(world, radio), number)
     return entries
 
 

@@ -16,7 +16,7 @@ from ...kinds.ledger import BondKey
 from ...kinds.pairing_request import PairingRequest
 from ...world import World, derived
 from .host_bonds import host_bonds
-from .pairing_records import candidate, loaded_keys, ticket_of
+from .pairing_records import candidate, loaded_keys, pairing_record_of
 from .states import BondState, bond_states
 
 
@@ -43,8 +43,8 @@ def _loaded(world: World) -> Mapping[BondKey, BondState]:
 
 
 def _number(world: World, key: BondKey) -> int:
-    ticket = ticket_of(world, key)
-    return ticket.number if ticket else 0
+    pairing_record = pairing_record_of(world, key)
+    return pairing_record.number if pairing_record else 0
 
 
 def paired_device(world: World, request: PairingRequest) -> Address | None:
@@ -62,8 +62,12 @@ def paired_device(world: World, request: PairingRequest) -> Address | None:
         return None
     if state is BondState.STORED:
         return address if stored is not None and stored.request == metadata.uid else None
-    ticket = ticket_of(world, (adapter, address)) if state is BondState.NEWER else None
-    return address if ticket is not None and ticket.request == metadata.uid else None
+    pairing_record = (
+        pairing_record_of(world, (adapter, address)) if state is BondState.NEWER else None
+    )
+    return (
+        address if pairing_record is not None and pairing_record.request == metadata.uid else None
+    )
 
 
 def is_first_to_approve(world: World, request: PairingRequest) -> bool:

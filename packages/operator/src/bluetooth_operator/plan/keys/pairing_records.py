@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from bluezclient import Address
 from bluezclient.storage import same_digests
 
-from ...kinds.ledger import BondKey, Digests, Ticket, digests
+from ...kinds.ledger import BondKey, Digests, PairingRecord, digests
 from ...kinds.metadata import parse_address
 from ...kinds.pairing_request import PairingRequest
 from ...world import World, derived
@@ -31,19 +31,21 @@ def local_keys(world: World) -> Mapping[BondKey, Digests]:
     return {key: keys for key, keys in on_disk.items() if keys} | dict(loaded_keys(world))
 
 
-def ticket_of(world: World, key: BondKey) -> Ticket | None:
+def pairing_record_of(world: World, key: BondKey) -> PairingRecord | None:
     """The ticket with which the present bond was made; None if it is older than all tickets."""
     adapter, device = key
     keys, requests = local_keys(world).get(key), open_requests(world)
-    tickets = (
-        ticket
-        for (radio, approved), ticket in world.ledger.tickets.items()
+    pairing_records = (
+        pairing_record
+        for (radio, approved), pairing_record in world.ledger.pairing_records.items()
         if radio == adapter
-        and device in (approved, _identity(world, requests.get(ticket.request)))
+        and device in (approved, _identity(world, requests.get(pairing_record.request)))
         and keys is not None
-        and not (device in ticket.before and same_digests(ticket.before[device], keys))
+        and not (
+            device in pairing_record.before and same_digests(pairing_record.before[device], keys)
+        )
     )
-    return max(tickets, key=lambda ticket: ticket.number, default=None)
+    return max(pairing_records, key=lambda pairing_record: pairing_record.number, default=None)
 
 
 @derived

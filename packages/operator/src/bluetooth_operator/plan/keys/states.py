@@ -1,6 +1,7 @@
 """Which key wins: one state for each bond of this node. docs/how-it-works/keys.md explains them.
 
-A device has one valid key, that of its last pairing. Numbers order the pairings: see `Ticket`. But
+A device has one valid key, that of its last pairing. Numbers order the pairings: see
+`PairingRecord`. But
 a restored datastore hands its numbers out again, and lacks Secrets that nobody has deleted. So a
 key loses only in a history of the server that provably had it: one with its receipt, or, if it was
 never stored, with its request.
@@ -15,9 +16,9 @@ from enum import Enum, auto
 from bluezclient.storage import same_digests
 
 from ...kinds.bond_secret import StoredBond
-from ...kinds.ledger import BondKey, Digests, Ticket, digests, receipt
+from ...kinds.ledger import BondKey, Digests, PairingRecord, digests, receipt
 from ...world import World, derived
-from .pairing_records import local_keys, open_requests, ticket_of
+from .pairing_records import local_keys, open_requests, pairing_record_of
 
 
 class BondState(Enum):
@@ -48,7 +49,7 @@ class Copies:
     # The digests of the key on this node, and the Secret of its device or radio.
     keys: Digests
     stored: StoredBond | None
-    ticket: Ticket | None = None
+    pairing_record: PairingRecord | None = None
     # The operator has made or restored the key on this node.
     is_known: bool
     # The watches do not show yet whether the Secret and its owner exist.
@@ -60,12 +61,12 @@ class Copies:
 def _state(world: World, key: BondKey) -> BondState:
     adapter, device = key
     peripheral = world.objects.peripherals.get(device)
-    ticket = ticket_of(world, key)
+    pairing_record = pairing_record_of(world, key)
     copies = Copies(
         keys=local_keys(world)[key],
         stored=world.objects.bonds.get(device),
-        ticket=ticket,
-        is_known=ticket is not None or key in world.ledger.stored,
+        pairing_record=pairing_record,
+        is_known=pairing_record is not None or key in world.ledger.stored,
         is_unread=device in world.objects.unread,
         has_owner=peripheral is not None and peripheral.adapter in (None, adapter),
     )
@@ -83,10 +84,10 @@ def _state(world: World, key: BondKey) -> BondState:
 
 def judge(world: World, key: BondKey, copies: Copies) -> BondState:
     """Return the state of a bond's key or of an identity key: the first row that applies."""
-    keys, ticket, stored = copies.keys, copies.ticket, copies.stored
+    keys, pairing_record, stored = copies.keys, copies.pairing_record, copies.stored
     here = stored if stored is not None and stored.adapter == key[0] else None
     rows = (
-        (ticket is not None and _is_valid(world, key, ticket), BondState.NEWER),
+        (pairing_record is not None and _is_valid(world, key, pairing_record), BondState.NEWER),
         (here is not None and same_digests(keys, digests(here.files)), BondState.STORED),
         (copies.is_known and copies.is_unread, BondState.UNREAD),
         (receipt(key, keys, is_held=True) in held_receipts(world), BondState.HELD),
@@ -94,39 +95,47 @@ def judge(world: World, key: BondKey, copies: Copies) -> BondState:
         # Only a deleted Peripheral unpairs, and not a deleted Secret.
         (stored is None and copies.has_owner, BondState.NEWER),
         (not copies.is_known and here is None, BondState.FOREIGN),
-        (stored is None and _was_unpaired(world, key, ticket), BondState.REVOKED),
-        (here is not None and ticket is None and _is_behind(world, here), BondState.NEWER),
-        (stored is not None and _is_ahead(world, key, ticket, stored), BondState.SUPERSEDED),
+        (stored is None and _was_unpaired(world, key, pairing_record), BondState.REVOKED),
+        (here is not None and pairing_record is None and _is_behind(world, here), BondState.NEWER),
+        (
+            stored is not None and _is_ahead(world, key, pairing_record, stored),
+            BondState.SUPERSEDED,
+        ),
     )
     return next((state for applies, state in rows if applies), BondState.DOUBTFUL)
 
 
 def _is_of_this_history(world: World, key: BondKey, copies: Copies) -> bool:
     """Whether the server's present history contains this key, or the request that has made it."""
-    if copies.ticket is not None:
-        return _has_request(world, copies.ticket)
+    if copies.pairing_record is not None:
+        return _has_request(world, copies.pairing_record)
     return receipt(key, copies.keys) in world.receipts
 
 
-def _is_valid(world: World, key: BondKey, ticket: Ticket) -> bool:
+def _is_valid(world: World, key: BondKey, pairing_record: PairingRecord) -> bool:
     """Whether no later pairing and no decision of a user has overtaken the ticket."""
     adapter, device = key
     stored = world.objects.bonds.get(device)
     if stored is not None:
         # The device advertised a private address, so only the pairing has shown whose it is.
-        is_taken = stored.adapter != adapter and stored.namespace not in ("", ticket.namespace)
-        is_comparable = stored.pairing <= ticket.over or _has_request(world, ticket)
-        return ticket.number > stored.pairing and is_comparable and not is_taken
+        is_taken = stored.adapter != adapter and stored.namespace not in (
+            "",
+            pairing_record.namespace,
+        )
+        is_comparable = stored.pairing <= pairing_record.over or _has_request(world, pairing_record)
+        return pairing_record.number > stored.pairing and is_comparable and not is_taken
     if device in world.objects.peripherals or device in world.objects.unread:
         return True
-    return not ticket.had_secret and ticket.request in open_requests(world)
+    return not pairing_record.had_secret and pairing_record.request in open_requests(world)
 
 
-def _was_unpaired(world: World, key: BondKey, ticket: Ticket | None) -> bool:
+def _was_unpaired(world: World, key: BondKey, pairing_record: PairingRecord | None) -> bool:
     """Whether the missing Secret was deleted, and not lost with a part of the server's history."""
-    if ticket is None:
+    if pairing_record is None:
         return has_receipt(world, key)
-    return ticket.had_secret and (has_receipt(world, key) or _has_request(world, ticket))
+    return pairing_record.had_secret and (
+        has_receipt(world, key) or _has_request(world, pairing_record)
+    )
 
 
 def _is_behind(world: World, stored: StoredBond) -> bool:
@@ -142,10 +151,12 @@ def _is_behind(world: World, stored: StoredBond) -> bool:
     return shared.number > stored.pairing and is_comparable
 
 
-def _is_ahead(world: World, key: BondKey, ticket: Ticket | None, stored: StoredBond) -> bool:
+def _is_ahead(
+    world: World, key: BondKey, pairing_record: PairingRecord | None, stored: StoredBond
+) -> bool:
     """Whether the Secret has the key of a later pairing."""
-    if ticket is not None:
-        return stored.pairing >= ticket.number and _has_request(world, ticket)
+    if pairing_record is not None:
+        return stored.pairing >= pairing_record.number and _has_request(world, pairing_record)
     shared = world.ledger.pairing_of(key)
     return shared is not None and has_receipt(world, key) and stored.pairing > shared.number
 
@@ -156,8 +167,8 @@ def has_receipt(world: World, key: BondKey) -> bool:
     return shared is not None and receipt(key, shared.keys) in world.receipts
 
 
-def _has_request(world: World, ticket: Ticket) -> bool:
-    return any(request.metadata.uid == ticket.request for request in world.objects.requests)
+def _has_request(world: World, pairing_record: PairingRecord) -> bool:
+    return any(request.metadata.uid == pairing_record.request for request in world.objects.requests)
 
 
 @derived

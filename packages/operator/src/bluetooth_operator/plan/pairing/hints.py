@@ -88,7 +88,7 @@ def _is_next_to(address: Address, other: Address) -> bool:
     return steps in ([1], [255]) or abs(int.from_bytes(first) - int.from_bytes(second)) == 1
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When each open window has been silent for long enough, in seconds since the epoch."""
     for request in world.objects.requests:
         if request.status.phase == "Open" and busy_radio(world, request):

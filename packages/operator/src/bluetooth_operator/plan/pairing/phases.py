@@ -108,7 +108,7 @@ def step(world: World, request: PairingRequest) -> Iterator[Action]:
         yield from _write(world, request, _next(world, request))
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When each window closes, in seconds since the epoch."""
     due = (expires_at(request) for request in world.objects.requests if not request.finished)
     return (instant for instant in due if instant is not None)

@@ -39,7 +39,7 @@ def delete(world: World, request: PairingRequest) -> Iterator[Delete]:
         yield Delete(PAIRINGREQUESTS, metadata.name, metadata.namespace, metadata.uid or None)
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When each finished request is deleted, in seconds since the epoch."""
     due = (_delete_at(request) for request in world.objects.requests if request.finished)
     return (instant for instant in due if instant is not None)

@@ -64,7 +64,7 @@ def adapters(world: World) -> Iterator[Action]:
             yield SetPowered(radio.address, False)
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """When to read again whether rfkill blocks a radio, or which radios the kernel has."""
     if {RadioState.RFKILLED, RadioState.NO_BLUETOOTHD} & set(radio_states(world).values()):
         yield world.now + READ_BLOCKS_EVERY
@@ -137,7 +137,10 @@ def _conditions(
         yield _ignored(world.settings.problems)
     if adapter.spec.btmon:
         yield _TRACE
-    if world.plugged is not None and adapter.address not in world.plugged:
+    if (
+        world.kernel_radio_addresses is not None
+        and adapter.address not in world.kernel_radio_addresses
+    ):
         # Its reason lets another node serve the radio: see `AdapterStatus.is_free`.
         yield condition("Unplugged", True, Reason.ADAPTER_REMOVED, _removed(world, adapter.address))
     yield from key_conditions(world, adapter.address)

@@ -11,7 +11,7 @@ from ...kinds.reasons import Reason
 from ...world import World, derived
 from ..controllers.blocking import awaits_restart
 from ..controllers.controller import controllers
-from ..controllers.in_use import players, players_of, waiting_for
+from ..controllers.in_use import devices_in_use, devices_in_use_on, waiting_for
 from ..keys.privacy import awaits_privacy
 from ..storage.radio_readiness import to_load
 
@@ -26,18 +26,20 @@ def waiting_restart(world: World) -> str:
         "unblock an LE device": blocked,
     }
     purposes = " and to ".join(need for need, is_needed in needs.items() if is_needed)
-    if not (purposes and players(world)):
+    if not (purposes and devices_in_use(world)):
         return ""
-    return f"bluetoothd has to be restarted to {purposes}. {waiting_for(world, players(world))}"
+    return (
+        f"bluetoothd has to be restarted to {purposes}. {waiting_for(world, devices_in_use(world))}"
+    )
 
 
 def waiting_reset(world: World, radio: Address) -> str:
     """The same for a radio that has to be switched off and on."""
-    if not (radio in world.le_faults.deaf and players_of(world, radio)):
+    if not (radio in world.le_faults.stalled_radios and devices_in_use_on(world, radio)):
         return ""
     return (
         "After a failed connection no LE device can connect, until the radio is switched off and"
-        f" on. {waiting_for(world, players_of(world, radio))}"
+        f" on. {waiting_for(world, devices_in_use_on(world, radio))}"
     )
 
 

@@ -9,7 +9,7 @@ from ...world import World
 from ..controllers.trust import is_untrusted
 from ..keys.identity_keys import identity_receipts, ledger_entries
 from ..keys.ownership import owned_bonds
-from ..keys.pairing_records import loaded_keys, local_keys, open_requests, ticket_of
+from ..keys.pairing_records import loaded_keys, local_keys, open_requests, pairing_record_of
 from ..keys.states import BondState, bond_states, held_receipts
 
 
@@ -24,14 +24,16 @@ class Storage:
 def storage(world: World) -> Storage:
     """Record the bonds that are stored, and forget those that this node no longer needs."""
     ledger = world.ledger
-    tickets = {
-        key: ticket
-        for key, ticket in ledger.tickets.items()
+    pairing_records = {
+        key: pairing_record
+        for key, pairing_record in ledger.pairing_records.items()
         if _is_running(world, key) or (_is_needed(world, key) and not _is_used_up(world, key))
     }
-    removed = frozenset(k for k in ledger.bonds if k not in tickets and not _is_needed(world, k))
+    removed = frozenset(
+        k for k in ledger.bonds if k not in pairing_records and not _is_needed(world, k)
+    )
     # A pairing begins by removing the old bond. If it has made no new one, that is loaded again.
-    failed = ledger.tickets.keys() - tickets.keys() - loaded_keys(world).keys()
+    failed = ledger.pairing_records.keys() - pairing_records.keys() - loaded_keys(world).keys()
     stored = {key: keys for key, keys in ledger.stored.items() if key not in removed | failed}
     secrets = (world.objects.bonds[key[1]] for key in _in_state(world, BondState.STORED))
     # A block counts before it has reached the Secret.
@@ -40,7 +42,7 @@ def storage(world: World) -> Storage:
         for bond in secrets
     )
     stored_now = Ledger(stored).with_restored(shared).stored
-    return Storage(Ledger(stored_now, tickets, ledger_entries(world)), removed)
+    return Storage(Ledger(stored_now, pairing_records, ledger_entries(world)), removed)
 
 
 def receipts(world: World) -> frozenset[str]:
@@ -72,7 +74,7 @@ def _is_needed(world: World, key: BondKey) -> bool:
 
 def _is_running(world: World, key: BondKey) -> bool:
     """Whether the request of a ticket is open, and no Secret has a bond for it yet."""
-    request, stored = world.ledger.tickets[key].request, world.objects.bonds.get(key[1])
+    request, stored = world.ledger.pairing_records[key].request, world.objects.bonds.get(key[1])
     return request in open_requests(world) and not (stored and stored.request == request)
 
 
@@ -81,4 +83,4 @@ def _is_used_up(world: World, key: BondKey) -> bool:
     radio = world.radios().get(key[0])
     if radio is None or not radio.powered:
         return False
-    return ticket_of(world, key) is None or bond_states(world).get(key) is BondState.STORED
+    return pairing_record_of(world, key) is None or bond_states(world).get(key) is BondState.STORED

@@ -10,22 +10,22 @@ from bluezclient import Address
 from draplugin.kube import SECRETS
 
 from ...kinds.bond_secret import StoredBond
-from ...kinds.ledger import BondKey, Pairing, receipt
+from ...kinds.ledger import BondKey, StoredPairing, receipt
 from ...world import World
 from ..actions import (
     Action,
     Delete,
     HoldBond,
     LoadBonds,
-    Reading,
+    ObservedVersions,
     RemoveFiles,
     SaveBond,
     SetPrivacy,
     Unpair,
 )
-from ..controllers.in_use import players
+from ..controllers.in_use import devices_in_use
 from ..keys.identity_keys import identity_steps
-from ..keys.pairing_records import is_pairing, loaded_keys, local_keys, ticket_of
+from ..keys.pairing_records import is_pairing, loaded_keys, local_keys, pairing_record_of
 from ..keys.privacy import awaits_privacy, desired, replaced_keys
 from ..keys.states import BondState, bond_states
 from .radio_readiness import to_load
@@ -36,13 +36,17 @@ def local_bonds(world: World) -> Iterator[Action]:
     yield from identity_steps(world)
     if is_pairing(world):
         return  # a restart would end it, and its bond is not yet what it will be
-    if to_load(world) and not (world.storage_problem or players(world)):
+    if to_load(world) and not (world.storage_problem or devices_in_use(world)):
         replaced = (
             b.device for b in to_load(world) if local_keys(world).get((b.adapter, b.device))
         )
-        yield LoadBonds(to_load(world), tuple(Reading.of(world, device) for device in replaced))
-    if awaits_privacy(world) and not (world.privacy.problem or players(world)):
-        yield SetPrivacy(desired(world), replaced_keys(world), Reading.of(world, Address.ZERO))
+        yield LoadBonds(
+            to_load(world), tuple(ObservedVersions.of(world, device) for device in replaced)
+        )
+    if awaits_privacy(world) and not (world.privacy.problem or devices_in_use(world)):
+        yield SetPrivacy(
+            desired(world), replaced_keys(world), ObservedVersions.of(world, Address.ZERO)
+        )
     for key, state in bond_states(world).items():
         yield from _step(world, key, state)
     for held in world.objects.held:
@@ -63,22 +67,24 @@ def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
             if has_left or stored is None or stored.adapter != key[0]:
                 yield from _remove(world, key)
         case BondState.DOUBTFUL:
-            yield HoldBond(_held(world, key), Reading.of(world, key[1]), is_removed=has_left)
+            yield HoldBond(
+                _held(world, key), ObservedVersions.of(world, key[1]), is_removed=has_left
+            )
         case _:
             assert_never(state)
 
 
 def _remove(world: World, key: BondKey) -> Iterator[Unpair | RemoveFiles]:
-    radio, reading = world.radios().get(key[0]), Reading.of(world, key[1])
+    radio, observed_versions = world.radios().get(key[0]), ObservedVersions.of(world, key[1])
     if key not in loaded_keys(world):
-        yield RemoveFiles(*key, reading)
+        yield RemoveFiles(*key, observed_versions)
     elif radio is not None and radio.powered:  # bluetoothd refuses it while the radio is off
-        yield Unpair(*key, reading)
+        yield Unpair(*key, observed_versions)
 
 
 def _held(world: World, key: BondKey) -> StoredBond:
-    last = world.ledger.stored.get(key, Pairing({}))
-    origin = ticket_of(world, key) or last
+    last = world.ledger.stored.get(key, StoredPairing({}))
+    origin = pairing_record_of(world, key) or last
     name = receipt(key, local_keys(world)[key], is_held=True)
     files = dict(world.files_of(key))
     return StoredBond(

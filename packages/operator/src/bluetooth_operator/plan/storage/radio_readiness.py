@@ -12,7 +12,7 @@ from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import digests
 from ...world import World, derived
 from ..actions import LoadBonds, SetPowered
-from ..controllers.in_use import players
+from ..controllers.in_use import devices_in_use
 from ..keys.pairing_records import is_pairing
 from ..keys.privacy import awaits_privacy, privacy_problem
 from ..keys.states import BondState, bond_states
@@ -48,7 +48,7 @@ def _state(world: World, address: Address) -> RadioState:
     rows = (
         (radio.blocked, RadioState.RFKILLED),
         (lacks_keys and loading_problem(world), RadioState.UNLOADABLE),
-        (lacks_keys and (players(world) or is_pairing(world)), RadioState.WAITING),
+        (lacks_keys and (devices_in_use(world) or is_pairing(world)), RadioState.WAITING),
         (lacks_keys, RadioState.LOADING),
         (radio.powered, RadioState.READY),
         (has_failed or is_pairing(world), RadioState.OFF),

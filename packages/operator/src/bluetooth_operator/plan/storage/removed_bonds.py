@@ -17,7 +17,7 @@ from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import digests
 from ...world import World, derived
 from ..controllers.controller import controllers
-from ..controllers.in_use import players
+from ..controllers.in_use import devices_in_use
 from ..keys.states import bond_states
 
 # Seconds from the removal to the first, the second and the last attempt.
@@ -43,7 +43,7 @@ def _is_removed(world: World, bond: StoredBond) -> bool:
         and peripheral is not None
         and not peripheral.metadata.deleting
         and key not in bond_states(world)
-        and key not in world.ledger.tickets  # a pairing begins by removing the old bond
+        and key not in world.ledger.pairing_records  # a pairing begins by removing the old bond
         and loaded is not None
         and same_digests(loaded.keys, digests(bond.files))
     )
@@ -81,7 +81,9 @@ def to_reload(world: World) -> tuple[StoredBond, ...]:
 def _is_in_use(world: World) -> bool:
     """Return whether a pod or a program of the node would lose a connected device."""
     connected = (device for device in world.bluez.devices.values() if device.connected)
-    return bool(players(world)) or any(_serves_the_node(world, device) for device in connected)
+    return bool(devices_in_use(world)) or any(
+        _serves_the_node(world, device) for device in connected
+    )
 
 
 def _serves_the_node(world: World, device: Device) -> bool:
@@ -113,7 +115,7 @@ def missing_bond_message(world: World, bond: StoredBond | None) -> str:
     )
 
 
-def instants(world: World) -> Iterator[float]:
+def deadlines(world: World) -> Iterator[float]:
     """Yield when each removed bond may be loaded, in seconds since the epoch."""
     times = (reload_at(world, bond) for bond in removed_bonds(world))
     yield from (due for due in times if due is not None)

@@ -9,13 +9,13 @@ from bluezclient import Address
 from bluezclient.storage import Bond, richer_bond, same_digests
 
 from ...kinds.bond_secret import StoredBond, secret_name
-from ...kinds.ledger import BondKey, Pairing, Ticket, digests
+from ...kinds.ledger import BondKey, PairingRecord, StoredPairing, digests
 from ...kinds.resources import PERIPHERALS
 from ...world import World
-from ..actions import Reading, SaveBond, Witness, secret_target
+from ..actions import ObservedVersions, Precondition, SaveBond, secret_target
 from ..controllers.controller import Controller, controllers
 from ..controllers.snapshots import snapshots_of
-from ..keys.pairing_records import ticket_of
+from ..keys.pairing_records import pairing_record_of
 from ..keys.states import BondState, bond_states, has_receipt
 
 
@@ -40,11 +40,13 @@ def secrets(world: World) -> Iterator[SaveBond]:
             is_replaced = not (
                 bond.request or same_digests(digests(bond.files), digests(stored.files))
             )
-            reading = Reading.of(world, controller.address) if is_replaced else None
-            yield SaveBond(bond, stored.version, reading=reading)
+            observed_versions = (
+                ObservedVersions.of(world, controller.address) if is_replaced else None
+            )
+            yield SaveBond(bond, stored.version, observed_versions=observed_versions)
         elif peripheral is not None:
             # Unpairing deletes the Secret first, so only the Peripheral shows that it is wanted.
-            yield SaveBond(bond, witness=Witness.of(PERIPHERALS, peripheral.metadata))
+            yield SaveBond(bond, precondition=Precondition.of(PERIPHERALS, peripheral.metadata))
 
 
 def _bond(world: World, controller: Controller) -> StoredBond | None:
@@ -58,19 +60,29 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
         return None
     key = adapter, address
     files, state = world.bond_files.get(key), bond_states(world).get(key)
-    if state is BondState.NEWER and adapter not in world.radios() and not ticket_of(world, key):
+    if (
+        state is BondState.NEWER
+        and adapter not in world.radios()
+        and not pairing_record_of(world, key)
+    ):
         files = world.files_of(key)  # it was stored before, and a new pod would lose it
     here = stored if stored is not None and stored.adapter == adapter else None
     if files is None or state not in (BondState.STORED, BondState.NEWER):
         return here
     if here is not None and files != here.files:
         files = richer_bond(Bond(adapter, address, files), Bond(adapter, address, here.files)).files
-    ticket = ticket_of(world, key) if state is BondState.NEWER else None
-    if here is not None and ticket is None and same_digests(digests(files), digests(here.files)):
+    pairing_record = pairing_record_of(world, key) if state is BondState.NEWER else None
+    if (
+        here is not None
+        and pairing_record is None
+        and same_digests(digests(files), digests(here.files))
+    ):
         return replace(here, files=files)
-    owner = (stored or world.ledger.stored.get(key, Pairing({}))).namespace
+    owner = (stored or world.ledger.stored.get(key, StoredPairing({}))).namespace
     bond = StoredBond(adapter, address, dict(files), namespace=owner, pairing=_number(world, key))
-    return _made_with(ticket, replace(bond, is_blocked=stored is not None and stored.is_blocked))
+    return _made_with(
+        pairing_record, replace(bond, is_blocked=stored is not None and stored.is_blocked)
+    )
 
 
 def _number(world: World, key: BondKey) -> int:
@@ -79,18 +91,21 @@ def _number(world: World, key: BondKey) -> int:
     One from a lost history could outrank a pairing after the restore. So the key then counts as
     made just after the one that it replaces.
     """
-    stored, own = world.objects.bonds.get(key[1]), world.ledger.stored.get(key, Pairing({})).number
+    stored, own = (
+        world.objects.bonds.get(key[1]),
+        world.ledger.stored.get(key, StoredPairing({})).number,
+    )
     replaced = stored.pairing if stored else 0
     return replaced + 1 if own > replaced and not has_receipt(world, key) else max(own, replaced)
 
 
-def _made_with(ticket: Ticket | None, bond: StoredBond) -> StoredBond:
+def _made_with(pairing_record: PairingRecord | None, bond: StoredBond) -> StoredBond:
     """The bond with its pairing, and with its request unless another namespace owns the device."""
-    if ticket is None:
+    if pairing_record is None:
         return bond
-    if bond.namespace in ("", ticket.namespace):
-        bond = replace(bond, namespace=ticket.namespace, request=ticket.request)
-    return replace(bond, pairing=ticket.number)
+    if bond.namespace in ("", pairing_record.namespace):
+        bond = replace(bond, namespace=pairing_record.namespace, request=pairing_record.request)
+    return replace(bond, pairing=pairing_record.number)
 
 
 def saving_problem(world: World, adapter: Address, device: Address) -> str:

@@ -67,7 +67,7 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
     environment = {**os.environ, "PATH": path, "KUBECONFIG": str(node_in_guest.kubeconfig)}
 
     failures = {}
-    # The commands for workloads need such workloads: tests/deploy/test_mishaps.py runs them.
+    # The commands for workloads need such workloads: tests/deploy/test_workload_diagnosis.py runs them.
     for command in sorted(
         suggested_commands(values, without=("workloads", "diagnosis")), key=disturbs
     ):

@@ -18,7 +18,7 @@ from harness.scenario.scenario import DUALSENSE
 from harness.scenario.steps import READER
 from harness.scenario.waiting import until
 
-from .test_evening import DEPLOYMENTS, Game, deploy, pair
+from .test_use_with_helm import DEPLOYMENTS, Game, deploy, pair
 
 pytestmark = [
     pytest.mark.cluster,

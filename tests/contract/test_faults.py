@@ -30,8 +30,8 @@ from harness.scenario.scenario import condition
 from harness.scenario.steps import start_reader
 from harness.scenario.system import DEPLOY, NAMESPACE
 
-from .test_living_room import CREATE, intervals, playing, wait_for_reason
 from .test_operation import frozen, problems
+from .test_shared_radio import CREATE, intervals, playing, wait_for_reason
 
 pytestmark = [
     pytest.mark.cluster,

@@ -7,7 +7,7 @@ from harness.scenario.installation import OPERATOR
 from harness.scenario.plugin import expect
 from harness.scenario.steps import start_reader
 
-from .test_living_room import modelled
+from .test_shared_radio import modelled
 
 pytestmark = [
     pytest.mark.cluster,

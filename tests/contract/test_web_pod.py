@@ -21,7 +21,7 @@ from harness.cluster.components import KUBERNETES_SERVICE
 from harness.scenario import web
 from harness.scenario.scenario import DUALSENSE, REMOTE
 
-from .test_evening import game, pair  # noqa: F401
+from .test_use_with_helm import game, pair  # noqa: F401
 
 pytestmark = [
     pytest.mark.cluster,

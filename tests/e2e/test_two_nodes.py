@@ -116,7 +116,7 @@ async def test_the_objects_of_a_node_without_an_operator_are_marked_by_another_o
     await scenario.pair()
 
     async def has_renewed_both_leases() -> bool:
-        """A pairing renews them at once. test_presence.py has a leader that ends between the two."""
+        """A pairing renews them at once. test_node_lease.py has a leader that ends between the two."""
         leases = {it.name: it for it in map(parse_lease, await client.list(LEASES, NAMESPACE))}
         own = leases[stopped.node]
         return bool(own.receipts) and own.renewed == leases[LEADER_LEASE].renewed

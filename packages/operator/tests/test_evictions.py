@@ -1,4 +1,4 @@
-"""What keeps the next pod of a Deployment from being evicted too. api/test_storms.py has the pods."""
+"""What keeps the next pod of a Deployment from being evicted too. api/test_evicted_pods.py has the pods."""
 
 import asyncio
 from unittest import mock

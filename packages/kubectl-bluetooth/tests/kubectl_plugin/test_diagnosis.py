@@ -1,4 +1,4 @@
-"""The rules of the diagnosis. tests/deploy/test_mishaps.py runs it against real Kubernetes."""
+"""The rules of the diagnosis. tests/deploy/test_workload_diagnosis.py runs it against real Kubernetes."""
 
 import re
 import shlex

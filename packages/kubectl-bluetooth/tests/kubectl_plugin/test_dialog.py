@@ -125,3 +125,11 @@ def test_digits_are_drawn_five_lines_high() -> None:
 @pytest.mark.parametrize(("digits", "width"), [("012345", 46), ("AB12", 80)])
 def test_digits_that_cannot_be_drawn_are_printed(digits: str, width: int) -> None:
     assert large(digits, width) == " ".join(digits)
+
+
+@pytest.mark.parametrize("known", [HEARD, replace(APPROVED, reason="DeviceNotSeen")])
+@pytest.mark.parametrize("interactive", [True, False])
+def test_a_likely_cause_is_shown_once_even_where_the_message_is_not(known, interactive):
+    request = replace(known, message="Wait. Switch it off.", likely_cause="Switch it off.")
+    assert " ".join(news(known, request, interactive)).count("Switch it off.") == 1
+    assert list(news(request, request, interactive)) == []

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import re
+from datetime import datetime
 from typing import Any
 
 import pytest
@@ -189,3 +190,29 @@ def test_a_sensor_that_no_program_reads_is_paired_and_needs_no_advice(terminal, 
     list_peripherals(RecordedKubectl({"get peripherals": {"items": [sensor]}}), terminal, "")
     output = capsys.readouterr()
     assert (f"{PAD}  paired" in output.out, output.err) == (True, "")
+
+
+NOW = datetime.fromisoformat("2027-01-15T08:00:00Z").timestamp()
+CHARGES = {
+    "80 %": {"battery": 80},
+    "14 % (low)": {"battery": 14, "lastBattery": {"percentage": 14, "low": True}},
+    "4 % (low, 3 h ago)": {"lastBattery": {"percentage": 4, "low": True, "time": "2027-01-15T04:30:00Z"}},
+    "0 % (2 d ago)": {"lastBattery": {"percentage": 0, "time": "2027-01-13T08:00:00Z"}},
+    "50 %": {"lastBattery": {"percentage": 50, "time": "2027-01-15T09:00:00Z"}},
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("text", "status"), CHARGES.items(), ids=CHARGES)
+def test_a_charge_has_its_age_and_says_whether_it_is_low(text, status):
+    assert Peripheral.parse(changed(**{"battery": None, **status})).charge.text(NOW) == text
+
+
+def test_a_nameless_device_is_not_called_by_its_address_but_its_claim_is():
+    nameless = Peripheral.parse(changed(deviceName=""))
+    assert (nameless.label, claim(nameless)["metadata"]["name"]) == ("Unnamed device", NAME)
+
+
+def test_no_wake_press_becomes_a_parameter():
+    options = __main__.parser().parse_args(["claim", PAD, "--no-wake-press"])
+    made = claim(Peripheral.parse(READY), more=__main__._parameters(options))
+    assert made["spec"]["devices"]["config"][0]["opaque"]["parameters"]["wakePress"] is False

@@ -21,7 +21,7 @@ from harness.scenario.programs import wait_until_shown
 from harness.scenario.scenario import DUALSENSE
 from harness.scenario.waiting import until
 
-from .test_living_room import modelled
+from .test_shared_radio import modelled
 
 pytestmark = [
     pytest.mark.cluster,

@@ -1,4 +1,4 @@
-"""What happens to controllers in an ordinary week: idle, empty, remapped, on a cable."""
+"""Controllers that are idle, have a low battery, get a remapped key, or are on their cable."""
 
 import asyncio
 import re

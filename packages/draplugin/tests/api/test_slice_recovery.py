@@ -1,4 +1,4 @@
-"""Regression tests like those in tests/test_complaints.py that need a real API server."""
+"""A driver repairs slices that were deleted or changed. Users of other drivers reported these cases."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Regression tests for bugs that users of other DRA drivers reported.
 
 The docstrings name the reports: k/k is kubernetes/kubernetes, NVIDIA is NVIDIA/k8s-dra-driver-gpu,
-dranet is kubernetes-sigs/dranet. tests/api/test_complaints.py has those that need an API server.
+dranet is kubernetes-sigs/dranet. tests/api/test_slice_recovery.py has those that need an API server.
 """
 
 from __future__ import annotations

@@ -173,7 +173,8 @@ def _environment(session: nox.Session, name: str, version: str) -> dict[str, str
     python = sys.executable
     if not sys.version.startswith(f"{version}."):
         find = (SHARED / "bin/python", "-m", "tools.conda", f"python{version}", "-c")
-        code, variables = "import sys; print(sys.executable)", shared_environment(session)
+        code = "import sys; print(sys.executable)"
+        variables = shared_environment(session)
         python = str(session.run(*find, code, env=variables, silent=True, stderr=None)).strip()
     folder = ROOT / ".nox" / f"{name}-{version}"
     session.run("uv", "venv", "--quiet", "--clear", f"--python={python}", folder)

@@ -6,7 +6,8 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 
 from harness.bluetooth.controllers import Controller, ControllerError
 
-TESTS, QUIT = "t", "q"
+TESTS = "t"
+QUIT = "q"
 SELECT = {"g": "dualsense", "r": "remote"}
 BUTTONS = {
     "dualsense": {"1": "BTN_SOUTH", "2": "BTN_EAST", "3": "BTN_WEST", "4": "BTN_NORTH"},

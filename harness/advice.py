@@ -54,7 +54,8 @@ def _texts(
     assigned: Mapping[str, list[ast.expr]], values: Mapping[str, str], node: ast.expr
 ) -> list[str]:
     """A variable that is assigned in several places gives one text for each."""
-    name, texts = ast.unparse(node), partial(_texts, assigned, values)
+    name = ast.unparse(node)
+    texts = partial(_texts, assigned, values)
     match node:
         case _ if name in values:
             return [values[name]]

@@ -25,7 +25,8 @@ def for_node(kubernetes: Callable[[], Path] = build.binaries) -> Path:
     one of `ERRORS`.
     """
     with ThreadPoolExecutor() as pool:
-        binaries, built_root = pool.submit(kubernetes), pool.submit(root.build)
+        binaries = pool.submit(kubernetes)
+        built_root = pool.submit(root.build)
         images.archives()
         plugin.image_disk(built_root.result().tree)
         return binaries.result()

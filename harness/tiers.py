@@ -13,7 +13,8 @@ import pytest
 from tools.dev.shards import QEMU, Shard
 from tools.dev.shards import shards as read_shards
 
-QUICK, FULL = "quick", "full"
+QUICK = "quick"
+FULL = "full"
 # A test without these markers is a unit test.
 NEEDS = frozenset({"api", "cluster", "images", "lab", "oracles", "vm"})
 # Its argument says what the test needs that User-Mode Linux lacks.
@@ -69,7 +70,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 @pytest.hookimpl(tryfirst=True)  # before -k and -m deselect tests
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Deselect the tests of other tiers. A test without a tier ends every run that collects it."""
-    shards, selected = read_shards(), config.getoption("tier")
+    shards = read_shards()
+    selected = config.getoption("tier")
     known = (QUICK, FULL, *shards)
     if unknown := set(selected).difference(known):
         raise pytest.UsageError(f"unknown tier {min(unknown)}; accepted: {', '.join(known)}")

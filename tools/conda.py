@@ -52,7 +52,8 @@ def program(name: str) -> Path:
     """Return one of PROGRAMS, or a Python such as `python3.15`; download it unless it is cached."""
     if name.startswith("python"):
         return _python(name.removeprefix("python"))
-    spec, name = PROGRAMS[name], name.partition(" ")[0]
+    spec = PROGRAMS[name]
+    name = name.partition(" ")[0]
 
     def download(folder: Path) -> None:
         # These programs need no other file of their packages.

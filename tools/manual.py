@@ -44,7 +44,8 @@ def indented(text: str) -> str:
     for line in text.split("\n"):
         marker = re.match(r"(?:[*-]|\d+\.) +", line)
         if line.startswith("```"):
-            fenced, width = not fenced, 0
+            fenced = not fenced
+            width = 0
         elif marker and not fenced:
             width = len(marker[0])
         elif line and not line.startswith(" "):

@@ -24,7 +24,8 @@ def definitions() -> list[Manifest]:
 
 def page(crd: Manifest) -> str:
     """Return the reference page of one kind as Markdown."""
-    names, (version,) = crd["spec"]["names"], crd["spec"]["versions"]
+    names = crd["spec"]["names"]
+    (version,) = crd["spec"]["versions"]
     schema = version["schema"]["openAPIV3Schema"]
     spec, status = (schema["properties"][part] for part in ("spec", "status"))
     columns = [_column(column) for column in version["additionalPrinterColumns"]]

@@ -16,7 +16,9 @@ from harness.bluetooth.controllers.models import Model
 # include/uapi/linux/uhid.h
 _OUTPUT, _GET_REPORT, _GET_REPLY, _CREATE2, _INPUT2, _SET_REPORT, _SET_REPLY = 6, *range(9, 15)
 _CREATE = struct.Struct("<I128s64s64sHHIIII")
-_MAX_DATA, _BUS_USB, _EIO = 4096, 3, 5
+_MAX_DATA = 4096
+_BUS_USB = 3
+_EIO = 5
 _PHYS = b"usb-0000:00:14.0-1/input3"
 
 
@@ -45,7 +47,8 @@ def on_cable(model: Model, address: str) -> Iterator[None]:
     """Plug it in while the block runs. As with usbhid, only its driver learns the address."""
     firmware = Switch(model) if model.driver == "nintendo" else _WiredPlayStation(model)
     firmware.connected(address)
-    descriptor, unplugged = firmware.descriptor(), threading.Event()
+    descriptor = firmware.descriptor()
+    unplugged = threading.Event()
     fd = os.open("/dev/uhid", os.O_RDWR)
     identity = (model.name.encode(), _PHYS, b"", len(descriptor), _BUS_USB, *model.ids, 0)
     os.write(fd, _CREATE.pack(_CREATE2, *identity) + descriptor)

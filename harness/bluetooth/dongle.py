@@ -29,7 +29,8 @@ _SETUP_ATTEMPTS = 6
 # Packet type -> size of the header, position and width of the length field in it (Core, Vol 4
 # Part A 2: command, ACL data, synchronous data, event, isochronous data).
 _HEADERS = {1: (3, 2, 1), 2: (4, 2, 2), 3: (3, 2, 1), 4: (2, 1, 1), 5: (4, 2, 2)}
-_VENDOR, _CREATE_PRIMARY = 0xFF, 0x00
+_VENDOR = 0xFF
+_CREATE_PRIMARY = 0x00
 _PLUG_SECONDS = 15
 
 

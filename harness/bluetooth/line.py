@@ -6,7 +6,8 @@ import time
 from collections import deque
 from collections.abc import Callable
 
-_RESET, _READ_VERSION = bytes.fromhex("01030c"), bytes.fromhex("010110")
+_RESET = bytes.fromhex("01030c")
+_READ_VERSION = bytes.fromhex("010110")
 
 
 class Line:

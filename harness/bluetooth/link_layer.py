@@ -18,14 +18,29 @@ from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 # that the kernel waits for it. liken's Go operator has traced both on real radios.
 Fault = Literal["error", "quiet"]
 
-_COMMAND, _DATA, _EVENT = 1, 2, 4
-_DISCONNECT, _CREATE_CONNECTION, _CANCEL = 0x0406, 0x2043, 0x200E
-_UPDATE, _ACCEPT, _REFUSE = 0x2013, 0x2020, 0x2021
-_DISCONNECTED, _COMMAND_COMPLETE, _COMMAND_STATUS, _LE_EVENT = 0x05, 0x0E, 0x0F, 0x3E
-_UPDATED, _REQUEST, _CONNECTED, _ADVERTISEMENT = 0x03, 0x06, 0x0A, 0x0D
-_NOT_ESTABLISHED, _NO_RESPONSE, _UNKNOWN_CONNECTION = 0x3E, 0x22, 0x02
+_COMMAND = 1
+_DATA = 2
+_EVENT = 4
+_DISCONNECT = 0x0406
+_CREATE_CONNECTION = 0x2043
+_CANCEL = 0x200E
+_UPDATE = 0x2013
+_ACCEPT = 0x2020
+_REFUSE = 0x2021
+_DISCONNECTED = 0x05
+_COMMAND_COMPLETE = 0x0E
+_COMMAND_STATUS = 0x0F
+_LE_EVENT = 0x3E
+_UPDATED = 0x03
+_REQUEST = 0x06
+_CONNECTED = 0x0A
+_ADVERTISEMENT = 0x0D
+_NOT_ESTABLISHED = 0x3E
+_NO_RESPONSE = 0x22
+_UNKNOWN_CONNECTION = 0x02
 _QUIET_HANDLE = struct.pack("<H", 0x0E00)  # btvirt has no such handle
-_ATTEMPT_SECONDS, _DISCONNECTION_SECONDS = 0.1, 3.0
+_ATTEMPT_SECONDS = 0.1
+_DISCONNECTION_SECONDS = 3.0
 
 
 class LinkLayer:
@@ -37,7 +52,8 @@ class LinkLayer:
     """
 
     def __init__(self, to_radio: Callable[[bytes], None], to_host: Callable[[bytes], None]) -> None:
-        self._to_radio, self._to_host = to_radio, to_host
+        self._to_radio = to_radio
+        self._to_host = to_host
         self.fault: Fault | None = None
         self.delays = False
         self._command = self.delayed = b""
@@ -54,7 +70,8 @@ class LinkLayer:
 
     def from_host(self, packet: bytes) -> None:
         """Handle a packet of the kernel."""
-        opcode, data = int.from_bytes(packet[1:3], "little"), packet[4:]
+        opcode = int.from_bytes(packet[1:3], "little")
+        data = packet[4:]
         self._report_delayed()
         if packet[0] != _COMMAND:
             if packet[0] != _DATA or (opcode & 0xFFF).to_bytes(2, "little") != _QUIET_HANDLE:
@@ -91,7 +108,9 @@ class LinkLayer:
         elif code == _LE_EVENT and packet[3] == _ADVERTISEMENT:
             packet = self._advertisement(packet)
             if packet and self.delays:
-                self.delays, self.delayed, packet = False, packet, b""
+                self.delays = False
+                self.delayed = packet
+                packet = b""
         elif code == _LE_EVENT and packet[3] == _CONNECTED:
             self._connects = False
             packet = self._connection(packet)
@@ -185,7 +204,8 @@ class LinkLayer:
 
         btvirt just grants it, and has told the device so. Only the host's answer shows a refusal.
         """
-        handle, interval = packet[5:7], packet[7:9]
+        handle = packet[5:7]
+        interval = packet[7:9]
         if self._requests.pop(handle, None) == b"":  # the host's own
             return packet
         self._requests[handle] = packet
@@ -193,7 +213,8 @@ class LinkLayer:
 
     def _fail(self, command: bytes) -> None:
         status = _NOT_ESTABLISHED if self.fault == "error" else 0
-        peer, timing = command[6:13], struct.pack("<HHHB", 40, 0, 42, 0)
+        peer = command[6:13]
+        timing = struct.pack("<HHHB", 40, 0, 42, 0)
         body = bytes([_CONNECTED, status]) + _QUIET_HANDLE + b"\0" + peer + bytes(12) + timing
         self._accept(command)
         self._later.append((time.monotonic() + _ATTEMPT_SECONDS, _event(_LE_EVENT, body)))

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-BLUEZ, BUS = "org.bluez", "org.freedesktop.DBus"
-ADAPTER, DEVICE = "/org/bluez/hci0", "/org/bluez/hci0/dev_A0_AB_51_33_B7_12"
-TRANSPORT, ENDPOINT = f"{DEVICE}/fd0", f"{DEVICE}/sep1"
-_PROPERTIES, _SOUND = (
-    "org.freedesktop.DBus.Properties",
-    "string:0000110b-0000-1000-8000-00805f9b34fb",
-)
+BLUEZ = "org.bluez"
+BUS = "org.freedesktop.DBus"
+ADAPTER = "/org/bluez/hci0"
+DEVICE = "/org/bluez/hci0/dev_A0_AB_51_33_B7_12"
+TRANSPORT = f"{DEVICE}/fd0"
+ENDPOINT = f"{DEVICE}/sep1"
+_PROPERTIES = "org.freedesktop.DBus.Properties"
+_SOUND = "string:0000110b-0000-1000-8000-00805f9b34fb"
 
 # Destination, object, method, arguments.
 Call = tuple[str, str, str, Sequence[str]]

@@ -12,8 +12,10 @@ import os
 import socket
 import struct
 
-_NO_DEVICE, _CONTROL_CHANNEL = 0xFFFF, 3
-_READ_INDEX_LIST, _COMMAND_COMPLETE = 0x0003, 0x0001
+_NO_DEVICE = 0xFFFF
+_CONTROL_CHANNEL = 3
+_READ_INDEX_LIST = 0x0003
+_COMMAND_COMPLETE = 0x0001
 # Event, index, length; then the command's opcode, its status, and the number of radios.
 _REPLY = struct.Struct("<HHHHBH")
 

@@ -98,7 +98,8 @@ class Trace(_Service):
         # The kernel drops packets for a full socket, and btmon falls seconds behind when it writes
         # to the host. It keeps the size that its socket gets at the start.
         size = Path("/proc/sys/net/core/rmem_default")
-        usual, known = size.read_text(), len(self.daemon.output())
+        usual = size.read_text()
+        known = len(self.daemon.output())
         size.write_text(str(64 << 20))
         try:
             self.daemon.launch()
@@ -197,7 +198,8 @@ class Bluetoothd(_Service):
 
 def _managed_objects(environment: Mapping[str, str]) -> str:
     """Return the objects of org.bluez as dbus-send prints them, or "" if it is not on the bus."""
-    service, manager = "org.bluez", "org.freedesktop.DBus.ObjectManager.GetManagedObjects"
+    service = "org.bluez"
+    manager = "org.freedesktop.DBus.ObjectManager.GetManagedObjects"
     # Ask for the owner first, because a call to org.bluez would activate another bluetoothd.
     owner = ["org.freedesktop.DBus", "/", "org.freedesktop.DBus.NameHasOwner"]
     if "true" not in _dbus_send(environment, *owner, f"string:{service}"):

@@ -76,7 +76,8 @@ class ApiClient:
         """Send one request and return the response."""
         from kubernetes import client
 
-        url, headers = self.server + path, self._headers | dict(headers or {})
+        url = self.server + path
+        headers = self._headers | dict(headers or {})
         with client.ApiClient(self._settings) as api:
             response = api.call_api(method, url, headers, body, _request_timeout=_REQUEST_TIMEOUT)
             return Response(response.status, json.loads(response.read()))

@@ -62,7 +62,8 @@ def etcd(run: Path) -> list[str]:
     It listens on unix sockets, which other users cannot reach. etcd 3.4 and 3.5 accept only a socket
     in the current folder whose name looks like host:port (client/pkg/types/urls.go).
     """
-    client, peer = f"unix://{_ETCD_SOCKET}", "unix://peer.sock:0"
+    client = f"unix://{_ETCD_SOCKET}"
+    peer = "unix://peer.sock:0"
     return [
         f"--data-dir={run}/etcd",
         "--unsafe-no-fsync",

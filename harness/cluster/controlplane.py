@@ -182,7 +182,9 @@ class ControlPlane:
 
     def _launch(self) -> None:
         """Start the components in order and wait until each is ready."""
-        run, group, options = self.path, self._group, self._options
+        run = self.path
+        group = self._group
+        options = self._options
         self._start_api_server()
         manager = components.controller_manager(run, self._ports, options)
         group.spawn("kube-controller-manager", manager)
@@ -193,7 +195,8 @@ class ControlPlane:
         group.on_death(lambda death: self._log(str(death)))
 
     def _start_api_server(self) -> None:
-        run, group = self.path, self._group
+        run = self.path
+        group = self._group
         group.spawn("etcd", components.etcd(run), folder=run)
         group.spawn("kube-apiserver", components.api_server(run, self._ports, self._options))
         self._wait_ready(self._ports.api_server, "/readyz")

@@ -75,7 +75,8 @@ def _start(binaries: Path, options: Options, log: Log) -> ApiServer:
 
 
 def _old_binaries(log: Log) -> Path:
-    source, newer = _HERE / "apiserver131", build.binaries(log)
+    source = _HERE / "apiserver131"
+    newer = build.binaries(log)
     version = build.kubernetes_version((source / "go.mod").read_text())
     program = build.program(source, "kube-apiserver", build.flags(version), log)
 

@@ -32,7 +32,8 @@ def running(storage: Path | None = None) -> Iterator[str]:
             "storage": {"filesystem": {"rootdirectory": str(storage or folder)}},
             "http": {"addr": f"{LOOPBACK}:{port}"},
         }
-        file, log = Path(folder, "config.yml"), Path(folder, "log")
+        file = Path(folder, "config.yml")
+        log = Path(folder, "log")
         file.write_text(json.dumps(settings))
         extracted = cache.home() / "bin/docker-registry"  # by ./dev, unless it is installed
         command = [extracted if extracted.exists() else extracted.name, "serve", file]

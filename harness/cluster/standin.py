@@ -45,14 +45,16 @@ def _started(pod: Object) -> Object:
 @contextmanager
 def kubelets(client: ApiClient, namespace: str) -> Iterator[set[str]]:
     """Run the scheduled pods of a namespace. Yields the UIDs of all pods that were seen."""
-    path, stop = f"/api/v1/namespaces/{namespace}/pods", threading.Event()
+    path = f"/api/v1/namespaces/{namespace}/pods"
+    stop = threading.Event()
     seen: set[str] = set()
     ending: dict[str, float] = {}
 
     def run() -> None:
         while not stop.wait(_INTERVAL):
             for pod in client.call("GET", path).body["items"]:
-                uid, own = pod["metadata"]["uid"], f"{path}/{pod['metadata']['name']}"
+                uid = pod["metadata"]["uid"]
+                own = f"{path}/{pod['metadata']['name']}"
                 seen.add(uid)
                 if "deletionTimestamp" not in pod["metadata"]:
                     if "nodeName" in pod["spec"] and pod["status"]["phase"] == "Pending":

@@ -48,7 +48,9 @@ class Pod:
     @classmethod
     def create(cls, folder: Path) -> Pod:
         """Create the folders in `folder`, with the permissions that the kubelet gives them."""
-        bus, media, programs = folder / "bus", folder / "media", folder / "programs"
+        bus = folder / "bus"
+        media = folder / "media"
+        programs = folder / "programs"
         bus.mkdir()
         bus.chmod(0o777)
         media.mkdir()

@@ -37,7 +37,8 @@ class Clone:
     """What `./install`, kubectl and Helm read of the repository, in a folder that a test may change."""
 
     def __init__(self, node: Node, folder: Path) -> None:
-        self.folder, self._node = folder, node
+        self.folder = folder
+        self._node = node
         for name in _COPIED:
             ignore = shutil.ignore_patterns("tests", "__pycache__", ".*")
             shutil.copytree(ROOT / name, folder / name, ignore=ignore)

@@ -11,7 +11,9 @@ from typing import Any
 from harness.cluster.binaries import build
 from harness.cluster.kubectl import Kubectl
 
-GROUP, NAMESPACE, NAME = "bluetooth.liken.sh", "liken-system", "bluetooth-operator"
+GROUP = "bluetooth.liken.sh"
+NAMESPACE = "liken-system"
+NAME = "bluetooth-operator"
 PAIRED_AT = "2026-08-14T19:30:00Z"
 ACCOUNT = f"system:serviceaccount:{NAMESPACE}:{NAME}"
 _TYPES = {1: "EV_KEY", 2: "EV_REL", 3: "EV_ABS", 4: "EV_MSC", 5: "EV_SW", 0x11: "EV_LED"}
@@ -51,7 +53,9 @@ class GoOperator:
     """Creates its objects for one radio. `node` is where that was last seen."""
 
     def __init__(self, kubectl: Kubectl, radio: str, node: str) -> None:
-        self._kubectl, self._radio, self._node = kubectl, radio, node
+        self._kubectl = kubectl
+        self._radio = radio
+        self._node = node
         self._adapter: Object = {}
 
     def install(self, **spec: object) -> None:
@@ -156,7 +160,8 @@ def _crd(kind: str) -> Object:
 
 
 def _workload() -> list[Object]:
-    rbac, pod = "rbac.authorization.k8s.io", {"app": NAME}
+    rbac = "rbac.authorization.k8s.io"
+    pod = {"app": NAME}
     own = {"name": NAME, "namespace": NAMESPACE}
     rules = [
         {

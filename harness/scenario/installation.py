@@ -17,9 +17,12 @@ from harness.cluster.node.runner import Node
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
 
-OPERATOR, RELAY = "bluetooth-operator", "uinputrelay"
-PRODUCT, PRODUCT_FOR_LIKEN = DEPLOY / "install.yaml", DEPLOY / "install-liken.yaml"
-CRDS, DEVICE_CLASS = DEPLOY / "crds.yaml", DEPLOY / "samples/bluetooth-input/deviceclass.yaml"
+OPERATOR = "bluetooth-operator"
+RELAY = "uinputrelay"
+PRODUCT = DEPLOY / "install.yaml"
+PRODUCT_FOR_LIKEN = DEPLOY / "install-liken.yaml"
+CRDS = DEPLOY / "crds.yaml"
+DEVICE_CLASS = DEPLOY / "samples/bluetooth-input/deviceclass.yaml"
 RADIO_LABEL = "bluetooth.liken.sh/radio=true"
 
 _CGROUPS = Path("/sys/fs/cgroup", PODS_CGROUP)
@@ -127,7 +130,8 @@ class Installation:
 
     async def wait_until_restarted(self, app: str, before: Mapping[str, Any]) -> None:
         """Wait until a container that had this status was started again and is ready."""
-        name, restarts = before["name"], before["restartCount"]
+        name = before["name"]
+        restarts = before["restartCount"]
 
         def is_restarted(pods: list[Object]) -> bool:
             return any(

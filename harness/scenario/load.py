@@ -74,7 +74,8 @@ def _service_record() -> bytes:
     record that is malformed.
     """
     descriptor = _element(0x36, b"\x08\x22" + _element(0x26, bytes(500)))
-    handle, service = b"\x09\x00\x00\x0a\x00\x01\x00\x01", b"\x09\x00\x01\x35\x03\x19\x11\x24"
+    handle = b"\x09\x00\x00\x0a\x00\x01\x00\x01"
+    service = b"\x09\x00\x01\x35\x03\x19\x11\x24"
     return _element(0x36, handle + service + b"\x09\x02\x06" + _element(0x36, descriptor))
 
 
@@ -124,7 +125,8 @@ async def open_window(api: Api, adapter: Address, namespace: str) -> None:
 async def add_nodes(api: Api, numbers: Iterable[int]) -> None:
     """Create the objects of other nodes, each with a radio and four controllers."""
     for number in numbers:
-        node, radio = f"kiosk-{number}", Address(f"f00f00{number:04x}00")
+        node = f"kiosk-{number}"
+        radio = Address(f"f00f00{number:04x}00")
         await api.apply(LEASES, _lease(node, radio))
         status: Object = {"address": radio.colons, "node": node, "powered": True}
         await _create(api, ADAPTERS, {"name": radio.dashes}, status, ["Ready"])

@@ -70,7 +70,8 @@ async def compare_every_control(scenario: Scenario) -> None:
     await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"sharedWithNode": True}})
     with Recording(scenario.input_nodes()) as recording:
         await _wait_until_shared(scenario, recording)
-        before, compared = len(events_in_pod(scenario)), 0
+        before = len(events_in_pod(scenario))
+        compared = 0
         recording.events.clear()
 
         async def both() -> tuple[object, object]:

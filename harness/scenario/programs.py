@@ -17,7 +17,9 @@ from harness.scenario.waiting import until
 _SECONDS = 600.0
 # Programs that poll have to see the button down.
 _TAP_SECONDS = 1.0
-STRONG, WEAK, STILL = (100, 0), (0, 100), (0, 0)
+STRONG = (100, 0)
+WEAK = (0, 100)
+STILL = (0, 0)
 
 
 async def start_program(

@@ -98,8 +98,10 @@ class Scenario:
         namespace: str,
         adapter: str = dashes(FIRST_RADIO),
     ) -> None:
-        self.api, self._product = api, product
-        self.controller, self.model = controller, model
+        self.api = api
+        self._product = product
+        self.controller = controller
+        self.model = model
         self.namespace = namespace
         self.logs = product.logs
         self.adapter = adapter

@@ -32,8 +32,10 @@ class Stage:
     """The controllers around one radio, and the pods in the users' namespace."""
 
     def __init__(self, api: Api, product: Installation, namespace: str, adapter: str) -> None:
-        self._api, self._product = api, product
-        self._namespace, self._adapter = namespace, adapter
+        self._api = api
+        self._product = product
+        self._namespace = namespace
+        self._adapter = adapter
         self.logs = product.logs
         self._scenarios: dict[str, Scenario] = {}
         self._controllers = AsyncExitStack()

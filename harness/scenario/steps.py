@@ -95,7 +95,8 @@ async def same_descriptors(player: Scenario) -> AsyncIterator[None]:
 
     Its program opens each device once, and prints a line if one of them has ended.
     """
-    before, delivered = await identity(player), player.cdi_spec()
+    before = await identity(player)
+    delivered = player.cdi_spec()
     yield
     await player.press()
     assert await identity(player) == before

@@ -138,7 +138,8 @@ class SystemUnderTest:
         """Delete all objects, Secrets and CDI files of earlier tests, even with finalizers."""
         for resource in (PERIPHERALS, ADAPTERS, PAIRINGREQUESTS):
             for item in await self._api.list(resource):
-                name, namespace = item["metadata"]["name"], item["metadata"].get("namespace")
+                name = item["metadata"]["name"]
+                namespace = item["metadata"].get("namespace")
                 patch = {"metadata": {"finalizers": None}}
                 with suppress(NotFound):
                     await self._api.patch(resource, name, patch, namespace)

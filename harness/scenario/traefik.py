@@ -27,7 +27,8 @@ def traefik(kubeconfig: Path, namespace: str, log: Path) -> Iterator[dict[int, i
         # The page is no pod here, and Kubernetes refuses an endpoint on loopback.
         "--providers.kubernetesIngress.allowExternalNameServices=true",
     )
-    command, environment = [str(conda.program("traefik")), *options], {"KUBECONFIG": kubeconfig}
+    command = [str(conda.program("traefik")), *options]
+    environment = {"KUBECONFIG": kubeconfig}
     with (
         log.open("w") as output,
         subprocess.Popen(command, env=environment, stdout=output, stderr=output) as process,

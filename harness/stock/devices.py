@@ -21,7 +21,8 @@ from harness.vm import preload
 from harness.vm.daemon import Daemon
 from harness.vm.machines import REPOSITORY, RESULTS
 
-_SOCKET, _RADIO = "devices", "radio"
+_SOCKET = "devices"
+_RADIO = "radio"
 _LIBRARIES = (preload.WITHOUT_FREE, preload.WITHOUT_CIPHERS)
 
 

@@ -41,7 +41,8 @@ _KERNEL_OPTIONS = (
 def boot(logs: Path) -> Iterator[StockNode]:
     """Yield a node that is Ready, and on which nothing of the product has run."""
     with ThreadPoolExecutor() as pool:
-        kubernetes, debian = pool.submit(build.binaries), pool.submit(system.build)
+        kubernetes = pool.submit(build.binaries)
+        debian = pool.submit(system.build)
         lab = root.build().tree
     with ExitStack() as stack:
         # A short path for the sockets, and not /tmp, which may keep the disks in memory.

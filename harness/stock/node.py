@@ -30,10 +30,12 @@ class StockNode:
     """
 
     def __init__(self, folder: Path) -> None:
-        self.folder, self.logs = folder, (folder / "logs").resolve()
+        self.folder = folder
+        self.logs = (folder / "logs").resolve()
         self.api = ApiClient(folder / "kubeconfig")
         self.kubectl = Kubectl(folder / "bin/kubectl", folder / "kubeconfig")
-        self.gamepad, self.keyboard = Device(folder, "gamepad"), Device(folder, "keyboard")
+        self.gamepad = Device(folder, "gamepad")
+        self.keyboard = Device(folder, "keyboard")
         self.sensor = Device(folder, "sensor")
         self.ssh = ("ssh", "-F", str(folder / "ssh"), NAME)
 

@@ -15,7 +15,8 @@ from harness.bluetooth.dongle import PEER_SOCKET, first_packet
 
 # The reply to Read Local Supported Commands up to octet 20, and the bit of Read Encryption Key Size in
 # that octet (Core, Vol 4 Part E 6.27).
-_COMMANDS, _KEY_SIZE = re.compile(rb"\x04\x0e\x44.\x02\x10\x00.{20}", re.DOTALL), 1 << 4
+_COMMANDS = re.compile(rb"\x04\x0e\x44.\x02\x10\x00.{20}", re.DOTALL)
+_KEY_SIZE = 1 << 4
 
 
 async def serve(from_node: asyncio.StreamReader, to_node: asyncio.StreamWriter) -> None:

@@ -8,7 +8,9 @@ import shlex
 from harness import pages
 from harness.stock.node import StockNode
 
-INSTALL, PAIR, USE = "Install it", "Pair a controller", "Use it in a pod"
+INSTALL = "Install it"
+PAIR = "Pair a controller"
+USE = "Use it in a pod"
 _INSTALL_SECONDS = 1800.0
 _QUESTION_OR_BUILD = r"(?P<question>Import their pairings\?|Continue\?)|Building"
 _LINES = {"press": "button 304 pressed", "release": "button 304 released"}

@@ -9,7 +9,8 @@ from harness.vm.disk import Disk
 from tools import cache, mirrors
 from tools.progress import print_progress
 
-USER, USER_ID = "user", 1000
+USER = "user"
+USER_ID = 1000
 _SUITE = "trixie"
 _PACKAGES = (
     *("linux-image-amd64", "zstd", "systemd-sysv", "libpam-systemd", "dbus", "udev", "apparmor"),

@@ -16,7 +16,8 @@ _KERNEL_ERROR = re.compile(
     r"|blocked for more than \d+ seconds"
     r"|rcu: INFO: .* detected stalls"
 )
-_BEFORE, _AFTER = 3, 25
+_BEFORE = 3
+_AFTER = 25
 
 
 def find_kernel_error(console: str) -> str:

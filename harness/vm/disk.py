@@ -42,7 +42,8 @@ class Disk:
         `prefix` is the start of each disk's path, such as /dev/vd. `number` is the position among
         the guest's disks. The first disk, 0, is the root file system.
         """
-        device, mount = f"{prefix}{ascii_lowercase[number]}", f"/run/lab/disk{number}"
+        device = f"{prefix}{ascii_lowercase[number]}"
+        mount = f"/run/lab/disk{number}"
         lines = [f"mkdir -p {mount}", f"mount -t ext4 {device} {mount}"]
         for folder in self.folders:
             lines += [

@@ -41,7 +41,8 @@ class Terminal:
         output: Path | None = None,
         timeout: float = 50.0,
     ) -> None:
-        self.text, self._timeout = "", timeout
+        self.text = ""
+        self._timeout = timeout
         self._terminal, other = pty.openpty()
         fcntl.ioctl(other, termios.TIOCSWINSZ, struct.pack("HHHH", 30, columns, 0, 0))
         stdout = other if output is None else os.open(output, os.O_WRONLY | os.O_CREAT | os.O_TRUNC)

@@ -73,7 +73,8 @@ def _of_parser(command: str, parser: argparse.ArgumentParser) -> Iterator[Item]:
 def variables(repository: Path) -> Iterator[Item]:
     """Yield each environment variable that a package reads, with the name of the package."""
     for path in repository.glob("packages/*/src/**/*.py"):
-        package, source = path.relative_to(repository).parts[1], path.read_text()
+        package = path.relative_to(repository).parts[1]
+        source = path.read_text()
         for node in ast.walk(ast.parse(source)) if "environ" in source else ():
             mapping, key = _lookup(node)
             is_name = isinstance(key, ast.Constant) and re.fullmatch("[A-Z_]+", str(key.value))

@@ -12,7 +12,8 @@ from uinputrelay import AbsInfo, Snapshot
 
 NOW = 1_790_000_000.0  # 2026-09-21T14:13:20Z
 CREATED = "2026-09-21T14:13:00Z"
-NODE, NAMESPACE = "den", "bluetooth-system"
+NODE = "den"
+NAMESPACE = "bluetooth-system"
 NODE_REFERENCE = {"apiVersion": "v1", "kind": "Node", "name": NODE, "uid": "node-uid"}
 RADIO, PAD, KEYBOARD = (Address(f"02:00:00:00:00:0{n}") for n in (1, 2, 3))
 SECOND_RADIO = Address("02:00:00:00:00:0A")
@@ -24,7 +25,9 @@ OPTIONS = {
     "feedback": ["rumble"],
     "lights": {"player": 2, "color": "#ff0040"},
 }
-GUEST, INVITATION_CODE, SESSION_COOKIE = "Zoë", "code-in-the-link", "value-of-the-cookie"
+GUEST = "Zoë"
+INVITATION_CODE = "code-in-the-link"
+SESSION_COOKIE = "value-of-the-cookie"
 PASSKEY = Prompt(PromptKind.SHOW_PASSKEY, KEYBOARD, "012345")
 
 GAMEPAD = Snapshot(

@@ -37,7 +37,8 @@ _COMMANDS = {
 
 def main() -> int:
     """Return the exit status, unless nox replaces this process."""
-    command, options = _command(), sys.argv[2:]
+    command = _command()
+    options = sys.argv[2:]
     if command == "shards":
         _list_shards(as_json="--json" in options)
         return 0

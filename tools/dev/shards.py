@@ -9,7 +9,10 @@ from typing import NamedTuple
 
 FILE = Path(__file__).parents[2] / "tests/shards.toml"
 # The values of the field `uses`.
-LAB, QEMU, ONE_CORE, ALL_CORES = "lab", "qemu", "one core", "all cores"
+LAB = "lab"
+QEMU = "qemu"
+ONE_CORE = "one core"
+ALL_CORES = "all cores"
 
 
 class Shard(NamedTuple):

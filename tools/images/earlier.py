@@ -25,7 +25,8 @@ def release(revision: str) -> Path:
 
 def _make(commit: str, folder: Path) -> None:
     with TemporaryDirectory() as name:
-        archive, repository = Path(name, "source.tar"), Path(name, "source")
+        archive = Path(name, "source.tar")
+        repository = Path(name, "source")
         _git("archive", f"--output={archive}", commit)
         shutil.unpack_archive(archive, repository, filter="data")
         for image in build.names(repository):

@@ -40,7 +40,8 @@ def volumes() -> Iterator[list[str]]:
 def files() -> Iterator[dict[str, Path]]:
     """Write the settings to files; yields the file or folder for each path in an image."""
     with TemporaryDirectory() as folder:
-        apt, home = Path(folder, "apt.conf"), Path(folder, "home")
+        apt = Path(folder, "apt.conf")
+        home = Path(folder, "home")
         apt.write_text("\n".join([*mirrors.apt_options(), *_SOURCES, ""]))
         settings = home / ".config/pip/pip.conf"
         settings.parent.mkdir(parents=True)

@@ -15,7 +15,8 @@ from tools.publishing.locations import Locations
 
 def images(tag: str, dist: Path, locations: Locations) -> None:
     """Push each image with all its architectures, and then the chart that names them."""
-    helm, version = conda.program("helm"), tag.rpartition("-")[2]
+    helm = conda.program("helm")
+    version = tag.rpartition("-")[2]
     if password := os.environ.get("REGISTRY_PASSWORD"):
         login = ("login", f"--username={os.environ['REGISTRY_USER']}", "--password-stdin")
         host = locations.registry.partition("/")[0]

@@ -153,7 +153,8 @@ class ClassicHidPeer(Peer):
     # -- the connection
 
     def _opened(self) -> None:
-        self.reconnects, self.in_use = 0, True
+        self.reconnects = 0
+        self.in_use = True
         self.emit(event="usable", usable=True)
 
     def on_connected(self) -> None:
@@ -242,11 +243,14 @@ class ClassicHidPeer(Peer):
         }
 
 
-_U8, _U16 = DataElement.unsigned_integer_8, DataElement.unsigned_integer_16
-_U32, _LIST = DataElement.unsigned_integer_32, DataElement.sequence
+_U8 = DataElement.unsigned_integer_8
+_U16 = DataElement.unsigned_integer_16
+_U32 = DataElement.unsigned_integer_32
+_LIST = DataElement.sequence
 _PNP_SERVICE = UUID.from_16_bits(0x1200)
 _REPORT_DESCRIPTOR = 0x22
-_ENGLISH, _STRINGS_BASE = 0x0409, 0x0100
+_ENGLISH = 0x0409
+_STRINGS_BASE = 0x0100
 
 
 def _attributes(handle: int, values: dict[int, Any]) -> list[Any]:

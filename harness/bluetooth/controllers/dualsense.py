@@ -19,7 +19,8 @@ _STICKS = {
     "ABS_RX": ("right", 0),
     "ABS_RY": ("right", 1),
 }
-_CRC_SEED, _CRC_OFFSET = 0xA1, 74
+_CRC_SEED = 0xA1
+_CRC_OFFSET = 74
 
 # The real gamepad sends hundreds of reports per second, which would keep an emulated machine busy.
 # Two per second are enough for the kernel to learn the axes at rest.
@@ -115,7 +116,8 @@ class DualSensePeer(ClassicHidPeer):
     def _get_report(self, number: int, report_type: int, _size: int) -> Any:
         error, data = self.pad.get_report(None, number, report_type)
         log(f"get report {number:#x}: {'unknown' if error else f'{len(data)} bytes'}")
-        known, unknown = Hid.GetSetReturn.SUCCESS, Hid.GetSetReturn.REPORT_ID_NOT_FOUND
+        known = Hid.GetSetReturn.SUCCESS
+        unknown = Hid.GetSetReturn.REPORT_ID_NOT_FOUND
         if error:
             return Hid.GetSetStatus(status=unknown)
         return Hid.GetSetStatus(data=bytes(data[1:]), status=known)

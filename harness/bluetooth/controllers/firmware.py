@@ -49,7 +49,8 @@ class PlayStation(Firmware):
     """hid-tools has the descriptors and the feature reports."""
 
     streams = True
-    _DUALSENSE, _INPUT_HEADER = 0x0CE6, b"\xa1"
+    _DUALSENSE = 0x0CE6
+    _INPUT_HEADER = b"\xa1"
 
     def __init__(self, model: Model) -> None:
         from hidtools.device import sony_gamepad as sony
@@ -76,8 +77,14 @@ class Switch(Firmware):
     """The subcommands of drivers/hid/hid-nintendo.c. Full reports begin when it asks for them."""
 
     streams = True
-    _COMMAND, _RUMBLE, _REPLY, _SIZE = 0x01, 0x10, 0x21, 48
-    _DEVICE_INFO, _REPORT_MODE, _READ_FLASH, _ACKNOWLEDGED = 0x02, 0x03, 0x10, 0x80
+    _COMMAND = 0x01
+    _RUMBLE = 0x10
+    _REPLY = 0x21
+    _SIZE = 48
+    _DEVICE_INFO = 0x02
+    _REPORT_MODE = 0x03
+    _READ_FLASH = 0x10
+    _ACKNOWLEDGED = 0x80
     _TYPES = {0x2007: 2, 0x2009: 3}  # noqa: RUF012
     # A stick's centre and its travel in each direction. Offsets and scales of the motion sensor.
     _STICK = (SWITCH_CENTRE | SWITCH_CENTRE << 12).to_bytes(3, "little") * 3
@@ -91,12 +98,15 @@ class Switch(Firmware):
         )
 
     def connected(self, address: str) -> None:
-        self._address, self.is_silent = bytes.fromhex(address.replace(":", "")), True
+        self._address = bytes.fromhex(address.replace(":", ""))
+        self.is_silent = True
 
     def answer(self, output: bytes, state: bytes) -> bytes | None:
         if output[0] != self._COMMAND:
             return None
-        command, arguments, data = output[10], output[11:], b""
+        command = output[10]
+        arguments = output[11:]
+        data = b""
         if command == self._DEVICE_INFO:
             data = bytes([4, 0, self._TYPES[self.model.ids[1]], 2]) + self._address
         elif command == self._READ_FLASH:
@@ -111,10 +121,16 @@ class Switch(Firmware):
 class Wii(Firmware):
     """The requests of drivers/hid/hid-wiimote-core.c, to a remote without an extension."""
 
-    _STATUS, _WRITE, _READ, _CAMERA = 0x15, 0x16, 0x17, 0xB0
-    _STATUS_REPLY, _READ_REPLY, _RESULT = 0x20, 0x21, 0x22
+    _STATUS = 0x15
+    _WRITE = 0x16
+    _READ = 0x17
+    _CAMERA = 0xB0
+    _STATUS_REPLY = 0x20
+    _READ_REPLY = 0x21
+    _RESULT = 0x22
     _CAMERA_SWITCHES = (0x13, 0x1A)
-    _NOTHING_THERE, _BATTERY = 7, 0xC0
+    _NOTHING_THERE = 7
+    _BATTERY = 0xC0
 
     def descriptor(self) -> bytes:
         inputs = {self._STATUS_REPLY: 6, self._READ_REPLY: 21, self._RESULT: 4, 0x33: 17}

@@ -9,12 +9,30 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-DESKTOP, SIMULATION, KEYBOARD, BUTTON, CONSUMER, VENDOR = 0x01, 0x02, 0x07, 0x09, 0x0C, 0xFF00
+DESKTOP = 0x01
+SIMULATION = 0x02
+KEYBOARD = 0x07
+BUTTON = 0x09
+CONSUMER = 0x0C
+VENDOR = 0xFF00
 
-_INPUT, _OUTPUT, _COLLECTION, _END = 0x80, 0x90, 0xA0, b"\xc0"
-_PAGE, _LOW, _HIGH, _SIZE, _ID, _COUNT, _USAGE = 0x04, 0x14, 0x24, 0x74, 0x84, 0x94, 0x08
-_FIRST_USAGE, _LAST_USAGE = 0x18, 0x28
-_ARRAY, _CONSTANT, _VARIABLE, _HAS_NULL = 0x00, 0x01, 0x02, 0x40
+_INPUT = 0x80
+_OUTPUT = 0x90
+_COLLECTION = 0xA0
+_END = b"\xc0"
+_PAGE = 0x04
+_LOW = 0x14
+_HIGH = 0x24
+_SIZE = 0x74
+_ID = 0x84
+_COUNT = 0x94
+_USAGE = 0x08
+_FIRST_USAGE = 0x18
+_LAST_USAGE = 0x28
+_ARRAY = 0x00
+_CONSTANT = 0x01
+_VARIABLE = 0x02
+_HAS_NULL = 0x40
 _APPLICATION = 0x01
 _HAT_SWITCH = 0x39
 

@@ -55,11 +55,14 @@ _DISCOVERY_SECONDS = 0.3
 # What is left of the 31 bytes of an advertisement. Linux 5.10 drops a longer one.
 _NAME_BYTES = 18
 
-_READ, _WRITE = Characteristic.Properties.READ, Characteristic.Properties.WRITE
+_READ = Characteristic.Properties.READ
+_WRITE = Characteristic.Properties.WRITE
 _NOTIFY = Characteristic.Properties.NOTIFY
 _BLIND_WRITE = Characteristic.Properties.WRITE_WITHOUT_RESPONSE
-_READABLE, _WRITABLE = Characteristic.READABLE, Characteristic.WRITEABLE
-_INPUT_REPORT, _OUTPUT_REPORT = 0x01, 0x02
+_READABLE = Characteristic.READABLE
+_WRITABLE = Characteristic.WRITEABLE
+_INPUT_REPORT = 0x01
+_OUTPUT_REPORT = 0x02
 
 
 class LeHidPeer(Peer):
@@ -159,7 +162,8 @@ class LeHidPeer(Peer):
 
     async def lose_keys(self) -> None:
         await self.device.keystore.delete_all()
-        self.bonded, self.lost_keys = False, True
+        self.bonded = False
+        self.lost_keys = True
         await self.advertise()
 
     async def hold_key(self) -> None:

@@ -98,7 +98,8 @@ class IntruderPeer(DualSensePeer):
 
     def _sdp_closed(self) -> asyncio.Event:
         """Return an event that is set when the host has closed its SDP channel."""
-        closed, server = asyncio.Event(), self.device.sdp_server
+        closed = asyncio.Event()
+        server = self.device.sdp_server
         original = server.on_pdu
 
         def on_pdu(pdu: bytes) -> None:

@@ -29,7 +29,8 @@ class ClassicModelPeer(ClassicHidPeer):
     def make(self, source: Any, sink: Any) -> Any:
         self.model = model = MODELS[self.settings["model"]]
         self.name = self.service = model.name
-        self.class_of_device, self.vendor_product_version = model.kind, model.ids
+        self.class_of_device = model.kind
+        self.vendor_product_version = model.ids
         self.simple_pairing = model.driver != "wiimote"
         self.settings.setdefault("waits", "once" if model.waits else "")
         self.firmware = firmware_of(model)
@@ -119,7 +120,8 @@ class LeModelPeer(LeHidPeer):
         self.output_reports = (XBOX_RUMBLE,) if model.driver == "microsoft" else ()
         identity = PairingConfig.AddressType.RANDOM
         if model.address == "public":
-            self.address_type, identity = OwnAddressType.PUBLIC, PairingConfig.AddressType.PUBLIC
+            self.address_type = OwnAddressType.PUBLIC
+            identity = PairingConfig.AddressType.PUBLIC
         device = super().make(source, sink)
         device.irk = os.urandom(16)
         device.le_privacy_enabled = model.address == "private"
@@ -153,5 +155,6 @@ class LeModelPeer(LeHidPeer):
 
     def _encrypted(self) -> None:
         super()._encrypted()
-        stored, self.stored = self.stored, []
+        stored = self.stored
+        self.stored = []
         self.sending = asyncio.create_task(self.send(stored))

@@ -10,8 +10,12 @@ from harness.bluetooth.controllers import reports
 from harness.bluetooth.controllers.layout import Report
 
 # Class of device (BR/EDR) and appearance (LE), from the Assigned Numbers, 2.8 and 2.6.
-_GAMEPAD_CLASS, _JOYSTICK_CLASS, _KEYBOARD_CLASS = 0x002508, 0x002504, 0x002540
-_GAMEPAD, _KEYBOARD, _REMOTE_CONTROL = 0x03C4, 0x03C1, 0x0180
+_GAMEPAD_CLASS = 0x002508
+_JOYSTICK_CLASS = 0x002504
+_KEYBOARD_CLASS = 0x002540
+_GAMEPAD = 0x03C4
+_KEYBOARD = 0x03C1
+_REMOTE_CONTROL = 0x0180
 _PID_CODES = 0x1209  # a vendor number that no driver of the kernel claims
 
 

@@ -21,16 +21,26 @@ from harness.bluetooth.controllers.layout import (
     padding,
 )
 
-_GAMEPAD, _KEYBOARD, _CONTROLS = (DESKTOP, 0x05), (DESKTOP, 0x06), (CONSUMER, 0x01)
+_GAMEPAD = (DESKTOP, 0x05)
+_KEYBOARD = (DESKTOP, 0x06)
+_CONTROLS = (CONSUMER, 0x01)
 _SYSTEM = (DESKTOP, 0x80)
 _X, _Y, _Z, _RX, _RY, _RZ = range(0x30, 0x36)
-_GAS, _BRAKE = 0xC4, 0xC5
-_RECORD, _PLAY, _MUTE, _LOUDER, _QUIETER, _HOME, _BACK = 0xB2, 0xCD, 0xE2, 0xE9, 0xEA, 0x223, 0x224
+_GAS = 0xC4
+_BRAKE = 0xC5
+_RECORD = 0xB2
+_PLAY = 0xCD
+_MUTE = 0xE2
+_LOUDER = 0xE9
+_QUIETER = 0xEA
+_HOME = 0x223
+_BACK = 0x224
 _MAIN_MENU = 0x85
 
 # -- keyboards and remotes
 
-KEY_A, KEY_ENTER = 0x04, 0x28
+KEY_A = 0x04
+KEY_ENTER = 0x28
 _KEYS = (buttons(KEYBOARD, range(0xE0, 0xE8)), padding(8), keys(KEYBOARD, range(KEY_A, 0x66), 8, 6))
 TYPING = Report(1, _KEYS, _KEYBOARD)
 MEDIA = Report(2, (keys(CONSUMER, (_PLAY, _MUTE, _LOUDER, _QUIETER, _HOME, _BACK), 16),), _CONTROLS)
@@ -88,8 +98,12 @@ LUNA = (
 
 # -- Sony: the structures of drivers/hid/hid-playstation.c
 
-_STICK, _TRIGGER, _SENSOR = Field(8, 0x80, (0, 0xFF)), Field(8, 0, (0xFF,)), Field(16, 0, (0x2000,))
-_NO_FINGER, _FINGER, _OTHER_FINGER = 0x80, 1 | 100 << 8 | 200 << 20, 2 | 900 << 8 | 700 << 20
+_STICK = Field(8, 0x80, (0, 0xFF))
+_TRIGGER = Field(8, 0, (0xFF,))
+_SENSOR = Field(16, 0, (0x2000,))
+_NO_FINGER = 0x80
+_FINGER = 1 | 100 << 8 | 200 << 20
+_OTHER_FINGER = 2 | 900 << 8 | 700 << 20
 _TOUCH = Field(
     64, _NO_FINGER | _NO_FINGER << 32, (_FINGER | _NO_FINGER << 32, _FINGER | _OTHER_FINGER << 32)
 )

@@ -178,7 +178,8 @@ def _tar(files: Mapping[str, bytes | Path], links: Mapping[str, str]) -> bytes:
 
 def _member(name: str, kind: bytes, mode: int) -> tarfile.TarInfo:
     member = tarfile.TarInfo(name)
-    member.type, member.mode = kind, mode
+    member.type = kind
+    member.mode = mode
     return member
 
 

@@ -35,9 +35,12 @@ from harness.waiting import wait_until
 from tools.progress import Log, Progress, to_stderr
 
 # The nodes that the guest can be: first one, and after `Node.replace` the other.
-NAME, OTHER_NAME = "lab", "other"
+NAME = "lab"
+OTHER_NAME = "other"
 # Paths of the host's folders in the guest; `Folders.from_environment` has the variables for others.
-NODES, BINARIES, LOGS = "/run/k8s/nodes", "/run/k8s/bin", "/run/k8s"
+NODES = "/run/k8s/nodes"
+BINARIES = "/run/k8s/bin"
+LOGS = "/run/k8s"
 AUDIT = "/run/k8s/audit"
 _CGROUP = Path("/sys/fs/cgroup")
 _KUBELET_ROOT = Path("/var/lib/kubelet")

@@ -61,7 +61,8 @@ def containerd(tree: Path, root: Path) -> Iterator[str]:
     """Run a containerd that only stores images, and yield the address of its socket."""
     with tempfile.TemporaryDirectory(prefix="cluster-store-") as name:
         folder = Path(name)
-        address, log = folder / "socket", folder / "log"
+        address = folder / "socket"
+        log = folder / "log"
         (folder / "config.toml").write_text(
             f'version = 3\nroot = "{root}"\nstate = "{folder}/state"\n'
             f'disabled_plugins = {json.dumps(_UNNEEDED)}\n[grpc]\naddress = "{address}"\n'

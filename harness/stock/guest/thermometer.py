@@ -24,7 +24,8 @@ async def _with_habluetooth(address: str) -> None:
         def _discover_service_info(self, _info: object) -> None:
             pass
 
-    adapters, slots = bluetooth_adapters.get_adapters(), bleak_retry_connector.BleakSlotManager()
+    adapters = bluetooth_adapters.get_adapters()
+    slots = bleak_retry_connector.BleakSlotManager()
     await slots.async_setup()
     manager = Manager(adapters, slots)
     habluetooth.set_manager(manager)

@@ -19,9 +19,12 @@ from bluezclient.properties import DEVICE, OBJECT_MANAGER, PROPERTIES
 from bluezclient.testing import FakeBluez, LoopbackBroker
 from dbus_fast import Message, Variant
 
-ADAPTER, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")
+ADAPTER = Address("04:4A:69:66:92:27")
+PAD = Address("A0:AB:51:33:B7:12")
 UNPAIRED = {"Paired": False, "Bonded": False, "Trusted": False}
-DEVICES, MESSAGES, ROUNDS = (30, 300, 3000), 500, 5
+DEVICES = (30, 300, 3000)
+MESSAGES = 500
+ROUNDS = 5
 Messages = Callable[[str, int], list[Message]]
 
 

@@ -30,9 +30,12 @@ from harness.cluster.controlplane import ControlPlane, start
 from harness.scenario import load
 from harness.scenario.system import NAMESPACE, account_token, install
 
-CONTROLLERS, CHANGES = 4, 8
+CONTROLLERS = 4
+CHANGES = 8
 TMPFS = "/dev/shm"  # as the folders for keys and CDI files are on a node
-SETTLE, IDLE, MONTH = 15.0, 300.0, 30 * 86400  # seconds
+SETTLE = 15.0  # seconds
+IDLE = 300.0  # seconds
+MONTH = 30 * 86400  # seconds
 # The number of other nodes, and whether the operator is the leader.
 FLEETS = ((0, False), (0, True), (100, False), (100, True), (625, True), (1250, True))
 
@@ -41,7 +44,8 @@ class Proxy:
     """Counts the bytes between the operator and the API server."""
 
     def __init__(self, server: str) -> None:
-        self.bytes, self._server = 0, urlsplit(server)
+        self.bytes = 0
+        self._server = urlsplit(server)
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         upstream = await asyncio.open_connection(self._server.hostname, self._server.port)
@@ -88,7 +92,8 @@ async def node(plane: ControlPlane, api: Api, port: int = 0) -> AsyncIterator[No
         bluez = await enter(FakeBluez.on_bus(bus))
         adapter = bluez.add_adapter(memory.RADIO)
         memory.add_controllers(bluez, adapter, folder / "bluetooth", CONTROLLERS)
-        relay, ready = Daemon(memory.Relay(), str(folder / "relay.sock")), asyncio.Event()
+        relay = Daemon(memory.Relay(), str(folder / "relay.sock"))
+        ready = asyncio.Event()
         stack.callback(asyncio.create_task(relay.serve(ready)).cancel)
         await ready.wait()
         kubelet = await enter(FakeKubelet(folder / "kubelet"))
@@ -109,13 +114,16 @@ async def measure(plane: ControlPlane, api: Api, is_leader: bool) -> Cost:
         nullcontext() if is_leader else load.another_leader(api),
         node(plane, api, server.sockets[0].getsockname()[1]) as running,
     ):
-        pid, bluez = running.pid, running.bluez
+        pid = running.pid
+        bluez = running.bluez
         await asyncio.sleep(SETTLE)
-        path, before = next(path for path in bluez.objects if "dev_" in path), cpu_seconds(pid)
+        path = next(path for path in bluez.objects if "dev_" in path)
+        before = cpu_seconds(pid)
         for change in (bluez.disconnect_device, bluez.connect_device) * (CHANGES // 2):
             change(path)
             await asyncio.sleep(3)
-        cpu, before = (cpu_seconds(pid) - before) / CHANGES, proxy.bytes
+        cpu = (cpu_seconds(pid) - before) / CHANGES
+        before = proxy.bytes
         await asyncio.sleep(0 if is_leader or "--no-traffic" in sys.argv else IDLE)
         status = memory.fields(Path(f"/proc/{pid}/status"))
     server.close()
@@ -131,7 +139,8 @@ async def measure_all(plane: ControlPlane) -> None:
         added = 0
         for others, is_leader in FLEETS:
             await load.add_nodes(api, range(added, others))
-            added, cost = others, await measure(plane, api, is_leader)
+            added = others
+            cost = await measure(plane, api, is_leader)
             first = alone.setdefault(is_leader, cost)
             traffic = "" if is_leader else f", idle {cost.traffic:.2f} GB a month"
             print(

@@ -93,7 +93,8 @@ def main() -> None:
         with asyncio.Runner(loop_factory=looptime.new_event_loop) as runner:
             used, calls, writes = runner.run(measure(load))
         first = first or used
-        agents, windows = calls["RegisterAgent"], calls["StartDiscovery"]
+        agents = calls["RegisterAgent"]
+        windows = calls["StartDiscovery"]
         name = load.__name__.replace("_", " ")
         row = f"{used * 1e3:7.0f} {used / first:6.1f} {agents:7} {windows:8} {writes:11}"
         print(f"{name:18} {row}")

@@ -40,7 +40,8 @@ from harness.scenario import load
 from harness.scenario.system import NAMESPACE, account_token, install
 from harness.waiting import until
 
-NODE, RADIO = "desk", Address("04:4A:69:66:92:27")
+NODE = "desk"
+RADIO = Address("04:4A:69:66:92:27")
 DISCOVERY = 20.0  # seconds in which the fake bluetoothd finds the advertisers
 IDLE = 60.0  # seconds, which is the period of its passes
 SETTLE = 5.0  # seconds in which the operator handles what has changed
@@ -104,7 +105,8 @@ def add_controllers(bluez: FakeBluez, adapter: str, root: Path, count: int) -> N
     """Connect the controllers, and write the files of their bonds as the init container does."""
     for number in range(count):
         bond = load.bond(RADIO, number)
-        folder, cache = root / RADIO.colons / bond.device.colons, root / RADIO.colons / "cache"
+        folder = root / RADIO.colons / bond.device.colons
+        cache = root / RADIO.colons / "cache"
         for path in (folder, cache):
             path.mkdir(parents=True, exist_ok=True)
         (folder / "info").write_bytes(bond.files["info"])

@@ -44,7 +44,9 @@ async def measure(durations: list[float]) -> None:
 
 def main() -> None:
     """Print the median."""
-    patch, real, durations = pytest.MonkeyPatch(), Loop._pass, list[float]()
+    patch = pytest.MonkeyPatch()
+    real = Loop._pass
+    durations = list[float]()
 
     def timed(loop: Loop) -> float:
         began = time.process_time()

@@ -35,7 +35,8 @@ RATES = (1000, 8000)  # events/s; a frame has four
 SECONDS = 2
 ROUNDS = 7  # on a busy host the result of a single round can be wrong by half
 # Relative to the C relay: CPU time per event, and median of the added latency.
-GOAL, LATENCY_GOAL = 1.2, 2
+GOAL = 1.2
+LATENCY_GOAL = 2
 GOALS = (
     f"goal of {GOAL} times the CPU time and {LATENCY_GOAL} times the added median latency of the C "
     "relay, and no frame lost"

@@ -62,7 +62,8 @@ def main() -> int:
 
 
 def _print_costs(program: Path, relay: bench.Relay, game: int, pad: int) -> None:
-    quiet, loud = [], []
+    quiet = []
+    loud = []
     for _ in range(bench.ROUNDS):
         quiet.append(_measure(program, relay))
         with _rumbling(game, pad):
@@ -109,7 +110,8 @@ def _play(fd: int, number: int, value: int) -> None:
 @contextmanager
 def _rumbling(game: int, pad: int) -> Iterator[None]:
     """Update and play an effect as SDL does for each frame of a game."""
-    done, number = threading.Event(), _upload(game, 0)
+    done = threading.Event()
+    number = _upload(game, 0)
 
     def run() -> None:
         strength = 0
@@ -130,7 +132,8 @@ def _rumbling(game: int, pad: int) -> Iterator[None]:
 
 def _delay(fd: int, pad: int) -> float:
     """Return the median time in seconds from a play or a stop to the output report."""
-    number, delays = _upload(fd, 0xFFFF), []
+    number = _upload(fd, 0xFFFF)
+    delays = []
     for step in range(1, PLAYS + 1):
         while _has_output(pad, 2 * PACE):
             pass

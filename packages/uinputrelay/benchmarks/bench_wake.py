@@ -33,7 +33,8 @@ def _drain(fd: int) -> None:
 def _wake(mirror: int) -> tuple[float, float]:
     """Return the ms from the input node's creation to an event there, and in the mirror."""
     with _device(PHYS) as source, ExitStack() as stack:
-        began, arrived = time.monotonic(), dict[int, float]()
+        began = time.monotonic()
+        arrived = dict[int, float]()
         direct = os.open(source.path, os.O_RDONLY | os.O_NONBLOCK)
         stack.callback(os.close, direct)
         for position in itertools.cycle((10, 240)):
@@ -53,7 +54,8 @@ def main() -> None:
         with _device(PHYS) as source:
             command = (sys.executable, bench_relay.__file__, "uinputrelay", source.path)
             path = _first_line(stack.enter_context(_process(command)))
-        mirror, rounds = os.open(path, os.O_RDONLY | os.O_NONBLOCK), []
+        mirror = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+        rounds = []
         for _ in range(ROUNDS):
             subprocess.run(["udevadm", "settle"], check=True)
             time.sleep(0.5)  # the controller sleeps

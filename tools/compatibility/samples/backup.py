@@ -22,7 +22,8 @@ def write(folder: Path) -> None:
         _go_secret(f"bluetooth-bond-{PAD.dashes}", "adapter", bond),
         _go_secret(f"bluetooth-identity-{RADIO.dashes}", "identity", {"identity": IDENTITY_FILE}),
     ]
-    adapter, peripheral = api_objects()["Adapter"], api_objects()["Peripheral"]
+    adapter = api_objects()["Adapter"]
+    peripheral = api_objects()["Peripheral"]
     found = Found(NAMESPACE, secrets=secrets, adapters=[adapter], peripherals=[peripheral])
     migrate._save(mock.Mock(), found, folder)
     (saved,) = folder.glob("bluetooth-backup-*")

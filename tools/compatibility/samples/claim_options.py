@@ -77,7 +77,8 @@ def _prepared(cdi_folder: Path) -> Prepared:
 def _with_a_place(folder: Path) -> Prepared:
     """A lone pad of a request for several, in a pod with a user namespace."""
     asked = {"discovery": ["names", "joydev"], "order": "connected", "hostUsers": False}
-    parameters, kind = decode(Parameters, asked), input_kind_of(gamepad.world(), PAD)
+    parameters = decode(Parameters, asked)
+    kind = input_kind_of(gamepad.world(), PAD)
     given = delivery([MIRROR], parameters, kind, "pad", "pad-1")
     annotations = record(PAD, parameters, [MIRROR]) | discovery_record(given, [MIRROR], "pad")
     annotations |= place_record(0, "pad-1")

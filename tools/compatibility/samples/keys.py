@@ -30,7 +30,8 @@ def write(folder: Path) -> None:
     encrypted = Keyring.read(folder / "keys").encrypt(held, _secret(held))
     write_json(folder, "secret-held-encrypted", encrypted)
     write_json(folder, "lease-receipts", _lease(frozenset({own, of_held})))
-    adapter, peripheral = api_objects()["Adapter"], api_objects()["Peripheral"]
+    adapter = api_objects()["Adapter"]
+    peripheral = api_objects()["Peripheral"]
     blocked = {**peripheral, "spec": {"alias": "Sofa Pad", "trusted": False}}
     secrets = {bond.name: _secret(bond) for bond in (BOND, held)}
     cluster = stored.Objects({RADIO.dashes: adapter}, {PAD.dashes: blocked}, secrets)

@@ -29,7 +29,8 @@ def write(folder: Path) -> None:
 def cluster_with(secret: dict[str, Any]) -> mock.AsyncMock:
     """Return a stand-in for the page's cluster, which lists the Secret if its type is selected."""
     cluster = mock.AsyncMock(clock=lambda: NOW)
-    cluster.settings.url, cluster.settings.has_own_tls = "", False
+    cluster.settings.url = ""
+    cluster.settings.has_own_tls = False
     selector = f"type={secret['type']}"
     cluster.api.list.side_effect = lambda *_, field_selector: (
         [secret] if field_selector == selector else []
@@ -39,7 +40,8 @@ def cluster_with(secret: dict[str, Any]) -> mock.AsyncMock:
 
 def _invitation() -> dict[str, Any]:
     """Return the Secret of `kubectl bluetooth invite` as the API server stores it."""
-    kubectl, code = mock.Mock(), mock.patch("secrets.token_urlsafe", return_value=INVITATION_CODE)
+    kubectl = mock.Mock()
+    code = mock.patch("secrets.token_urlsafe", return_value=INVITATION_CODE)
     with code, redirect_stdout(io.StringIO()):
         invite(kubectl, mock.Mock(), GUEST, "https://pads.example", link_only=True)
     secret: dict[str, Any] = kubectl.create.call_args.args[0]

@@ -58,7 +58,8 @@ def main() -> None:
     sys.modules.update(dict.fromkeys(_LEFT_OUT))  # type: ignore[arg-type]
     for name in _PROGRAMS:
         importlib.import_module(name)
-    tree, folder = Path(sys.argv[1]), Path(sys.argv[2])
+    tree = Path(sys.argv[1])
+    folder = Path(sys.argv[2])
     for source in loaded():
         if source.is_relative_to(tree) and not source.is_relative_to(Path(__file__).parent):
             path = source.relative_to(tree)

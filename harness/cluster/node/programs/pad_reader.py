@@ -36,7 +36,8 @@ _RANGES = {
     "BTN_TRIGGER_HAPPY",
     "KEY_MIN_INTERESTING",
 }
-_FIRST_HAT, _LAST_HAT = ecodes.ABS_HAT0X, ecodes.ABS_HAT3Y
+_FIRST_HAT = ecodes.ABS_HAT0X
+_LAST_HAT = ecodes.ABS_HAT3Y
 
 
 def code_name(event_type: int, code: int) -> str:

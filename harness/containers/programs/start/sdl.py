@@ -12,7 +12,10 @@ import sys
 import time
 from pathlib import Path
 
-_GAMEPADS, _SOUTH, _FULL, _MILLISECONDS = 0x2000, 0, 0xFFFF, 600_000
+_GAMEPADS = 0x2000
+_SOUTH = 0
+_FULL = 0xFFFF
+_MILLISECONDS = 600_000
 _VERSION = sys.argv[1]
 # Debian's libSDL2 is a layer on SDL 3. The real one is in a folder of its own.
 _FILES = {"2": "*/sdl2-classic/libSDL2-2.0.so.0", "3": "*/libSDL3.so.0"}
@@ -28,7 +31,8 @@ def main() -> None:
     sdl = ctypes.CDLL(str(next(Path("/usr/lib").glob(_FILES[_VERSION]))))
     open_pad, update, button = (getattr(sdl, f"SDL_{name}") for name in _NAMES[_VERSION])
     rumble = sdl.SDL_GameControllerRumble if _VERSION == "2" else sdl.SDL_RumbleGamepad
-    open_pad.restype, button.restype = ctypes.c_void_p, ctypes.c_uint8
+    open_pad.restype = ctypes.c_void_p
+    button.restype = ctypes.c_uint8
     sdl.SDL_Init(_GAMEPADS)
     pads = [ctypes.c_void_p(open_pad(number)) for number in _numbers(sdl)]
     print(f"found {len(pads)} gamepads", flush=True)

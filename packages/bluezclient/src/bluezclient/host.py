@@ -15,9 +15,11 @@ from pathlib import Path
 from bluezclient._deprecated import with_old_names
 from bluezclient.storage.keyfile import KeyFileError, parse
 
-UHID, INPUT_CONF = Path("/dev/uhid"), Path("/etc/bluetooth/input.conf")
+UHID = Path("/dev/uhid")
+INPUT_CONF = Path("/etc/bluetooth/input.conf")
 # The boolean values of GLib; bluetoothd treats any other value as an error.
-_TRUE, _FALSE = ("true", "1"), ("false", "0")
+_TRUE = ("true", "1")
+_FALSE = ("false", "0")
 _BONDED_ONLY_BY_DEFAULT = (5, 71)
 
 

@@ -163,7 +163,9 @@ class Session:
     cause: DisconnectCause | None = None
 
 
-FLAP_SESSIONS, FLAP_LENGTH, FLAP_WINDOW = 3, 10.0, 60.0
+FLAP_SESSIONS = 3
+FLAP_LENGTH = 10.0
+FLAP_WINDOW = 60.0
 
 
 def is_flapping(sessions: Sequence[Session], now: float) -> bool:

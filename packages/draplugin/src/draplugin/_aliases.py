@@ -37,7 +37,9 @@ class Code:
     def __init__(
         self, place: str, instead: str, when: Callable[[Arguments, Keywords], object] | None = None
     ) -> None:
-        self.place, self.instead, self.when = place, instead, when
+        self.place = place
+        self.instead = instead
+        self.when = when
 
 
 class Aliases:
@@ -49,7 +51,9 @@ class Aliases:
         members: Mapping[str, Mapping[str, str | Code]],
         calls: Mapping[str, Mapping[str, str] | Code],
     ) -> None:
-        self.names, self.members, self.calls = names, members, calls
+        self.names = names
+        self.members = members
+        self.calls = calls
 
     def old_names(self, module: str) -> Callable[[str], Any]:
         """Return a module's `__getattr__`, which raises AttributeError unless a name is old."""
@@ -97,7 +101,8 @@ class _WrittenMember:
     """A member that the class of a `Code` defines. An attribute of the instance hides it."""
 
     def __init__(self, label: str, new: Any) -> None:
-        self._label, self._new = label, new
+        self._label = label
+        self._new = new
 
     def __get__(self, instance: object, owner: type) -> Any:
         _warn(self._label, self._new)
@@ -157,7 +162,8 @@ def _warn(old: str, new: str | Code) -> None:
     import warnings
 
     instead = new.instead if isinstance(new, Code) else new.replace(":", ".")
-    frame, level = sys._getframe(), 1
+    frame = sys._getframe()
+    level = 1
     while frame.f_back:
         module = frame.f_globals.get("__name__", "")
         if module in (__name__, old) or frame.f_code.co_name == "__getattr__":

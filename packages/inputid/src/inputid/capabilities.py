@@ -283,7 +283,8 @@ def _bits(name: str, value: object) -> int:
     if isinstance(value, str):
         return _words(name, value)
     if type(value) is int:
-        valid, bits = 0 <= value < 1 << width, value
+        valid = 0 <= value < 1 << width
+        bits = value
     elif isinstance(value, (list, tuple, set, frozenset, range)):
         valid = all(type(code) is int and 0 <= code < width for code in value)
         bits = bitmap.from_codes(value) if valid else 0

@@ -559,6 +559,7 @@ def explain(capabilities: object, systemd: int = NEWEST_CHANGE) -> tuple[Step, .
         applied = systemd >= rule.since and not (rule.pointer and "accelerometer" in found)
         if applied:
             rule.apply(facts, found)
-        added, removed = tuple(sorted(found - before)), tuple(sorted(before - found))
+        added = tuple(sorted(found - before))
+        removed = tuple(sorted(before - found))
         steps.append(Step(rule, applied, added, removed, facts))
     return tuple(steps)

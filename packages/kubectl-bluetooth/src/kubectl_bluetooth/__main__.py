@@ -62,7 +62,9 @@ class _CommandParser(argparse.ArgumentParser):
 
     def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:
         """Parse the words with all options moved before the arguments."""
-        options, arguments, words = [], [], iter(args)
+        options = []
+        arguments = []
+        words = iter(args)
         for word in words:
             if word == "--":
                 arguments += words

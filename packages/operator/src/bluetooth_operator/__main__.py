@@ -22,7 +22,8 @@ import uinputrelay
 
 from . import __version__, _deprecated, config, logs
 
-FAILED, INTERRUPTED = 1, 130
+FAILED = 1
+INTERRUPTED = 130
 
 _DESCRIPTION = """\
 Publishes this node's paired Bluetooth controllers as devices that pods can claim, and serves the

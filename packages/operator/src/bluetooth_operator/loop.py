@@ -38,7 +38,10 @@ class Loop:
         measure: Callable[[], AbstractContextManager[None]] = nullcontext,
         decide: Callable[[World], Plan] = plan,
     ) -> None:
-        self._observe, self._act, self._measure, self._decide = observe, act, measure, decide
+        self._observe = observe
+        self._act = act
+        self._measure = measure
+        self._decide = decide
         self._woken = asyncio.Event()
 
     def wake(self) -> None:

@@ -55,7 +55,8 @@ class PluginRecorder(Recorder):
     """
 
     def __init__(self, recorder: Recorder, changed: Callable[[], None]) -> None:
-        self._recorder, self._changed = recorder, changed
+        self._recorder = recorder
+        self._changed = changed
 
     def claim(self, operation: str, *, ok: bool, seconds: float) -> None:
         """Record a call of the kubelet."""
@@ -75,7 +76,8 @@ class SliceRecorder(Recorder):
     """Calls `changed` when the API server has the slices, and so the times of their taints."""
 
     def __init__(self, recorder: Recorder, changed: Callable[[], None]) -> None:
-        self._recorder, self._changed = recorder, changed
+        self._recorder = recorder
+        self._changed = changed
 
     def published(self, devices: int, slices: int) -> None:
         """Report the change."""

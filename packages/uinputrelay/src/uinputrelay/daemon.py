@@ -199,7 +199,8 @@ class Daemon:
 
     def _make_client(self, connection: _Connection) -> None:
         """Make this connection the client, and disconnect the previous one with an error."""
-        previous, self._client = self._client, connection
+        previous = self._client
+        self._client = connection
         if previous is not None and previous is not connection:
             error = protocol.MessageError(
                 protocol.SUPERSEDED, "a newer client has sent a desired state"

@@ -16,7 +16,8 @@ from .checks import InvalidValueError
 from .snapshot import Snapshot
 
 PLAYERS = 4
-PLAYER, COLOR = "player", "color"
+PLAYER = "player"
+COLOR = "color"
 
 
 @dataclass(frozen=True)

@@ -305,7 +305,8 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
 
 def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
     members = checks.members(value, where)
-    adapter, awake = members.get("adapter"), _formats.awake(members, where)
+    adapter = members.get("adapter")
+    awake = _formats.awake(members, where)
     items = checks.items(members.get("nodes", []), f"{where}.nodes", MAX_NODES)
     return DesiredPeripheral(
         address=_read_address(checks.member(members, "address", where), f"{where}.address"),

@@ -26,7 +26,8 @@ def parser() -> argparse.ArgumentParser:
         prog="bluetooth-web",
         description="Serve the page on which a household pairs controllers.",
     )
-    add, variable = result.add_argument, os.environ.get
+    add = result.add_argument
+    variable = os.environ.get
     add("--version", action="version", version=f"%(prog)s {__version__}")
     add("--kubeconfig", help="default: the pod's account, else the kubeconfig that kubectl uses")
     add("--context", help="the context of the kubeconfig")

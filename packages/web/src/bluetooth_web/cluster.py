@@ -29,8 +29,11 @@ class Cluster:
     def __init__(
         self, api: Api, settings: Settings, clock: Callable[[], float] = time.time
     ) -> None:
-        self.api, self.settings, self.clock = api, settings, clock
-        self.adapters, self.peripherals = Reflector(api, ADAPTERS), Reflector(api, PERIPHERALS)
+        self.api = api
+        self.settings = settings
+        self.clock = clock
+        self.adapters = Reflector(api, ADAPTERS)
+        self.peripherals = Reflector(api, PERIPHERALS)
         self.requests = Reflector(api, REQUESTS, settings.household, OWN)
         self.logins = Reflector(
             api, SECRETS, settings.namespace, field_selector=f"type={logins.TYPE}"

@@ -50,7 +50,8 @@ class Limit:
         self._events.append((now, key))
 
 
-ATTEMPTS, WRITES = web.AppKey("attempts", Limit), web.AppKey("writes", Limit)
+ATTEMPTS = web.AppKey("attempts", Limit)
+WRITES = web.AppKey("writes", Limit)
 
 
 def _session(request: web.Request) -> str:
@@ -83,7 +84,8 @@ async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
 
 
 async def _check(request: web.Request) -> None:
-    cluster, is_write = request.app[CLUSTER], request.method not in ("GET", "HEAD")
+    cluster = request.app[CLUSTER]
+    is_write = request.method not in ("GET", "HEAD")
     if is_write:
         check_origin(request, cluster.settings)
     if (request.match_info.route.name or "").startswith("public"):

@@ -40,7 +40,8 @@ def is_encrypted(request: web.Request) -> bool:
 
 def check_origin(request: web.Request, settings: Settings) -> None:
     """Raise Refusal unless a form is the page's own. No other site can set these headers."""
-    origin, site = _origin(request), request.headers.get("Sec-Fetch-Site")
+    origin = _origin(request)
+    site = request.headers.get("Sec-Fetch-Site")
     hosts = {request.host.lower(), _forwarded(request, "Host"), _split(settings.url.lower()).netloc}
     schemes = ("https",) if _has_tls(request) else ("http", "https")
     # Browsers send Sec-Fetch-Site only with TLS or to localhost (Fetch Metadata, 3).
@@ -61,11 +62,14 @@ def check_origin(request: web.Request, settings: Settings) -> None:
 
 def encrypted_address(request: web.Request, settings: Settings) -> str:
     """Return where to send a request that has come without TLS, if the page has it; or nothing."""
-    protocol, url = _forwarded(request, "Proto"), _split(settings.url.lower())
+    protocol = _forwarded(request, "Proto")
+    url = _split(settings.url.lower())
     host = _split(f"//{_forwarded(request, 'Host') or request.host}").hostname
-    is_direct, target = settings.has_own_tls and not protocol, request.rel_url
+    is_direct = settings.has_own_tls and not protocol
+    target = request.rel_url
     if request.method not in ("GET", "HEAD"):
-        is_plain, target = _origin(request).scheme == "http", target.with_path("/")
+        is_plain = _origin(request).scheme == "http"
+        target = target.with_path("/")
     else:
         # The second of two proxies can say "http" about a request with TLS, which would then go
         # round in circles. A header of the browser shows that, or else a mark after one round.

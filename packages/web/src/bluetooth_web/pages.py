@@ -37,7 +37,8 @@ class Refusal(Exception):  # noqa: N818 - an answer
 
 def household(cluster: Cluster, mark: str) -> dict[str, Any]:
     """Return everything that the login with this mark may see, by the templates' names."""
-    has_radio, now = cluster.settings.has_radio, cluster.clock()
+    has_radio = cluster.settings.has_radio
+    now = cluster.clock()
     controllers = sorted(Controller.all_of(cluster.peripherals.items.values(), now), key=_order)
     radios = sorted(map(Radio.of, cluster.adapters.items.values()), key=_order)
     requests = cluster.requests.items.values()

@@ -32,7 +32,8 @@ _KINDS = {
     "statefulset": Resource("apps", "v1", "statefulsets", "StatefulSet", namespaced=True),
 }
 _RESTARTED = "kubectl.kubernetes.io/restartedAt"  # what `kubectl rollout restart` sets
-_READ_EVERY, _DOUBLE_TAP = 2.0, 10.0  # seconds
+_READ_EVERY = 2.0  # seconds
+_DOUBLE_TAP = 10.0  # seconds
 _SET_UP = "{name} is set up in a way that keeps its controllers from it. Ask the administrator."
 # The first step that fails -> what the household reads. The diagnosis itself is for administrators.
 _NOTICES = {
@@ -144,11 +145,13 @@ class Programs:
     """Reads them only while a page shows them: a right by name allows no common watch."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self._cluster, self._api = cluster, cluster.api.impersonating(RESTARTER)
+        self._cluster = cluster
+        self._api = cluster.api.impersonating(RESTARTER)
         self._templates: Sequence[Object] = ()
         self._workloads: Mapping[Workload, Object] = {}
         self._read_at = 0.0
-        self._reading, self.restarting = asyncio.Lock(), asyncio.Lock()
+        self._reading = asyncio.Lock()
+        self.restarting = asyncio.Lock()
 
     async def read(self, *, is_fresh: bool = False) -> Mapping[str, Program]:
         """Return them by their keys. Only with `is_fresh` this raises ApiError."""

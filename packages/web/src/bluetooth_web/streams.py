@@ -25,7 +25,8 @@ async def stream(
     login = login_of(request)
     assert login is not None
     # The oldest gives way, because a phone that locks its screen does not close its connection.
-    streams, own = request.app[STREAMS].setdefault(login["metadata"]["name"], []), object()
+    streams = request.app[STREAMS].setdefault(login["metadata"]["name"], [])
+    own = object()
     streams[:] = [*streams, own][-MAX_STREAMS:]
     headers = {"Content-Type": "text/event-stream", "X-Accel-Buffering": "no"}
     response = web.StreamResponse(headers=headers)

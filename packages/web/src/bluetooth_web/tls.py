@@ -28,7 +28,8 @@ _PATIENCE = 10.0  # seconds
 async def own_certificate(api: Api, namespace: str, now: float) -> ssl.SSLContext:
     """Use the stored one, so that a browser warns only once. Raises ApiError."""
     secret = await api.get(SECRETS, CERTIFICATE, namespace)
-    today, stored = datetime.fromtimestamp(now, UTC), secret.get("data", {})
+    today = datetime.fromtimestamp(now, UTC)
+    stored = secret.get("data", {})
     with suppress(KeyError, ValueError, ssl.SSLError):
         certificate, key = (base64.b64decode(stored[name]) for name in ("tls.crt", "tls.key"))
         if today + _RENEW_BEFORE < x509.load_pem_x509_certificate(certificate).not_valid_after_utc:
@@ -48,7 +49,8 @@ async def own_certificate(api: Api, namespace: str, now: float) -> ssl.SSLContex
 def _self_signed(today: datetime) -> tuple[bytes, bytes]:
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "bluetooth-web")])
-    serial, start = x509.random_serial_number(), today - timedelta(days=1)
+    serial = x509.random_serial_number()
+    start = today - timedelta(days=1)
     certificate = (
         x509.CertificateBuilder(name, name, key.public_key(), serial, start, today + _VALID_FOR)
         .add_extension(x509.SubjectAlternativeName([x509.DNSName("bluetooth-web")]), False)
@@ -56,7 +58,8 @@ def _self_signed(today: datetime) -> tuple[bytes, bytes]:
         .add_extension(x509.BasicConstraints(ca=False, path_length=None), True)
         .sign(key, hashes.SHA256())
     )
-    pem, plain = serialization.Encoding.PEM, serialization.NoEncryption()
+    pem = serialization.Encoding.PEM
+    plain = serialization.NoEncryption()
     private = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, plain)
     return certificate.public_bytes(pem), private
 
@@ -105,7 +108,8 @@ async def _accept(
 async def _hand_over(
     client: socket.socket, protocol: Callable[[], asyncio.Protocol], context: ssl.SSLContext
 ) -> None:
-    loop, has_spoken = asyncio.get_running_loop(), asyncio.Event()
+    loop = asyncio.get_running_loop()
+    has_spoken = asyncio.Event()
     # A browser that distrusts the certificate ends the handshake, so that is not logged.
     with client, suppress(OSError):
         async with asyncio.timeout(_PATIENCE):

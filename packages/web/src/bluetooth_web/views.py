@@ -93,8 +93,10 @@ class Controller:
     @classmethod
     def of(cls, item: Object, now: float | None = None) -> Controller:
         """Describe a Peripheral."""
-        known, now = Peripheral.parse(item), time.time() if now is None else now
-        is_on, seen = known.connected.status == "True", known.last_connected_at
+        known = Peripheral.parse(item)
+        now = time.time() if now is None else now
+        is_on = known.connected.status == "True"
+        seen = known.last_connected_at
         look = "attention" if known.advice or known.is_deleted else "quiet"
         workloads = tuple(user.partition("/")[2] for user in known.users)
         return cls(
@@ -147,7 +149,8 @@ class Heard:
     def of(cls, seen: SeenDevice, taken: Collection[str] = ()) -> Heard:
         """Describe an item of status.seen."""
         picture = next((it for word, it in _KINDS.items() if word in seen.kind), "other")
-        label, kind = seen.name or "A device without a name", seen.kind.replace("-", " ")
+        label = seen.name or "A device without a name"
+        kind = seen.kind.replace("-", " ")
         is_controller = picture not in ("other", "speaker") or seen.kind.startswith(_OTHER_INPUT)
         marks = bool(seen.used_on), is_controller, seen.address in taken
         return cls(seen.address, label, kind, picture, seen.signal, *marks)
@@ -178,7 +181,8 @@ class Pairing:
     def of(cls, item: Object, now: float, taken: Collection[str] = ()) -> Pairing:
         """Describe a PairingRequest."""
         known = Request.parse(item)
-        heard, closes = tuple(Heard.of(it, taken) for it in known.seen), known.closes_at
+        heard = tuple(Heard.of(it, taken) for it in known.seen)
+        closes = known.closes_at
         seconds = max(0, round(_seconds(closes) - now)) if closes else None
         return cls(
             name=known.name,
@@ -197,9 +201,11 @@ class Pairing:
 
 def taken_by_others(item: Object, requests: Iterable[Object]) -> set[str]:
     """Return the devices that other requests are pairing, or have paired since this one began."""
-    began, taken = item["metadata"]["creationTimestamp"], set()
+    began = item["metadata"]["creationTimestamp"]
+    taken = set()
     for other in requests:
-        known, ended = Request.parse(other), other.get("status", {}).get("finishedAt", "")
+        known = Request.parse(other)
+        ended = other.get("status", {}).get("finishedAt", "")
         is_theirs = not known.finished or (known.phase == "Paired" and ended >= began)
         if other is not item and is_theirs:
             taken.add(known.device)

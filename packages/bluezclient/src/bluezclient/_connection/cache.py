@@ -43,7 +43,8 @@ class ObjectCache:
 
         The value is None if the device was removed. The first call returns all devices.
         """
-        changed, self._changed = self._changed, set()
+        changed = self._changed
+        self._changed = set()
         return {path: self.devices.get(path) for path in changed}
 
     def interfaces_added(self, path: str, interfaces: Mapping[str, Mapping[str, Any]]) -> None:
@@ -93,7 +94,8 @@ class ObjectCache:
 
     def _decode_adapter(self, path: str) -> bool:
         """Decode one adapter; return whether its address has changed."""
-        known, before = self._objects.get(path, {}), self.adapters.get(path)
+        known = self._objects.get(path, {})
+        before = self.adapters.get(path)
         adapter = decode_adapter(path, known[ADAPTER]) if ADAPTER in known else None
         if adapter == before:
             return False

@@ -18,7 +18,8 @@ class LayeredMap(Mapping[str, T]):
     """
 
     def __init__(self, base: dict[str, T], changes: Mapping[str, T | None] | None = None) -> None:
-        self._base, self._changes = base, changes or {}
+        self._base = base
+        self._changes = changes or {}
 
     def changed(self, changes: Mapping[str, T | None]) -> LayeredMap[T]:
         """Return a copy with these changes."""
@@ -36,7 +37,8 @@ class LayeredMap(Mapping[str, T]):
                     base.pop(key, None)
                 else:
                     base[key] = value
-            self._base, self._changes = base, {}
+            self._base = base
+            self._changes = {}
         return self._base
 
     def __getitem__(self, key: str) -> T:

@@ -202,13 +202,15 @@ class LinkTracker:
         self._changed |= before != (record.evidence, record.vanished)
 
     def _connected(self, record: _Record, now: float) -> None:
-        record.began, record.next_cause = now, None
+        record.began = now
+        record.next_cause = None
         record.evidence = Evidence(
             connected=True, ever_connected=True, bond_removed=record.evidence.bond_removed
         )
 
     def _disconnected(self, key: Key, record: _Record, now: float) -> None:
-        cause, record.next_cause = record.next_cause, None
+        cause = record.next_cause
+        record.next_cause = None
         record.ended = now
         record.sessions.append(Session(record.began, now, cause))
         self._set_cause(key, record, cause, now)
@@ -261,7 +263,8 @@ class LinkTracker:
                 record.vanished = now
 
     def _bond_removed(self, record: _Record) -> None:
-        record.vanished, record.had_bond = None, False
+        record.vanished = None
+        record.had_bond = False
         record.removal_requested = float("-inf")
         record.evidence = replace(record.evidence, bond_removed=True)
 
@@ -325,7 +328,8 @@ class LinkTracker:
         if record.ended == now:
             record.ended_on_wall = wall
         if record.published is not record.reason:
-            record.published, record.since = record.reason, wall
+            record.published = record.reason
+            record.since = wall
         return Link(
             connected=record.reason is Reason.CONNECTED if available else None,
             reason=record.reason,

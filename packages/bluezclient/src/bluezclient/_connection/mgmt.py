@@ -21,8 +21,10 @@ from bluezclient.address import Address
 from bluezclient.errors import PermissionDenied, Unavailable
 from bluezclient.reasons import DisconnectCause
 
-_AF_BLUETOOTH, _BTPROTO_HCI = 31, 1
-_HCI_DEV_NONE, _HCI_CHANNEL_CONTROL = 0xFFFF, 3
+_AF_BLUETOOTH = 31
+_BTPROTO_HCI = 1
+_HCI_DEV_NONE = 0xFFFF
+_HCI_CHANNEL_CONTROL = 3
 _SOCKADDR_HCI = struct.Struct("=HHH")
 _HEADER = struct.Struct("<HHH")
 _DEVICE_DISCONNECTED = 0x000C

@@ -150,7 +150,9 @@ class ReconnectingClient(LiveState):
                 self._new_owner(owner)
             await connection.ended()
         finally:
-            self._connection, self._owner, self._cache = None, None, None
+            self._connection = None
+            self._owner = None
+            self._cache = None
             await connection.close()
 
     def _bus_ended(self) -> None:
@@ -161,7 +163,9 @@ class ReconnectingClient(LiveState):
         if owner is not None and owner == self._owner:
             return
         replaced = self._owner is not None and self._cache is not None
-        self._owner, self._cache, self._snapshot_serial = owner, None, 0
+        self._owner = owner
+        self._cache = None
+        self._snapshot_serial = 0
         if replaced and owner is not None:
             # One NameOwnerChanged signal can name both the old and the new bluetoothd.
             self._lose(Availability.NOT_RUNNING, "another bluetoothd has taken over org.bluez")
@@ -209,7 +213,8 @@ class ReconnectingClient(LiveState):
                 self._signal(message, self._cache)
 
     def _signal(self, message: Message, cache: ObjectCache) -> None:
-        body, path = unpack_variants(message.body), message.path or ""
+        body = unpack_variants(message.body)
+        path = message.path or ""
         match (message.interface, message.member, message.signature):
             case (_, "InterfacesAdded", "oa{sa{sv}}") if message.interface == OBJECT_MANAGER:
                 cache.interfaces_added(body[0], body[1])

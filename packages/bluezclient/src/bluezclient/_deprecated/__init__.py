@@ -64,4 +64,5 @@ CALLS: dict[str, dict[str, str] | Code] = {
 }
 
 ALIASES = Aliases(NAMES, MEMBERS, CALLS)
-old_names, with_old_names = ALIASES.old_names, ALIASES.with_old_names
+old_names = ALIASES.old_names
+with_old_names = ALIASES.with_old_names

@@ -158,7 +158,8 @@ class Agent:
             connection.send(_rejected(message, "the handler of the prompt failed"))
 
     async def _answer(self, member: str, path: str, body: list[Any]) -> tuple[str, list[Any]]:
-        approval, device = self._approvals.get(path), self._device(path)
+        approval = self._approvals.get(path)
+        device = self._device(path)
         if approval is None or device is None:
             log.warning("rejected %s from %s, which is not being paired", member, path)
             raise Rejected("this device is not being paired")
@@ -205,7 +206,8 @@ async def _code(approval: Approval, kind: PromptKind, address: Address) -> str:
     answer = await _ask(approval, Prompt(kind, address))
     if answer is None or isinstance(answer, bool):
         raise Rejected("no code was entered")
-    approval.pin_required, approval.prompt = False, None
+    approval.pin_required = False
+    approval.prompt = None
     return str(answer)
 
 

@@ -27,7 +27,9 @@ class ChosenDevice:
         address: Address,
         identity_key: bytes | None = None,
     ) -> None:
-        self._bluez, self._adapter, self._address = bluez, adapter, address
+        self._bluez = bluez
+        self._adapter = adapter
+        self._address = address
         known = bluez.state.device(address, adapter)
         self.path = known.path if known else ""
         self.identity_key = identity_key

@@ -116,7 +116,8 @@ class PairingAttempt:
 
     async def _check_reply(self, pair: asyncio.Task[list[object]]) -> None:
         """Check the result after `Pair` has replied: return if bonded, otherwise raise an error."""
-        address, error = self._device.address, pair.exception()
+        address = self._device.address
+        error = pair.exception()
         if await self._read_bonded():
             return
         if error is None:

@@ -35,7 +35,8 @@ def resolves(key: bytes, address: Address) -> bool:
     from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 
     data = bytes.fromhex(address.colons.replace(":", ""))
-    random, checksum = data[:3], data[3:]
+    random = data[:3]
+    checksum = data[3:]
     encryptor = Cipher(algorithms.AES(key), modes.ECB()).encryptor()  # noqa: S305 - one block
     block = encryptor.update(random.rjust(_KEY_SIZE, b"\0"))
     return random[0] >> 6 == _RESOLVABLE and block[-3:] == checksum

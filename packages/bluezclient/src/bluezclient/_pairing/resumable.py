@@ -87,7 +87,8 @@ class Resumable(Generic[Target]):
             return
         try:
             await self._establish(target, fresh=target != self._established)
-            self._established, self._failure = target, None
+            self._established = target
+            self._failure = None
             self._wait = RETRY_AFTER
             self._ready.set()
         except BluezError as error:

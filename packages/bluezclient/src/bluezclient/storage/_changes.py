@@ -37,7 +37,8 @@ class Changes:
     """The changes of the bonds of one adapter."""
 
     def __init__(self, root: Path, adapter: Address) -> None:
-        self._root, self._adapter = root, adapter
+        self._root = root
+        self._adapter = adapter
         self._watch: _DirectoryWatch | None = None
         self._polled: dict[Address, object] | None = None
 
@@ -52,7 +53,8 @@ class Changes:
                     raise
                 _log.warning("inotify is not available, so the bonds are polled: %s", error)
                 self.close()
-        folder, before = adapter_directory(self._root, self._adapter), self._polled or {}
+        folder = adapter_directory(self._root, self._adapter)
+        before = self._polled or {}
         now = self._polled = {
             device: _fingerprint(folder, device) for device in devices_on_disk(folder)
         }
@@ -75,7 +77,8 @@ class Changes:
 
 
 async def _readable(fd: int) -> None:
-    loop, ready = asyncio.get_running_loop(), asyncio.Event()
+    loop = asyncio.get_running_loop()
+    ready = asyncio.Event()
     loop.add_reader(fd, ready.set)
     try:
         await ready.wait()
@@ -90,7 +93,8 @@ class _DirectoryWatch:
     """
 
     def __init__(self, root: Path, adapter: Address) -> None:
-        self._root, self._adapter = root, adapter
+        self._root = root
+        self._adapter = adapter
         self._inotify = inotify_simple.INotify(nonblocking=True)
         self._watches: dict[int, Path] = {}
         self._first = True

@@ -27,10 +27,12 @@ from bluezclient.classify import is_input_device
 from bluezclient.storage._old_groups import with_new_names
 from bluezclient.storage.keyfile import KeyFileError, Sections, items, number, parse
 
-INFO, CACHE = "info", "cache"
+INFO = "info"
+CACHE = "cache"
 TEMPORARY = re.compile(r".*\.[A-Za-z0-9]{6}")
 KEY = re.compile(r"[0-9A-Fa-f]{32}")
-_HIDP, _HOG = "00001124-0000-1000-8000-00805f9b34fb", "00001812-0000-1000-8000-00805f9b34fb"
+_HIDP = "00001124-0000-1000-8000-00805f9b34fb"
+_HOG = "00001812-0000-1000-8000-00805f9b34fb"
 LINK_KEY = "LinkKey"
 LONG_TERM_KEYS = ("LongTermKey", "PeripheralLongTermKey")
 # How often a bond is read again because it has changed while it was read.
@@ -114,7 +116,8 @@ def _missing(info: Sections, cache: Sections) -> Iterator[str]:
     if not info:
         yield INFO
         return
-    general, keys = info.get("General", {}), set(usable_keys(info))
+    general = info.get("General", {})
+    keys = set(usable_keys(info))
     technologies = items(general.get("SupportedTechnologies"))
     services = items(general.get("Services", "").lower())
     if not technologies:

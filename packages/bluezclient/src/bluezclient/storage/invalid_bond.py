@@ -39,7 +39,8 @@ _NUMBERS = {
     **dict.fromkeys(LONG_TERM_KEYS, _LONG_TERM_KEY),
 }
 _DEBUG_KEY = "3"
-_DECIMAL, _HEXADECIMAL = re.compile(r"[0-9]{1,20}"), re.compile(r"0x[0-9A-Fa-f]{16}")
+_DECIMAL = re.compile(r"[0-9]{1,20}")
+_HEXADECIMAL = re.compile(r"0x[0-9A-Fa-f]{16}")
 
 
 def reason_to_refuse(bond: Bond, adapter: Address) -> str | None:

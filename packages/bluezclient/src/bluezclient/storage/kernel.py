@@ -16,13 +16,17 @@ from dataclasses import dataclass
 from bluezclient.address import Address
 from bluezclient.errors import PermissionDenied
 
-_AF_BLUETOOTH, _BTPROTO_HCI = 31, 1
-_HCIGETDEVLIST, _HCIGETDEVINFO = 0x800448D2, 0x800448D3
+_AF_BLUETOOTH = 31
+_BTPROTO_HCI = 1
+_HCIGETDEVLIST = 0x800448D2
+_HCIGETDEVINFO = 0x800448D3
 _MAX_DEVICES = 16
 # struct hci_dev_list_req: u16 count, padding; then per device u16 index, padding, u32 flags.
-_LIST_HEADER, _LIST_ENTRY = struct.Struct("=H2x"), struct.Struct("=H2xI")
+_LIST_HEADER = struct.Struct("=H2x")
+_LIST_ENTRY = struct.Struct("=H2xI")
 # struct hci_dev_info: u16 index, char name[8], bdaddr[6] lowest octet first, ... (under 128 bytes).
-_INFO_SIZE, _INFO_ADDRESS = 128, slice(10, 16)
+_INFO_SIZE = 128
+_INFO_ADDRESS = slice(10, 16)
 _NO_BLUETOOTH = (errno.EAFNOSUPPORT, errno.EPROTONOSUPPORT)
 
 

@@ -164,7 +164,8 @@ def _sync_folder(folder: Path) -> None:
 
 def _remove(folder: Path, device: Address) -> bool:
     """Remove the bond and the cache of a device; return whether any of them existed."""
-    home, cache = folder / device.colons, folder / CACHE / device.colons
+    home = folder / device.colons
+    cache = folder / CACHE / device.colons
     existed = home.is_dir() or cache.exists()
     if home.is_dir():
         # Rename the directory first, so that bluetoothd never finds it partly deleted.

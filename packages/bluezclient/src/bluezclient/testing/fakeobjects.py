@@ -109,7 +109,8 @@ class FakeObjects:
 
     def release_signals(self, merge: bool = False) -> None:
         """Send the delayed signals; `merge` combines the PropertiesChanged of each interface."""
-        delayed, self._delayed = self._delayed or [], None
+        delayed = self._delayed or []
+        self._delayed = None
         for message in _merged(delayed) if merge else delayed:
             self.bus.send(message)
 

@@ -35,7 +35,8 @@ def private_bus() -> Iterator[str]:
     if program is None:
         raise PrivateBusError("dbus-daemon is not installed (Debian package dbus-daemon)")
     with tempfile.TemporaryDirectory(prefix="bluezclient-bus-") as folder:
-        config, socket = Path(folder, "bus.conf"), Path(folder, "bus")
+        config = Path(folder, "bus.conf")
+        socket = Path(folder, "bus")
         config.write_text(_CONFIG.format(socket=socket))
         command = [program, f"--config-file={config}", "--nofork", "--print-address"]
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as daemon:

@@ -7,7 +7,9 @@ from draplugin._aliases import Aliases, Code
 from draplugin._aliases import old_modules as old_modules
 
 _HERE = "draplugin._deprecated"
-_DRIVER, _VALUES, _EXPLAIN = f"{_HERE}.driver", f"{_HERE}.values", f"{_HERE}.explain"
+_DRIVER = f"{_HERE}.driver"
+_VALUES = f"{_HERE}.values"
+_EXPLAIN = f"{_HERE}.explain"
 
 
 def _in(module: str, names: str) -> dict[str, str | Code]:
@@ -240,4 +242,5 @@ CALLS: dict[str, dict[str, str] | Code] = {
 }
 
 ALIASES = Aliases(NAMES, MEMBERS, CALLS)
-old_names, with_old_names = ALIASES.old_names, ALIASES.with_old_names
+old_names = ALIASES.old_names
+with_old_names = ALIASES.with_old_names

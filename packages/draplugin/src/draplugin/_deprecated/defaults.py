@@ -13,7 +13,8 @@ _REQUESTS = {
 
 
 def with_defaults(obj: Mapping[str, Any], version: str = "v1") -> dict[str, Any]:
-    filled, kind = copy.deepcopy(dict(obj)), str(obj.get("kind", ""))
+    filled = copy.deepcopy(dict(obj))
+    kind = str(obj.get("kind", ""))
     path = _REQUESTS.get(kind.removesuffix("List"))
     if path is None:
         return filled

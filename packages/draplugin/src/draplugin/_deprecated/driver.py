@@ -21,7 +21,8 @@ from . import has_old_recorder
 
 Function = Callable[..., None]
 UNREADABLE = ".unreadable"
-_PLUGINS, _REGISTRY = KUBELET_ROOT / "plugins", KUBELET_ROOT / "plugins_registry"
+_PLUGINS = KUBELET_ROOT / "plugins"
+_REGISTRY = KUBELET_ROOT / "plugins_registry"
 
 
 class Site(NodeEnvironment):
@@ -145,7 +146,8 @@ class _OldRecorder:
     """A recorder of beb849b, which has `dropped` for `omitted` and lacks later methods."""
 
     def __init__(self, recorder: Any) -> None:
-        self._recorder, self.omitted = recorder, recorder.dropped
+        self._recorder = recorder
+        self.omitted = recorder.dropped
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._recorder, name, None) or getattr(Recorder(), name)

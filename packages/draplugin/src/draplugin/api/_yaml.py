@@ -120,7 +120,8 @@ def number(value: float) -> float | int:
 
 class _Builder:
     def __init__(self, events: Iterator[Any]) -> None:
-        self._events, self._parsed = events, Parsed()
+        self._events = events
+        self._parsed = Parsed()
         # Name -> its value, the number of values in that, and its depth.
         self._anchors: dict[str, tuple[Any, int, int]] = {}
         self._count = self._aliased = self._deepest = 0
@@ -134,7 +135,9 @@ class _Builder:
     def _value(self, event: Any, depth: int, lines: list[int] | None = None) -> Any:
         if isinstance(event, yaml.AliasEvent):
             return self._alias(event, depth)
-        count, deepest, self._deepest = self._count, self._deepest, depth
+        count = self._count
+        deepest = self._deepest
+        self._deepest = depth
         self._count += 1
         self._check_depth(event)
         if isinstance(event, yaml.ScalarEvent):
@@ -204,7 +207,9 @@ def _key(value: Any, line: int) -> str:
 
 
 def _scalar(event: Any) -> Any:
-    text, tag, line = event.value, (event.tag or "").removeprefix(_TAG), event.start_mark.line
+    text = event.value
+    tag = (event.tag or "").removeprefix(_TAG)
+    line = event.start_mark.line
     text = text.replace(_INNER_BOM, BOM)
     if tag == "binary":
         try:

@@ -133,7 +133,8 @@ class _Decoder:
             return value
         if dataclasses.is_dataclass(annotation):
             return self._object(annotation, value, path)
-        origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
+        origin = typing.get_origin(annotation)
+        arguments = typing.get_args(annotation)
         if origin in (typing.Union, types.UnionType):
             return self._union(arguments, value, path)
         if origin is typing.Literal:
@@ -221,7 +222,8 @@ class _Decoder:
                 if self.strict:
                     return None
             value = {}
-        fields, arguments = fields_of(cls), {}
+        fields = fields_of(cls)
+        arguments = {}
         # A driver's parameters may also be written with the Python names of its fields.
         spelled = {f.name: f for f in fields.values() if self.strict and not f.named} | fields
         for name, item in value.items():

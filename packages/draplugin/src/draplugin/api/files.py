@@ -84,7 +84,9 @@ def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
     As long as the text is JSON, one object can follow another. YAML in flow style also begins with
     a brace, and YAML can follow the first object.
     """
-    position, line, count = 0, 1, 0
+    position = 0
+    line = 1
+    count = 0
     while text.startswith("{", start := _skip_space(text, position)):
         line += text.count("\n", position, start)
         position = start
@@ -99,10 +101,13 @@ def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
             yield line, error
             return
         yield line, parsed
-        position, line, count = end, line + text.count("\n", start, end), count + 1
+        position = end
+        line = line + text.count("\n", start, end)
+        count = count + 1
     # After JSON, the decoder skips the rest of the line if it is empty (consumeWhitespace).
     if count and (rest := _LINE_END.match(text, position)):
-        position, line = rest.end(), line + 1
+        position = rest.end()
+        line = line + 1
     yield from _yaml_values(text[position:], line)
 
 
@@ -126,7 +131,8 @@ def _yaml_values(text: str, line: int) -> Iterator[tuple[int, Parsed | YamlError
         line += part.count("\n")
         if is_wrong:
             yield line, YamlError("only a comment can follow --- in its line", 0)
-        start, line = match.end() if match else start, line + 1
+        start = match.end() if match else start
+        line = line + 1
 
 
 def _json(text: str, start: int) -> tuple[Parsed, int]:
@@ -180,7 +186,8 @@ def _objects(value: Any, line: int, item_lines: list[int]) -> Iterator[tuple[int
         return
     if not isinstance(value, dict):
         raise FileError(f"expected an object, found {json_type(value)}")
-    kind, items = str(value.get("kind", "")), value.get("items", "")
+    kind = str(value.get("kind", ""))
+    items = value.get("items", "")
     if not kind or not isinstance(items, list | None):
         yield line, value
         return

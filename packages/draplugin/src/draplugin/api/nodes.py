@@ -44,7 +44,8 @@ class NodeSelectorRequirement:
             return False
         if not (_INTEGER.match(value) and _INTEGER.match(self.values[0])):
             return False
-        number, limit = int(value), int(self.values[0])
+        number = int(value)
+        limit = int(self.values[0])
         return number > limit if self.operator == "Gt" else number < limit
 
 

@@ -49,7 +49,8 @@ class Quantity:
 
     def compare(self, other: Quantity) -> int:
         """Return -1, 0 or 1 if this quantity is less than, equal to or greater than the other."""
-        left, right = self._decimal(), other._decimal()
+        left = self._decimal()
+        right = other._decimal()
         return (left > right) - (left < right)
 
     def sign(self) -> int:
@@ -105,10 +106,13 @@ def parse(text: str) -> Quantity:
     if match is None:
         raise QuantityError(f"{text!r} is not a number with a unit such as 500m, 4Gi or 1e3")
     base, exponent = _suffix(match["suffix"])
-    num, denom = match["num"] or "0", match["denom"] or ""
-    unscaled, scale = int(num + denom), -len(denom)
+    num = match["num"] or "0"
+    denom = match["denom"] or ""
+    unscaled = int(num + denom)
+    scale = -len(denom)
     if base == 10:
-        precision, scale = _MAX_DECIMAL_DIGITS - len(num + denom), scale + exponent
+        precision = _MAX_DECIMAL_DIGITS - len(num + denom)
+        scale = scale + exponent
     else:
         precision = -1 if denom else 15 - len(num) - exponent * 3 // 10 - 1
         unscaled <<= exponent
@@ -118,9 +122,11 @@ def parse(text: str) -> Quantity:
     if not any(char.isdigit() for char in match["value"]):
         raise QuantityError(f"{text!r} has a unit but no number")
     if unscaled and scale < _NANO:
-        unscaled, scale = _round_up(unscaled, _NANO - scale), _NANO
+        unscaled = _round_up(unscaled, _NANO - scale)
+        scale = _NANO
     if base == 2 and unscaled > _MAX * 10**-scale:
-        unscaled, scale = _MAX, 0
+        unscaled = _MAX
+        scale = 0
     return Quantity(sign * unscaled, scale, small=False)
 
 

@@ -26,7 +26,8 @@ class Version:
 
     def compare(self, other: Version) -> int:
         """Compare the precedence (semver.org 2.0.0, rule 11); return -1, 0 or 1."""
-        key, other_key = self._key(), other._key()
+        key = self._key()
+        other_key = other._key()
         return (key > other_key) - (key < other_key)
 
     def _key(self) -> tuple[object, ...]:

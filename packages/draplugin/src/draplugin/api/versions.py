@@ -37,7 +37,8 @@ def _paths(parent: str, names: str) -> tuple[str, ...]:
     return tuple(f"{parent}.{name}" for name in names.split())
 
 
-_RESULT, _DEVICE = "status.allocation.devices.results[]", "spec.devices[]"
+_RESULT = "status.allocation.devices.results[]"
+_DEVICE = "spec.devices[]"
 # Fields that v1alpha3 of 1.31 does not have, by kind, in v1 form.
 _NOT_IN_V1ALPHA3: dict[str, tuple[str, ...]] = {
     "DeviceClass": ("spec.extendedResourceName",),
@@ -122,7 +123,8 @@ def _take_unsupported(obj: Object, version: str) -> Iterator[str]:
     """Remove the fields that a version does not have; iterate over the paths of non-empty ones."""
     table = _NOT_IN_V1ALPHA3 if version == "v1alpha3" else _ONLY_IN_V1ALPHA3
     kind = str(obj.get("kind", ""))
-    items, kind = ["items", "[]"] * kind.endswith("List"), kind.removesuffix("List")
+    items = ["items", "[]"] * kind.endswith("List")
+    kind = kind.removesuffix("List")
     is_template = kind == "ResourceClaimTemplate"
     for pattern in table.get("ResourceClaim" if is_template else kind, ()):
         steps = pattern.replace("[]", ".[]").split(".")

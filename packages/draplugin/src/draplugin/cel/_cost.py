@@ -29,8 +29,10 @@ from draplugin.cel.functions.library import Overload
 from draplugin.cel.types import Type
 from draplugin.cel.values import size
 
-PER_CHARACTER, PER_PATTERN_CHARACTER = 0.1, 0.25
-NEW_LIST, NEW_MAP = 10, 30
+PER_CHARACTER = 0.1
+PER_PATTERN_CHARACTER = 0.25
+NEW_LIST = 10
+NEW_MAP = 30
 MAX = 2**64 - 1
 _NAME_PATTERN = 128  # length that a format's pattern is taken to have
 _SCALARS = frozenset({"bool", "double", "duration", "int", "timestamp", "uint"})
@@ -70,7 +72,9 @@ def fixed(number: int) -> Range:
     return Range(number, number)
 
 
-ZERO, ONE, UNKNOWN = fixed(0), fixed(1), Range(0, MAX)
+ZERO = fixed(0)
+ONE = fixed(1)
+UNKNOWN = Range(0, MAX)
 Path = tuple[str, ...]
 # The limits of resource.k8s.io for the parts of a device, by their path.
 _DECLARED = {
@@ -189,7 +193,8 @@ class _Estimator:
         return operand.plus(ONE) if priced else operand
 
     def _list(self, node: Aggregate) -> Range:
-        total, item = ZERO, ZERO if not node.entries else Range(MAX, 0)
+        total = ZERO
+        item = ZERO if not node.entries else Range(MAX, 0)
         for part in (entry.value for entry in node.entries):
             total = total.plus(self.cost(part))
             item = item.union(self.size_or_unknown(part))
@@ -219,7 +224,8 @@ class _Estimator:
         return _Local(self._path(node), self.size(node), self._entries(node))
 
     def _copy(self, target: Node, source: Node) -> None:
-        found, entries = self.size(source), self._entries(source)
+        found = self.size(source)
+        entries = self._entries(source)
         if found is not None:
             self.sizes[target] = found
         if entries is not None:
@@ -299,11 +305,13 @@ class _Estimator:
     def _call(self, node: Call) -> Range:
         if node.function == "dyn":
             return self._dyn(node)
-        costs, args = [], []
+        costs = []
+        args = []
         for argument in node.args:
             costs.append(self.cost(argument))
             args.append(self._arg(argument))
-        total, target = ZERO, None
+        total = ZERO
+        target = None
         if node.target is not None:
             total = self.cost(node.target)
             target = self._arg(node.target)
@@ -353,7 +361,8 @@ class _Estimator:
         return _Price(total, price.size)
 
     def _conditional(self, node: Call, args: list[_Arg], costs: list[Range]) -> _Price:
-        left, right = self._entries(node.args[1]), self._entries(node.args[2])
+        left = self._entries(node.args[1])
+        right = self._entries(node.args[2])
         if left is not None and right is not None:
             self.entries[node] = _merged(left, right)
         result = (args[1].size or UNKNOWN).union(args[2].size or UNKNOWN)
@@ -388,7 +397,8 @@ class _Estimator:
 
     def joined(self, node: Call) -> None:
         """Remember what a sum of two lists holds."""
-        left, right = self._entries(node.args[0]), self._entries(node.args[1])
+        left = self._entries(node.args[0])
+        right = self._entries(node.args[1])
         if left is not None and right is not None:
             self.entries[node] = _merged(left, right)
 
@@ -525,7 +535,8 @@ def _search(
 ) -> _Price | None:
     if target is None:
         return None
-    length, item = estimator.known(target), estimator.items(target)
+    length = estimator.known(target)
+    item = estimator.items(target)
     if item is None:
         # A string, or for includes() a value that may turn out to be a list.
         return _Price(length.times(ONE) if includes else _scan(length))
@@ -604,7 +615,8 @@ def _split(estimator: _Estimator, target: _Arg | None, args: list[_Arg], _: str)
 def _join(estimator: _Estimator, target: _Arg | None, args: list[_Arg], _: str) -> _Price | None:
     if target is None:
         return None
-    length, item = estimator.known(target), estimator.items(target)
+    length = estimator.known(target)
+    item = estimator.items(target)
     found = length.times(estimator.known(item)) if item is not None else ZERO
     if args:
         between = Range(max(length.least - 1, 0), max(length.most - 1, 0))

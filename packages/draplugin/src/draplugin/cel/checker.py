@@ -127,7 +127,8 @@ class _Checker:
         qualified = f"{qualified_name(node.target)}.{node.function}"
         if qualified in self._functions:
             # `a.b(c)` calls the function `a.b` and not the method `b` of `a`.
-            node.function, node.target = qualified, None
+            node.function = qualified
+            node.target = None
         elif node.target is not None:
             self.check(node.target)
         variants = self._functions.get(node.function.removeprefix("."))

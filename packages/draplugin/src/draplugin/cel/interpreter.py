@@ -163,7 +163,8 @@ def _member(operand: Node, key: Node | str, frame: Frame, *, optional: bool = Fa
     if isinstance(value, Optional):
         if not value.some:
             return value
-        value, optional = value.value, True
+        value = value.value
+        optional = True
     frame.meter.add(1)
     member = _find(value, key if isinstance(key, str) else evaluate(key, frame), may_miss=optional)
     if member is MISSING:

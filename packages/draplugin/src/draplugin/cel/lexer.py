@@ -68,7 +68,9 @@ class Source:
 
 def tokenize(source: Source) -> list[Token]:
     """Return the tokens of an expression and a final `end`; raises `CompileError`."""
-    result, offset, text = [], 0, source.text
+    result = []
+    offset = 0
+    text = source.text
     while offset < len(text):
         match = _TOKEN.match(text, offset)
         if match is None:

@@ -47,7 +47,8 @@ class Factory:
 
     def bind(self, name: str, value: Node, result: Node) -> Node:
         """Create a comprehension that does not loop, but binds a name to a value in `result`."""
-        stop, same = self.literal(False), Ident(name, offset=self.offset)
+        stop = self.literal(False)
+        same = Ident(name, offset=self.offset)
         parts = (self.list_of(), "#unused", "", name, value, stop, same, result)
         return Comprehension(*parts, is_bind=True, offset=self.offset)
 
@@ -70,7 +71,8 @@ def _loop(count: int, body: _Body) -> Macro:
 
     def expand(new: Factory, target: Node | None, args: list[Node]) -> Node:
         assert target is not None
-        variables, names = args[:count], [_name(argument) for argument in args[:count]]
+        variables = args[:count]
+        names = [_name(argument) for argument in args[:count]]
         for index, name in enumerate(names):
             if name in names[:index]:
                 raise ParseError(variables[index].offset, f"duplicate variable name: {name}")

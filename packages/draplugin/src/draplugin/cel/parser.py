@@ -101,7 +101,9 @@ class _Parser:
     def _binary(self, level: int) -> Node:
         if level == len(_LEVELS):
             return self._unary()
-        node, operators, links = self._binary(level + 1), _LEVELS[level], 0
+        node = self._binary(level + 1)
+        operators = _LEVELS[level]
+        links = 0
         while self._token.kind in operators:
             operator = self._take()
             links += level > 1
@@ -125,7 +127,8 @@ class _Parser:
         return self._token.kind == "-" and self._stream[self._next + 1].kind in ("int", "float")
 
     def _member(self) -> Node:
-        node, links = self._primary(), 0
+        node = self._primary()
+        links = 0
         while self._token.kind in (".", "["):
             operator = self._take()
             links += 1
@@ -195,16 +198,19 @@ class _Parser:
 
     def _aggregate(self, closing: str) -> Node:
         """Read a list or map up to its closing bracket, which can follow a trailing comma."""
-        offset, entries = self._take().offset, list[Entry]()
+        offset = self._take().offset
+        entries = list[Entry]()
         if self._token.kind == "," and self._stream[self._next + 1].kind == closing:
             # Also without any item.
             self._take()
         while not self._accept(closing):
             optional = self._accept("?") is not None
-            key, value = None, self._expression()
+            key = None
+            value = self._expression()
             if closing == "}":
                 self._expect(":")
-                key, value = value, self._expression()
+                key = value
+                value = self._expression()
             entries.append(Entry(value, optional, key))
             if not self._accept(",") and self._token.kind != closing:
                 raise self._unexpected(f"',' or {closing!r}")

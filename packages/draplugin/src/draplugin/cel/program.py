@@ -139,7 +139,8 @@ def _group_by_domain(driver: str, named: Mapping[str, Any], read: Any) -> Map:
     for name, value in named.items():
         domain, slash, identifier = name.partition("/")
         if not slash:
-            domain, identifier = driver, name
+            domain = driver
+            identifier = name
         domains.setdefault(domain, {})[identifier] = read(name, value)
     groups = ((domain, Map(entries.items())) for domain, entries in domains.items())
     return Map(groups, default=Map())

@@ -47,9 +47,18 @@ _RUNTIME = {
     "any": "google.protobuf.Any",
 }
 
-ANY, BOOL, BYTES, DOUBLE = Type("any"), Type("bool"), Type("bytes"), Type("double")
-DURATION, DYN, ERROR, INT = Type("duration"), Type("dyn"), Type("error"), Type("int")
-NULL, STRING, TIMESTAMP, UINT = Type("null"), Type("string"), Type("timestamp"), Type("uint")
+ANY = Type("any")
+BOOL = Type("bool")
+BYTES = Type("bytes")
+DOUBLE = Type("double")
+DURATION = Type("duration")
+DYN = Type("dyn")
+ERROR = Type("error")
+INT = Type("int")
+NULL = Type("null")
+STRING = Type("string")
+TIMESTAMP = Type("timestamp")
+UINT = Type("uint")
 QUANTITY = Type("struct", "kubernetes.Quantity")
 SEMVER = Type("struct", "kubernetes.Semver")
 URL = Type("struct", "kubernetes.URL")

@@ -62,7 +62,8 @@ def _check_member_types(node: Node) -> Iterator[Problem]:
     keys = [(entry.key, entry.key.type) for entry in node.entries if entry.key is not None]
     values = []
     for entry in node.entries:
-        value, t = entry.value, entry.value.type
+        value = entry.value
+        t = entry.value.type
         if entry.optional and t.is_dyn:
             # cel-go v0.29 panics here, so no server accepts it.
             yield value.offset, f"expected an optional value but found '{t}'"

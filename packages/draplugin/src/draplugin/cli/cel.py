@@ -55,7 +55,8 @@ def run(options: argparse.Namespace) -> int:
 def evaluate(query: Mapping[str, Any], server: cel.Version, *, new: bool) -> dict[str, Any]:
     """Evaluate the `expression` of a query on its `device`; raises UsageError."""
     result: dict[str, Any] = {"compile_error": None, "match": None, "eval_error": None}
-    expression, device = query.get("expression"), query.get("device") or {}
+    expression = query.get("expression")
+    device = query.get("device") or {}
     if not isinstance(expression, str) or not isinstance(device, Mapping):
         raise UsageError('each line needs a string "expression" and an object "device"')
     if unknown := sorted(device.keys() & {"kind", "spec", "basic", "devices"}):

@@ -127,7 +127,8 @@ def run(options: argparse.Namespace) -> int:
 
 def _readable(documents: Sequence[Document]) -> tuple[list[dict[str, Any]], list[str]]:
     """Return the objects that can be read, and a message for each of the others."""
-    objects, problems = [], []
+    objects = []
+    problems = []
     for document in documents:
         problem = document.problem
         try:
@@ -237,7 +238,8 @@ def _claims_of(cluster: ClusterState, pod: Pod) -> Iterator[ResourceClaim]:
 
 def _only_pod(cluster: ClusterState, claim: ResourceClaim) -> Pod | None:
     """Find the pod that uses the claim, because it limits the nodes; None if there are several."""
-    namespace, name = claim.metadata.namespace or "default", claim.metadata.name
+    namespace = claim.metadata.namespace or "default"
+    name = claim.metadata.name
     pods = [
         pod
         for pod in cluster.pods
@@ -277,6 +279,7 @@ def _device_table(explanation: Explanation) -> str:
 
 
 def _block(block: DeviceAllocationConfiguration) -> str:
-    requests, opaque = ", ".join(block.requests) or "all requests", block.opaque
+    requests = ", ".join(block.requests) or "all requests"
+    opaque = block.opaque
     text = opaque.parameters.text if opaque and opaque.parameters else ""
     return clean(f"{block.source} {opaque.driver if opaque else ''} ({requests}): {text}")

@@ -60,7 +60,8 @@ def run(options: argparse.Namespace) -> int:
 def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
     """Check the documents that have checks. `draplugin explain` prints these reports too."""
     for document in documents:
-        file, line = document.file, document.line
+        file = document.file
+        line = document.line
         if document.problem:
             yield Report(file, line, "", "", False, (Cause("", "Unreadable", document.problem),))
         elif is_checked(document.object):

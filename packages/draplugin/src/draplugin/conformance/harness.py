@@ -159,7 +159,8 @@ async def start_harness(
     kubeconfig: Path, root: Path, make: DriverFactory, admin: Api | None = None
 ) -> AsyncIterator[Harness]:
     """Create a Node object, a kubelet in `root`, and clients; `admin` is an existing client."""
-    node, namespace = f"conformance-{secrets.token_hex(4)}", "default"
+    node = f"conformance-{secrets.token_hex(4)}"
+    namespace = "default"
     async with contextlib.AsyncExitStack() as stack:
         if admin is None:
             admin = await stack.enter_async_context(

@@ -32,7 +32,8 @@ def check_fields(owner: object, kind: type, *names: str) -> None:
 def check_items(owner: object, **kinds: type) -> None:
     """Check the items of these fields, and store them as tuples."""
     for name, kind in kinds.items():
-        label, items = f"{type(owner).__name__}.{name}", getattr(owner, name) or ()
+        label = f"{type(owner).__name__}.{name}"
+        items = getattr(owner, name) or ()
         if isinstance(items, str) or not isinstance(items, Iterable):
             raise TypeError(f"{label} must be a tuple or list, not {type(items).__name__}")
         checked = tuple(_item(f"an item of {label}", item, kind) for item in items)

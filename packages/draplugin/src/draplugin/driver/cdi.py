@@ -289,7 +289,8 @@ class Store:
             raise CorruptFile(f"{path}: {error!r}") from error
 
     def _prepared(self, entry: dict[str, Any]) -> Prepared:
-        annotations, edits = entry["annotations"], entry["containerEdits"]
+        annotations = entry["annotations"]
+        edits = entry["containerEdits"]
         env = (text.partition("=") for text in edits.get("env", ()) if text != PLACEHOLDER_ENV)
         fields = {
             **json.loads(annotations[f"{self.vendor}/device"]),

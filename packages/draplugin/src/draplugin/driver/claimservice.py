@@ -159,7 +159,8 @@ class ClaimService:
 
     async def _run(self, operation: str, step: _Operation, ref: ClaimRef) -> PrepareResult:
         """Run a step; log and count its result, and return an exception as the claim's error."""
-        started, about = time.monotonic(), {"claim": str(ref)}
+        started = time.monotonic()
+        about = {"claim": str(ref)}
         try:
             result = PrepareResult(await step(ref))
         except Refused as error:

@@ -62,7 +62,8 @@ class NodeEnvironment:
         if not environment.get("NODE_NAME"):
             raise KeyError("NODE_NAME is not set; in a pod, use a fieldRef to spec.nodeName")
         # These two variables are deprecated.
-        plugins, registry = environment.get("KUBELET_PLUGINS"), environment.get("KUBELET_REGISTRY")
+        plugins = environment.get("KUBELET_PLUGINS")
+        registry = environment.get("KUBELET_REGISTRY")
         async with await Api.connect(environment.get("KUBECONFIG")) as api:
             yield cls(
                 api,

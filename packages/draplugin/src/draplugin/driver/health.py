@@ -73,7 +73,8 @@ class HealthFeed(BackgroundTask):
 
     async def run(self) -> None:
         """Read the driver's reports, and start its monitor again when that ends or fails."""
-        handler, backoff = self._handler, Backoff()
+        handler = self._handler
+        backoff = Backoff()
         assert handler is not None
         while True:
             try:

@@ -44,7 +44,8 @@ class PrometheusRecorder(Recorder):
         from prometheus_client import Counter, Gauge, Histogram
 
         self._driver = driver
-        counter, labels = partial(Counter, registry=registry), ["driver", "operation"]
+        counter = partial(Counter, registry=registry)
+        labels = ["driver", "operation"]
         text = "Claims that the kubelet asked to prepare or unprepare, by result"
         self._claims = counter("draplugin_claim_requests", text, [*labels, "result"])
         text = "Claims that could not be prepared or unprepared, by reason"

@@ -73,7 +73,8 @@ class Plugin:
     ) -> None:
         self.driver = check_driver_name(driver)
         self.store = store
-        self._node, self._api = environment.node, environment.api
+        self._node = environment.node
+        self._api = environment.api
         self._directory = environment.plugins_dir.absolute() / driver
         self._registry = environment.registry_dir.absolute()
         self._sockets = socket_paths(driver, self._directory, self._registry, environment.pod_uid)
@@ -163,7 +164,8 @@ class Plugin:
 
     async def stop(self, grace: float = 10.0) -> None:
         """Unregister, and end running calls after `grace` seconds; slices and CDI files stay."""
-        servers, self._servers = self._servers, None
+        servers = self._servers
+        self._servers = None
         if servers is None:
             return
         dra, registration = servers

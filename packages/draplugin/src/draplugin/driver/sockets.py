@@ -57,9 +57,11 @@ def socket_paths(
     """
     check_driver_name(driver)
     if pod_uid is None:
-        registrations, endpoints = [f"{driver}-reg.sock"], ["dra.sock"]
+        registrations = [f"{driver}-reg.sock"]
+        endpoints = ["dra.sock"]
     else:
-        short, both = _digest(pod_uid, 8), f"{driver}\0{pod_uid}"
+        short = _digest(pod_uid, 8)
+        both = f"{driver}\0{pod_uid}"
         registrations = [
             f"{driver}-{pod_uid}-reg.sock",
             f"{driver}-{short}-reg.sock",

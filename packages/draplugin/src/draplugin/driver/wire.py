@@ -102,7 +102,8 @@ def dra_service(
     name: str, prepare_claims: ClaimCall, unprepare_claims: ClaimCall
 ) -> grpc.GenericRpcHandler:
     """Return one version of the DRA service; `name` is a key of DRA_SERVICES."""
-    pb, with_share_id = dra_pb2, name == "v1.DRAPlugin"
+    pb = dra_pb2
+    with_share_id = name == "v1.DRAPlugin"
 
     def to_message(device: PreparedDevice) -> dra_pb2.Device:
         return pb.Device(
@@ -206,7 +207,8 @@ class SocketServer:
     async def stop(self, grace: float) -> None:
         """Delete the socket file, refuse new calls, and wait `grace` seconds for running ones."""
         self.unlink()
-        server, self._server = self._server, None
+        server = self._server
+        self._server = None
         if server is not None:
             await server.stop(grace)
 

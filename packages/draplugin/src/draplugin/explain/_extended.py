@@ -20,7 +20,8 @@ _ANNOTATION = "resource.kubernetes.io/extended-resource-claim"
 
 def counts(spec: Mapping[str, Any]) -> dict[str, int]:
     """Return how many of each extended resource a pod needs. Init containers pass theirs on."""
-    running, most = Counter[str](), Counter[str]()
+    running = Counter[str]()
+    most = Counter[str]()
     for container in items_at(spec, "initContainers"):
         most |= running + _of(container)
         if container.get("restartPolicy") == "Always":

@@ -34,7 +34,8 @@ _BY_HAND = {
 
 def classic_form(obj: Mapping[str, Any], server: Version) -> Cause | None:
     """Return the error for an object of 1.26 to 1.30, even if its apiVersion was raised."""
-    kind, api_version = str(obj.get("kind")), str(obj.get("apiVersion"))
+    kind = str(obj.get("kind"))
+    api_version = str(obj.get("apiVersion"))
     if not api_version.startswith(f"{GROUP}/"):
         return None
     if kind in _REMOVED and (api_version in _CLASSIC or kind.endswith("Parameters")):
@@ -43,7 +44,8 @@ def classic_form(obj: Mapping[str, Any], server: Version) -> Cause | None:
     old = mapping_at(obj, *["spec"] * (1 + is_template))
     spec: Object
     if kind in ("ResourceClass", "DeviceClass") and "driverName" in obj:
-        kind, old = "DeviceClass", obj
+        kind = "DeviceClass"
+        old = obj
         spec = {"selectors": [{"cel": {"expression": f'device.driver == "{obj["driverName"]}"'}}]}
     elif "resourceClassName" in old:
         request = {"name": "device", "exactly": {"deviceClassName": old["resourceClassName"]}}

@@ -129,7 +129,8 @@ def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) 
     for option in claim.spec.devices.options:
         free = [row for row in rows if row.request == option.name and row.status in _FREE]
         by_node = Counter(row.node for row in free)
-        available, count = min(max(by_node.values(), default=0), MAX_DEVICES), option.spec.count
+        available = min(max(by_node.values(), default=0), MAX_DEVICES)
+        count = option.spec.count
         if available < (count or 1) <= _obtainable(option, rows):
             continue  # a later check says how to get the devices that the user has asked for
         reason = "no node has more available"
@@ -138,7 +139,8 @@ def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) 
             counts = range(min(available, count or 1), 0, -1)
             fitting = next((n for n in counts if _fits(cluster, claim, option, n, nodes)), 0)
             if fitting < min(available, count or 1):
-                available, reason = fitting, "more partitions would exceed their shared counters"
+                available = fitting
+                reason = "more partitions would exceed their shared counters"
         if 0 < available < (count or 1):
             return f"request at most {count_devices(available)} in request {option.name}: {reason}"
     return ""
@@ -155,7 +157,8 @@ def _fits(
     cluster: ClusterState, claim: ResourceClaim, option: RequestOption, count: int, on: list[Node]
 ) -> bool:
     """Whether one of these nodes has so many devices for this option alone."""
-    name, spec = option.name.partition("/")[0], replace(option.spec, count=count)
+    name = option.name.partition("/")[0]
+    spec = replace(option.spec, count=count)
     request = DeviceRequest(
         name,
         exactly=spec if isinstance(spec, ExactDeviceRequest) else None,
@@ -167,7 +170,8 @@ def _fits(
 
 def _tainted(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
     """Name all taints of a device, because a toleration for one of two changes nothing."""
-    specs, remedy = dict(claim.spec.devices.options), ""
+    specs = dict(claim.spec.devices.options)
+    remedy = ""
     for row in (row for row in rows if row.status is Status.TAINTED):
         device = _device(cluster, row)
         alone = (replace(device, taints=(taint,)) for taint in device.taints)
@@ -208,7 +212,8 @@ def _unavailable(_: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str
     for status, change in _CHANGES.items():
         row = _first(rows, status)
         if row is not None:
-            pool, claim = row.device.rpartition("/")[0], row.reason.removeprefix("by ")
+            pool = row.device.rpartition("/")[0]
+            claim = row.reason.removeprefix("by ")
             return change.format(row=row, pool=pool, claim=claim)
     return ""
 

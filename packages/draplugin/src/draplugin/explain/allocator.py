@@ -31,7 +31,8 @@ MAX_DEVICES = 32
 # The search is exponential at worst; the scheduler stops after ten seconds.
 # A step is a device that is tried after the first dead end. The steps that exceed those of an
 # ordinary search count for the claim on all nodes together.
-_ORDINARY_STEPS, _MAX_STEPS = 2_000, 500_000
+_ORDINARY_STEPS = 2_000
+_MAX_STEPS = 500_000
 
 
 class AllocationError(Exception):
@@ -161,7 +162,8 @@ class _Search:
     def _count_step(self) -> None:
         self.steps += 1
         if self.steps > _ORDINARY_STEPS:
-            spent, key = self.cluster._steps, claim_key(self.claim)
+            spent = self.cluster._steps
+            key = claim_key(self.claim)
             spent[key] = spent.get(key, 0) + 1
             if spent[key] > _MAX_STEPS:
                 raise AllocationError("there are too many combinations of devices to try")
@@ -213,7 +215,8 @@ class _Search:
 
     def _available_capacity(self, demand: _Demand, offered: OfferedDevice) -> Amounts | None:
         """Return the capacity to consume, or None if the device cannot be allocated."""
-        device, spec = offered.device, demand.option.spec
+        device = offered.device
+        spec = demand.option.spec
         if self._is_in_use(offered.id, spec):
             return None
         capacity = usage.required_capacity(device, spec)
@@ -249,7 +252,8 @@ class _Search:
 
 def _result(option: RequestOption, offered: OfferedDevice) -> AllocatedDevice:
     """Return the device as the scheduler would write it into the status of the claim."""
-    spec, shared = option.spec, offered.device.allow_multiple_allocations
+    spec = option.spec
+    shared = offered.device.allow_multiple_allocations
     capacity = usage.required_capacity(offered.device, spec) if shared else None
     return AllocatedDevice(
         *(option.name, offered.id.driver, offered.id.pool, offered.id.device),

@@ -205,7 +205,8 @@ def _needs_devices(obj: Mapping[str, Any]) -> bool:
 
 def _tainted(resource_slice: ResourceSlice, rule: Mapping[str, Any]) -> ResourceSlice:
     """Add the taint of a DeviceTaintRule to the devices that it selects."""
-    rule_spec, spec = mapping_at(rule, "spec"), resource_slice.spec
+    rule_spec = mapping_at(rule, "spec")
+    spec = resource_slice.spec
     selector = rule_spec.get("deviceSelector")
 
     def selects(field_name: str, value: str) -> bool:
@@ -238,7 +239,8 @@ def _node(obj: Mapping[str, Any]) -> Node:
 
 def _pod(obj: Mapping[str, Any]) -> Pod:
     """Read a pod, or the one that a workload creates. A member of a wrong type is missing."""
-    metadata, status = mapping_at(obj, "metadata"), mapping_at(obj, "status")
+    metadata = mapping_at(obj, "metadata")
+    status = mapping_at(obj, "status")
     spec = mapping_at(obj, *workloads.POD_SPECS[obj["kind"]])
     made = items_at(status, "resourceClaimStatuses")
     generated = {str(entry.get("name")): entry.get("resourceClaimName") for entry in made}

@@ -34,7 +34,8 @@ def stored_configuration(claim: ResourceClaim, classes: Mapping[str, DeviceClass
     """
     assert claim.status.allocation is not None
     devices = claim.status.allocation.devices
-    chosen, specs = _chosen(claim, devices.results), dict(claim.spec.devices.options)
+    chosen = _chosen(claim, devices.results)
+    specs = dict(claim.spec.devices.options)
     class_of = {name: specs[name].device_class_name for name in chosen.values() if name in specs}
     origins = [
         {name for name in class_of.values() if _has(classes.get(name), block)}

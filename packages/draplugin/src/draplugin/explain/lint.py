@@ -35,7 +35,8 @@ _Devices = Mapping[str, Mapping[str, Any]]
 KINDS = ("DeviceClass", "ResourceClaim", "ResourceClaimTemplate", "ResourceSlice")
 #: Entry points are named like a driver. Those of the first group refer to the type of its
 #: parameters, those of the second to the names of the attributes that all of its devices have.
-PARAMETERS, ATTRIBUTES = "draplugin.parameters", "draplugin.attributes"
+PARAMETERS = "draplugin.parameters"
+ATTRIBUTES = "draplugin.attributes"
 _OTHER_KINDS = ("DeviceTaintRule", "ResourcePoolStatusRequest", "PodSchedulingContext")
 _ADMIN_LABEL = "resource.kubernetes.io/admin-access"
 
@@ -104,7 +105,8 @@ def is_checked(obj: Readable) -> bool:
 
 def _unknown_kind(obj: Mapping[str, Any]) -> str:
     """Why kubectl would refuse an object that seems to be about devices; empty for any other."""
-    kind, version = obj.get("kind"), obj.get("apiVersion")
+    kind = obj.get("kind")
+    version = obj.get("apiVersion")
     if kind == "Kustomization" or not obj.keys() & {"apiVersion", "kind", "metadata", "spec"}:
         return ""  # a file for another tool, such as the values of a chart
     if not (kind and version and isinstance(kind, str) and isinstance(version, str)):
@@ -127,7 +129,8 @@ def lint(obj: Readable, context: Context | None = None, *, file: str = "", line:
     The selectors are evaluated on the devices of `context.cluster`, those of a request only on the
     devices of its class, as the scheduler does. Raises ValueError for an object without checks.
     """
-    obj, context = dict(plain(obj)), context or Context()
+    obj = dict(plain(obj))
+    context = context or Context()
     if not is_checked(obj):
         kinds = ", ".join(KINDS)
         raise ValueError(f"{obj.get('kind')} is not one of {kinds}, or a pod with claims")
@@ -140,7 +143,8 @@ def lint(obj: Readable, context: Context | None = None, *, file: str = "", line:
     elif obj.get("kind") in KINDS:
         errors, warnings = _check(obj, context)
     elif problem := _unknown_kind(obj):
-        errors, warnings = (Cause("kind", "UnknownKind", problem),), ()
+        errors = (Cause("kind", "UnknownKind", problem),)
+        warnings = ()
     else:
         errors = tuple(workloads.claim_errors(obj))
         warnings = tuple(_workload_warnings(obj, context))
@@ -176,7 +180,8 @@ def _namespace(obj: Mapping[str, Any]) -> str:
 
 
 def _workload_warnings(obj: Mapping[str, Any], context: Context) -> Iterator[Cause]:
-    namespace, known = _namespace(obj), dict[str, set[str]]()
+    namespace = _namespace(obj)
+    known = dict[str, set[str]]()
     claims: Iterable[ResourceClaim | ResourceClaimTemplate] = context.cluster.claims
     for value in (*claims, *context.cluster.templates):
         if (value.metadata.namespace or "default") == namespace:
@@ -274,7 +279,8 @@ def _parameter_errors(value: Any) -> Iterator[Cause]:
     for index, opaque in enumerate(config.opaque for config in configs):
         kind = entry_point(PARAMETERS, opaque.driver) if opaque and opaque.parameters else None
         if opaque is not None and kind is not None:
-            field, parameters = f"{path}.config[{index}].opaque.parameters", opaque.parsed()
+            field = f"{path}.config[{index}].opaque.parameters"
+            parameters = opaque.parsed()
             problems = decode(kind, parameters, field, strict=True, null_is_unset=False)[1]
             for problem in problems:
                 hint = _as_list(kind, parameters, problem.path.removeprefix(f"{field}."))

@@ -20,7 +20,8 @@ from draplugin.cel.metering import Meter
 #: A device of a claim, as in the claim's status.
 AllocatedDevice = DeviceRequestAllocationResult
 #: Of each evaluation only what exceeds the cost of a long ordinary selector counts.
-MAX_TOTAL_COST, _ORDINARY_COST = 3_000_000, 300
+MAX_TOTAL_COST = 3_000_000
+_ORDINARY_COST = 300
 _left: ContextVar[int | None] = ContextVar("cost that is left", default=None)
 
 

@@ -204,14 +204,14 @@ def _explain_allocated(
     results = allocation.devices.results
     rows = tuple(Row(r.request, "", str(DeviceId.of(r)), Status.ALLOCATED) for r in results)
     summary = f"is allocated: {', '.join(row.device for row in rows) or 'no devices'}"
-    verdict, change, selector = "allocated", advice.NO_CHANGE, allocation.node_selector
+    verdict = "allocated"
+    change = advice.NO_CHANGE
+    selector = allocation.node_selector
     is_reachable = selector is None or any(selector.matches(n.name, n.labels) for n in nodes)
     if pod is not None and not is_reachable:
         summary += "; the pod cannot run on a node that can access these devices"
-        verdict, change = (
-            "waiting",
-            "delete the pod and the claim, so that the claim is allocated again",
-        )
+        verdict = "waiting"
+        change = "delete the pod and the claim, so that the claim is allocated again"
     conditions = [condition for r in results for condition in r.binding_conditions]
     waits = f"the scheduler waits for the binding conditions {', '.join(conditions)}"
     return Explanation(

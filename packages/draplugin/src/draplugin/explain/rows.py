@@ -78,7 +78,8 @@ def _examine(
     usage: Usage,
 ) -> tuple[Status, str, str]:
     """Return status, reason and selector of a device that is not chosen."""
-    claim, taint = usage.claims.get(offered.id), untolerated_taint(offered.device, spec)
+    claim = usage.claims.get(offered.id)
+    taint = untolerated_taint(offered.device, spec)
     if match.reason:
         status = Status.ERROR if match.is_error else Status.NO_MATCH
         return status, match.reason, match.expression

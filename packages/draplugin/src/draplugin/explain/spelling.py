@@ -111,7 +111,8 @@ class Correction:
 
 def correct_selector(expression: str, known: Known) -> Correction | None:
     """Return the selector with the right spellings; None if it has them, as far as is known."""
-    reasons, corrected = [], expression
+    reasons = []
+    corrected = expression
     for path, literal in sorted(compared(expression), key=lambda pair: -pair[1].offset):
         meant, reason = _meant(path, literal.value, known)
         if reason and (token := _LITERAL.match(expression, literal.offset)):
@@ -165,7 +166,8 @@ def _meant(path: str, value: Any, known: Known) -> tuple[Value, str]:
     if path == _DRIVER:
         driver = similar_name(str(value), known.drivers)
         return driver, driver and f"there is no driver {_text(value)}"
-    leaf, published = guards.LEAF.fullmatch(path), known.values.get(path, {})
+    leaf = guards.LEAF.fullmatch(path)
+    published = known.values.get(path, {})
     if leaf is None or any(_is_same(value, other) for other in published):
         return value, ""
     for other, device in published.items():

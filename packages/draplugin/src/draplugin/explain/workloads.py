@@ -76,7 +76,8 @@ def claim_warnings(obj: Mapping[str, Any], known: Mapping[str, set[str]]) -> Ite
     path, spec = _pod_spec(obj)
     used = {name for _, name in _container_claims(spec)}
     for index, entry in enumerate(items_at(spec, "resourceClaims")):
-        field, name = f"{path}.resourceClaims[{index}]", entry.get("name")
+        field = f"{path}.resourceClaims[{index}]"
+        name = entry.get("name")
         if isinstance(name, str) and name not in used:
             claims = dump([{"name": name}], inline=True)
             text = f"no container lists this claim; add `claims: {claims}` to `resources`"

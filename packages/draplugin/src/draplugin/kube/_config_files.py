@@ -98,11 +98,13 @@ def _entries(path: Path, config: Section, kind: str) -> dict[str, Section]:
     def broken(problem: str) -> NotConfigured:
         return NotConfigured(f"the kubeconfig cannot be used: {path}: {problem}")
 
-    listed, entries = config.get(f"{kind}s") or [], {}
+    listed = config.get(f"{kind}s") or []
+    entries = {}
     if not isinstance(listed, list) or not all(isinstance(item, dict) for item in listed):
         raise broken(f"{kind}s must be a list of objects")
     for item in listed:
-        name, members = item.get("name") or "", item.get(kind) or {}
+        name = item.get("name") or ""
+        members = item.get(kind) or {}
         if not isinstance(name, str) or not isinstance(members, dict):
             raise broken(f"each of the {kind}s needs a text as its name, and an object {kind}")
         if name in entries:

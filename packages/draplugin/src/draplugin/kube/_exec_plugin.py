@@ -30,7 +30,8 @@ class Issued:
 
 async def run(plugin: Section, cluster: Section) -> Issued:
     """Return what the plugin issues; `cluster` is what it may learn. Raises NotConfigured."""
-    command, version = str(plugin.get("command") or ""), plugin.get("apiVersion")
+    command = str(plugin.get("command") or "")
+    version = plugin.get("apiVersion")
     if not command or version not in (f"{_GROUP}/v1", f"{_GROUP}/v1beta1"):
         raise NotConfigured(
             f"exec of the kubeconfig needs a command and the apiVersion {_GROUP}/v1"
@@ -80,10 +81,8 @@ def _issued(answer: Section, version: object) -> Issued:
 
 def _is_interactive(plugin: Section) -> bool:
     default = "IfAvailable" if plugin["apiVersion"].endswith("beta1") else ""
-    mode, has_terminal = (
-        plugin.get("interactiveMode") or default,
-        sys.stdin is not None and sys.stdin.isatty(),
-    )
+    mode = plugin.get("interactiveMode") or default
+    has_terminal = sys.stdin is not None and sys.stdin.isatty()
     if mode not in ("Never", "IfAvailable", "Always"):
         raise NotConfigured(
             "exec of the kubeconfig needs the interactiveMode Never, IfAvailable or Always"

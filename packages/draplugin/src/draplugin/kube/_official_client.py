@@ -17,7 +17,8 @@ class ClientCredentials:
     """Reads the `Configuration` for each request, because its refresh hook can change any field."""
 
     def __init__(self, client: Any) -> None:
-        self._client, self._config = client, getattr(client, "configuration", client)
+        self._client = client
+        self._config = getattr(client, "configuration", client)
         if not hasattr(self._config, "auth_settings"):
             kind = type(client).__name__
             raise NotConfigured(
@@ -38,7 +39,8 @@ class ClientCredentials:
             tls = self._context()
         except OSError as error:
             raise NotConfigured(f"the client's certificates cannot be used: {error}") from None
-        server, name = config.host.rstrip("/"), config.tls_server_name
+        server = config.host.rstrip("/")
+        name = config.tls_server_name
         return Endpoint(server, authorization, tls, name, _proxy(config), tuple(headers.items()))
 
     async def _authorization(self) -> str | None:

@@ -15,7 +15,8 @@ def from_environment(server: str, environment: Mapping[str, str]) -> str | None:
         return environment.get(name.upper()) or environment.get(name) or ""
 
     url = urlsplit(server)
-    host, port = url.hostname or "", url.port or (443 if url.scheme == "https" else 80)
+    host = url.hostname or ""
+    port = url.port or (443 if url.scheme == "https" else 80)
     proxy = variable(f"{url.scheme}_proxy")
     exceptions = ("127.0.0.0/8", "::1", *variable("no_proxy").lower().split(","))
     if not proxy or host == "localhost" or any(_covers(e.strip(), host, port) for e in exceptions):

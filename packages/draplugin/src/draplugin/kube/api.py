@@ -52,7 +52,8 @@ class Api:
         self.manager = manager
         self.timeout = timeout
         #: The namespace of the kubeconfig's context or of the pod, and the cluster in words.
-        self.namespace, self.origin = "default", "the cluster"
+        self.namespace = "default"
+        self.origin = "the cluster"
         self._dra_version: str | None = None
         self._negotiating = asyncio.Lock()
 
@@ -74,7 +75,8 @@ class Api:
             return await cls.from_client(kubeconfig, manager=manager, timeout=timeout)
         credentials, proxy, namespace, origin = await _find_credentials(kubeconfig, context)
         api = cls(Transport(credentials, manager, proxy), manager=manager, timeout=timeout)
-        api.namespace, api.origin = namespace, origin
+        api.namespace = namespace
+        api.origin = origin
         return api
 
     @classmethod
@@ -274,7 +276,8 @@ class Api:
 
         Repeating an event increases its count. API errors are logged and not raised.
         """
-        note, instance = cut(note, MAX_NOTE_BYTES, "…"), instance or self.manager
+        note = cut(note, MAX_NOTE_BYTES, "…")
+        instance = instance or self.manager
         seed = "\0".join([regarding.get("uid", ""), type, reason, note, self.manager, instance])
         digest = hashlib.sha256(seed.encode()).hexdigest()[:16]
         body = {

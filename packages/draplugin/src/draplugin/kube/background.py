@@ -24,7 +24,8 @@ class BackgroundTask(ABC):
 
     async def stop(self) -> None:
         """Stop, and wait until the task has ended."""
-        task, self._task = self._task, None
+        task = self._task
+        self._task = None
         if task is not None:
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)

@@ -48,7 +48,8 @@ class Kubeconfig:
     """
 
     def __init__(self, path: str | Path | None, context: str | None = None) -> None:
-        self._path, self._name = path, context
+        self._path = path
+        self._name = context
         self._endpoint: Endpoint | None = None
         self._expires = 0.0
         self.context: Context | None = None
@@ -75,7 +76,8 @@ class Kubeconfig:
 
 
 async def _endpoint(context: Context) -> tuple[Endpoint, float]:
-    cluster, user = context.cluster, context.user
+    cluster = context.cluster
+    user = context.user
     for first, second in _CONFLICTS:
         if {**cluster, **user}.get(first) and {**cluster, **user}.get(second):
             raise NotConfigured(
@@ -117,7 +119,8 @@ def _server(context: Context) -> str:
 
 async def _credentials(context: Context) -> Issued:
     user = context.user
-    certificate, key = _content(user, "client-certificate"), _content(user, "client-key")
+    certificate = _content(user, "client-certificate")
+    key = _content(user, "client-key")
     if certificate and b"PRIVATE KEY-----" not in key:
         raise NotConfigured(f"the user of context {context.name} has a certificate without a key")
     pair = certificate + b"\n" + key if certificate else b""

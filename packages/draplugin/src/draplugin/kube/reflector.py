@@ -133,7 +133,8 @@ class Reflector(BackgroundTask):
         Call this if there is reason to doubt the watch. It stays silent for minutes if the server
         has lost power, or if a router has forgotten the connection.
         """
-        self._outdated, self._version = True, None
+        self._outdated = True
+        self._version = None
         if self._interruption is not None and not self._interruption.expired():
             self._interruption.reschedule(0)
 
@@ -174,7 +175,8 @@ class Reflector(BackgroundTask):
             finally:
                 if self._interruption is not None and self._interruption.when() is not None:
                     # The step can have ended before the interruption has reached it.
-                    self._outdated, self._version = True, None
+                    self._outdated = True
+                    self._version = None
                 self._interruption = None
 
     async def _step(self) -> float:
@@ -225,7 +227,8 @@ class Reflector(BackgroundTask):
             self._notify(Change("deleted", key, self._items.pop(key)))
         for key, item in new.items():
             self._put(key, item)
-        self._version, self._outdated = version, False
+        self._version = version
+        self._outdated = False
         self._synced.set()
         for callback in self._list_subscribers:
             callback()

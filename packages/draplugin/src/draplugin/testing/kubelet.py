@@ -97,7 +97,8 @@ class FakeKubelet:
         self.timings = timings or Timings()
         self.log: list[str] = []
         self.supported = tuple(supported)
-        self._health, self._wipe = health, wipe
+        self._health = health
+        self._wipe = wipe
         # The task of each socket registers its plugin and watches the health of its devices.
         self._sockets: dict[Path, tuple[Identity, asyncio.Task[None]]] = {}
         self._plugins: list[RegisteredPlugin] = []

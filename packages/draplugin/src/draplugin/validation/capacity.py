@@ -59,7 +59,8 @@ def _check_range(
         return
     texts = {"min": valid.min, "max": valid.max, "step": valid.step}
     numbers = {"default": default, **{n: amount(t) for n, t in texts.items() if t is not None}}
-    low, high = numbers["min"], numbers.get("max")
+    low = numbers["min"]
+    high = numbers.get("max")
     for name, is_wrong, message in (
         ("min", low > most, "must not be more than the capacity"),
         ("default", default < low, "must not be less than min"),

@@ -13,7 +13,8 @@ from draplugin.api.nodes import NodeSelector, NodeSelectorRequirement
 from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, UNSUPPORTED, Field
 from .names import check_driver_name
 
-MAX_SELECTORS, MAX_CONFIGS = 32, 32
+MAX_SELECTORS = 32
+MAX_CONFIGS = 32
 _MAX_PARAMETERS_BYTES = 10 * 1024
 
 
@@ -78,7 +79,8 @@ def check_node_selector(field: Field, selector: NodeSelector, *, label_values: b
 def _check_label_requirement(
     field: Field, requirement: NodeSelectorRequirement, label_values: bool
 ) -> None:
-    count, operator = len(requirement.values), requirement.operator
+    count = len(requirement.values)
+    operator = requirement.operator
     values = field.at("values")
     if operator in ("In", "NotIn"):
         if not count:

@@ -16,13 +16,18 @@ from draplugin.cel import Version
 
 T = TypeVar("T")
 
-REQUIRED, INVALID, UNSUPPORTED = "FieldValueRequired", "FieldValueInvalid", "FieldValueNotSupported"
-DUPLICATE, FORBIDDEN = "FieldValueDuplicate", "FieldValueForbidden"
-TOO_LONG, TOO_MANY = "FieldValueTooLong", "FieldValueTooMany"
+REQUIRED = "FieldValueRequired"
+INVALID = "FieldValueInvalid"
+UNSUPPORTED = "FieldValueNotSupported"
+DUPLICATE = "FieldValueDuplicate"
+FORBIDDEN = "FieldValueForbidden"
+TOO_LONG = "FieldValueTooLong"
+TOO_MANY = "FieldValueTooMany"
 #: The reason that 1.31 reports for a name that is not a C identifier.
 TYPE_INVALID = "FieldValueTypeInvalid"
 #: Reasons that only this package uses: the server refuses such objects without a list of fields.
-UNKNOWN, MISTYPED = "UnknownField", "WrongType"
+UNKNOWN = "UnknownField"
+MISTYPED = "WrongType"
 
 
 @dataclass(frozen=True, slots=True, order=True)

@@ -24,7 +24,9 @@ from .names import (
     check_metadata,
 )
 
-_MAX_REQUESTS, _MAX_CONSTRAINTS, _MAX_SUBREQUESTS = 32, 32, 8
+_MAX_REQUESTS = 32
+_MAX_CONSTRAINTS = 32
+_MAX_SUBREQUESTS = 8
 _KUBERNETES_DOMAIN = re.compile(r"(?:.*\.)?kubernetes\.io/", re.S)
 # Request name -> names of its subrequests.
 Names = Mapping[str, frozenset[str]]
@@ -33,7 +35,8 @@ Names = Mapping[str, frozenset[str]]
 def check_device_class(field: Field, obj: DeviceClass) -> None:
     """Validate a DeviceClass."""
     check_metadata(field.at("metadata"), obj.metadata, namespaced=False)
-    spec, at = obj.spec, field.at("spec")
+    spec = obj.spec
+    at = field.at("spec")
     devices.check_selectors(at.at("selectors"), spec.selectors)
     at.at("config").check_items(spec.config, devices.MAX_CONFIGS, _check_config)
     if spec.extended_resource_name is not None:
@@ -63,7 +66,8 @@ def check_resource_claim(field: Field, obj: ResourceClaim) -> None:
 def check_resource_claim_template(field: Field, obj: ResourceClaimTemplate) -> None:
     """Validate a ResourceClaimTemplate."""
     check_metadata(field.at("metadata"), obj.metadata, namespaced=True)
-    metadata, at = obj.spec.metadata, field.at("spec", "metadata")
+    metadata = obj.spec.metadata
+    at = field.at("spec", "metadata")
     check_labels_and_annotations(at, metadata)
     for name in encode(metadata):
         # A created claim cannot take over other fields.
@@ -73,7 +77,8 @@ def check_resource_claim_template(field: Field, obj: ResourceClaimTemplate) -> N
 
 
 def _check_claim_spec(field: Field, spec: claim.ResourceClaimSpec) -> None:
-    requested, at = spec.devices, field.at("devices")
+    requested = spec.devices
+    at = field.at("devices")
     names = {r.name: frozenset(sub.name for sub in r.first_available) for r in requested.requests}
     at.at("requests").check_items(
         requested.requests, _MAX_REQUESTS, _check_request, key=lambda r: r.name, key_field="name"
@@ -109,7 +114,8 @@ def _check_subrequest(field: Field, request: claim.DeviceSubRequest) -> None:
 
 
 def _check_request_spec(field: Field, request: claim.RequestSpec) -> None:
-    is_subrequest, name = isinstance(request, claim.DeviceSubRequest), request.device_class_name
+    is_subrequest = isinstance(request, claim.DeviceSubRequest)
+    name = request.device_class_name
     class_name = field.at("deviceClassName")
     if name:
         class_name.invalid(subdomain_problems(name), declarative=is_subrequest)

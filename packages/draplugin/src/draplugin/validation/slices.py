@@ -25,18 +25,22 @@ from .devices import check_effect, check_node_selector
 from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, TOO_MANY, UNKNOWN, Field
 from .names import check_driver_name, check_metadata, check_qualified_name
 
-_MAX_VALUES, _MAX_COUNTERS = 48, 32
-_MAX_COUNTER_SETS, _MAX_CONSUMED_COUNTER_SETS = 8, 2
+_MAX_VALUES = 48
+_MAX_COUNTERS = 32
+_MAX_COUNTER_SETS = 8
+_MAX_CONSUMED_COUNTER_SETS = 2
 _MAX_BINDING_CONDITIONS = 4
 #: The kinds of attribute that are lists, and the first Kubernetes that has them.
-LIST_KINDS, LISTS_SINCE = frozenset({"ints", "bools", "strings", "versions"}), (1, 36)
+LIST_KINDS = frozenset({"ints", "bools", "strings", "versions"})
+LISTS_SINCE = (1, 36)
 _MAX_POOL_NAME_BYTES = 253
 
 
 def check_resource_slice(field: Field, obj: ResourceSlice) -> None:
     """Validate a ResourceSlice."""
     check_metadata(field.at("metadata"), obj.metadata, namespaced=False)
-    spec, at = obj.spec, field.at("spec")
+    spec = obj.spec
+    at = field.at("spec")
     check_driver_name(at.at("driver"), spec.driver)
     _check_pool(at.at("pool"), spec.pool)
     _check_node_selection(at, spec)
@@ -141,7 +145,8 @@ def _check_attribute(field: Field, attribute: DeviceAttribute) -> None:
     # The feature gate for lists is off by default: the server drops them before validation.
     for name in encode(attribute).keys() & LIST_KINDS if field.server < LISTS_SINCE else ():
         field.at(name).add(UNKNOWN, "unknown field; lists exist since Kubernetes 1.36")
-    string, version = attribute.string_value, attribute.version_value
+    string = attribute.string_value
+    version = attribute.version_value
     singles = (attribute.int_value, attribute.bool_value, string, version)
     if sum(value is not None for value in singles) != 1:
         has_list = encode(attribute).keys() & LIST_KINDS
@@ -192,7 +197,8 @@ def _check_device_node_selection(field: Field, device: Device, per_device: bool)
 
 
 def _check_binding_conditions(field: Field, device: Device) -> None:
-    success, failure = device.binding_conditions, device.binding_failure_conditions
+    success = device.binding_conditions
+    failure = device.binding_failure_conditions
     for name, items, counterpart in (
         ("bindingConditions", success, failure),
         ("bindingFailureConditions", failure, success),

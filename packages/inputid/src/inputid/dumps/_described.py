@@ -17,7 +17,9 @@ class Described:
     """What has been read about one device, from the line ``first`` on."""
 
     def __init__(self, first: Line, name: str = "", node: str = "") -> None:
-        self.first, self.name, self.node = first, name, node
+        self.first = first
+        self.name = name
+        self.node = node
         self.ids = [0, 0, 0, 0]
         self.codes: dict[int, list[int]] = {}
         self.axes: dict[int, tuple[int, int, int]] = {}

@@ -27,7 +27,8 @@ def read(lines: list[Line]) -> list[Device]:
             devices.append(Described(line))
             is_inside = True
         if is_inside and line.text.startswith(_END):
-            devices[-1].is_complete, is_inside = bool(devices[-1].codes), False
+            devices[-1].is_complete = bool(devices[-1].codes)
+            is_inside = False
         elif is_inside and not _add(devices[-1], line):
             if not devices[-1].is_complete or line.text.startswith("Property"):
                 raise line.error("unknown text inside of a device")
@@ -49,7 +50,8 @@ def _add(described: Described, line: Line) -> bool:
         return kind is not None or match[1].endswith("type")
     if match := _AXIS.fullmatch(line.text):
         if kind == codes.EV_ABS and described.codes[kind]:
-            axis, names = described.codes[kind][-1], ("Min", "Max", "Resolution")
+            axis = described.codes[kind][-1]
+            names = ("Min", "Max", "Resolution")
             values = dict(zip(names, described.axes.get(axis, (0, 0, 0)), strict=True))
             values[match[1]] = line.integer(match[2])
             described.axes[axis] = values["Min"], values["Max"], values["Resolution"]

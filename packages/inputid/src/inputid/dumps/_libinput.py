@@ -24,7 +24,8 @@ def read(lines: list[Line]) -> list[Device]:
         if key in ("- node", "-node"):
             devices.append(Described(line, node=value))
         elif key == "evdev" and not value and devices:
-            evdev, section = indent, ""
+            evdev = indent
+            section = ""
         elif evdev >= 0 and line.text.endswith(":") and not value:
             section = key
         elif evdev >= 0:

@@ -24,7 +24,8 @@ Block = dict[str, tuple[str, Line]]
 
 def read(lines: list[Line], word_bits: int | None) -> list[Device]:
     """Read all devices with one word size, because one kernel printed the whole text."""
-    blocks, guess = list(_blocks(lines)), ""
+    blocks = list(_blocks(lines))
+    guess = ""
     if word_bits is None:
         word_bits, guess = _word_bits([_bitmaps(block) for block in blocks])
     return [_device(block, word_bits, guess) for block in blocks]
@@ -48,7 +49,8 @@ def _blocks(lines: list[Line]) -> Iterator[Block]:
             block = {}
         if block and other:
             raise other.error("unknown text inside of a device")
-        block[match[1]], other = (match[2], line), None
+        block[match[1]] = (match[2], line)
+        other = None
     if block:
         yield block
 
@@ -84,7 +86,8 @@ def _word_bits(devices: list[dict[str, str]]) -> tuple[int, str]:
 
 
 def _device(block: Block, word_bits: int, guess: str) -> Device:
-    texts, values = _bitmaps(block), {name: value for name, (value, _) in block.items()}
+    texts = _bitmaps(block)
+    values = {name: value for name, (value, _) in block.items()}
     types = bitmap.parse_words(texts.get("ev", ""), 64)
     # The kernel prints the bitmap of each type that the device has. The rules read these.
     needed = (name for name in ("key", "rel", "abs") if types >> bitmap.TYPES[name] & 1)

@@ -181,7 +181,8 @@ def with_pods(kubectl: Kubectl, peripherals: Collection[Peripheral]) -> list[Per
             claims = kubectl.items("resourceclaims.resource.k8s.io", "--all-namespaces")
     pods: dict[str, list[str]] = {}
     for claim in claims:
-        namespace, name = claim["metadata"]["namespace"], claim["metadata"]["name"]
+        namespace = claim["metadata"]["namespace"]
+        name = claim["metadata"]["name"]
         consumers = claim.get("status", {}).get("reservedFor", [])
         pods[f"{namespace}/{name}"] = [f"{namespace}/{it['name']}" for it in consumers]
     return [

@@ -47,7 +47,8 @@ def address_in(text: str) -> str:
 
 def is_part_of_name(text: str, peripheral: Peripheral) -> bool:
     """Whether a text has found this device only as a part of its name."""
-    wanted, label = folded(text), folded(peripheral.label)
+    wanted = folded(text)
+    label = folded(peripheral.label)
     return wanted != label and wanted in label and not parse_address(wanted)
 
 

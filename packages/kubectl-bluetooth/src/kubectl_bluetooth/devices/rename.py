@@ -18,7 +18,8 @@ from .lookup import find
 def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str, yes: bool = False) -> int:
     """Set the alias; an empty one gives the device its own name again. Returns the exit status."""
     terminal.wait()
-    known, name = find(kubectl, device), name.strip()
+    known = find(kubectl, device)
+    name = name.strip()
     cluster = read_if_used(kubectl)
     broken = broken_by_rename(cluster, known.name, name or known.own_name)
     for program in broken:

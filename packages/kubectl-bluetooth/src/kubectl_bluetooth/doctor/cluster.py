@@ -83,8 +83,10 @@ def _version(version: Object) -> tuple[int, int]:
 def kubernetes(answer: str) -> Iterator[Finding]:
     """Check the output of `kubectl version`."""
     versions = json.loads(answer)
-    server, client = versions["serverVersion"], versions["clientVersion"]
-    (major, minor), name = _version(server), server["gitVersion"]
+    server = versions["serverVersion"]
+    client = versions["clientVersion"]
+    (major, minor) = _version(server)
+    name = server["gitVersion"]
     if (major, minor) < OLDEST:
         text = (
             f"Kubernetes {name} is too old. The operator needs 1.34 or newer. Update the cluster."
@@ -106,7 +108,8 @@ def device_taints(answer: str) -> Iterator[Finding]:
     """
     gate = re.search(r'^kubernetes_feature_enabled\{name="DRADeviceTaints".*\} (\d)', answer, re.M)
     build = re.search(r'^kubernetes_build_info\{.*minor="(\d+)', answer, re.M)
-    is_on, is_broken = gate and gate[1] == "1", build and int(build[1]) < 35
+    is_on = gate and gate[1] == "1"
+    is_broken = build and int(build[1]) < 35
     if gate is None:
         text = "The feature gate DRADeviceTaints. It is on by default since Kubernetes 1.36."
         yield Finding("not visible here", text)
@@ -168,8 +171,10 @@ def daemonsets(answer: str) -> Iterator[Finding]:
 
 
 def _daemonset(name: str, item: Object) -> Finding:
-    status, namespace = item["status"], item["metadata"]["namespace"]
-    desired, available = status["desiredNumberScheduled"], status.get("numberAvailable", 0)
+    status = item["status"]
+    namespace = item["metadata"]["namespace"]
+    desired = status["desiredNumberScheduled"]
+    available = status.get("numberAvailable", 0)
     pods = f"pods --namespace={namespace} --selector=app.kubernetes.io/name={name}"
     if not desired:
         text = f"The DaemonSet {name} has no pods. Mark the nodes that have a radio:"

@@ -26,7 +26,8 @@ def findings(kubectl: Kubectl) -> list[Finding]:
 
 
 def _on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
-    node, metadata = pod["spec"]["nodeName"], pod["metadata"]
+    node = pod["spec"]["nodeName"]
+    metadata = pod["metadata"]
     place = (metadata["name"], f"--namespace={metadata['namespace']}", "--container=relay")
     try:
         answer = kubectl.run("exec", *place, "--", "sh", "-c", f"[ ! -e {_FOLDER} ] || echo found")

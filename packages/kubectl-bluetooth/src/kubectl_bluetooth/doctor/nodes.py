@@ -24,7 +24,8 @@ def running_operators(kubectl: Kubectl) -> list[Object] | None:
 
 def on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
     """Run the checks of one node in its operator's pod."""
-    name, namespace = pod["metadata"]["name"], pod["metadata"]["namespace"]
+    name = pod["metadata"]["name"]
+    namespace = pod["metadata"]["namespace"]
     node = pod["spec"]["nodeName"]
     arguments = (name, f"--namespace={namespace}", "--container=operator")
     try:

@@ -110,7 +110,8 @@ def _grants(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
     if "restart" not in _words(settings.get("ALLOW", "")):
         return
     for item in kubectl.items("deployments.apps,statefulsets.apps", "--all-namespaces"):
-        workload, is_marked = Workload.of(item), BEFORE in item["metadata"].get("annotations", {})
+        workload = Workload.of(item)
+        is_marked = BEFORE in item["metadata"].get("annotations", {})
         if is_marked and (workload.namespace, grant.name_for(workload)) not in granted:
             text = f"The web page cannot restart {workload}. This lets it:"
             yield Finding("warning", text, f"{workload.use} --page-only")

@@ -35,13 +35,15 @@ def findings(cluster: Cluster) -> list[Finding]:
 
 def _of_class(item: Object) -> Iterator[Finding]:
     if "extendedResourceName" in item["spec"] and GROUP in json.dumps(item["spec"]):
-        name, removal = item["metadata"]["name"], '{"spec":{"extendedResourceName":null}}'
+        name = item["metadata"]["name"]
+        removal = '{"spec":{"extendedResourceName":null}}'
         text = f"DeviceClass {name} has an extendedResourceName. {_EVICTED}"
         yield Finding("warning", text, f"kubectl patch deviceclass {name} --patch='{removal}'")
 
 
 def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    workload, next_pod = program.workload, program.next_pod
+    workload = program.workload
+    next_pod = program.next_pod
     for pod in program.pods:
         name = pod["status"].get("extendedResourceClaimStatus", {}).get("resourceClaimName")
         if results(cluster.claims.get(f"{workload.namespace}/{name}", {})):

@@ -23,7 +23,8 @@ _BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{
 
 def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
     """The objects in these files, and the kinds and names of those that are not the operator's."""
-    found, others = Objects(), []
+    found = Objects()
+    others = []
     places = {"Adapter": found.adapters, "Peripheral": found.peripherals, "Secret": found.secrets}
     for file in files:
         try:
@@ -100,7 +101,8 @@ def _is_ours(item: Object) -> bool:
 
 def _checked(item: Object) -> Object:
     own = stored.portable(item)
-    name, kind = own["metadata"]["name"], own["kind"]
+    name = own["metadata"]["name"]
+    kind = own["kind"]
     if kind != "Secret":
         if not (is_address(name) and name == name_of(name) and isinstance(own["spec"], dict)):
             raise _DamagedError(readable(f"see {kind} {name}"))

@@ -13,7 +13,8 @@ from ..shared.objects import is_address, name_of
 from ..shared.text import readable
 from . import bluez_info
 
-FOLDER, CONFIG = Path("/var/lib/bluetooth"), Path("/etc/bluetooth/main.conf")
+FOLDER = Path("/var/lib/bluetooth")
+CONFIG = Path("/etc/bluetooth/main.conf")
 _LARGEST = 512 * 1024  # bytes of one bond; a Secret has at most 1 MiB
 _LARGEST_CONFIG = 2**20  # bytes; the main.conf of BlueZ has about 13 KiB
 _LONGEST_ALIAS = 248  # bytes, as in the CRD

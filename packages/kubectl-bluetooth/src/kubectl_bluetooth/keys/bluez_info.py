@@ -10,7 +10,8 @@ from collections.abc import Iterator
 
 Groups = dict[str, dict[str, str]]
 
-_OLD, _NEW = "SlaveLongTermKey", "PeripheralLongTermKey"
+_OLD = "SlaveLongTermKey"
+_NEW = "PeripheralLongTermKey"
 _KEY_GROUPS = ("LinkKey", "LongTermKey", _NEW)
 _OF_LE = {"Authenticated": (0, 3), "EncSize": (7, 16), "EDiv": (0, 0xFFFF), "Rand": (0, 2**64 - 1)}
 _RANGES = {"LinkKey": {"Type": (0, 8), "PINLength": (0, 16)}, "LongTermKey": _OF_LE, _NEW: _OF_LE}
@@ -24,7 +25,9 @@ _APPEARANCES = {
     0x3C4: "gamepad",
 }
 _MAJOR_CLASSES = {1: "computer", 2: "phone", 4: "audio"}
-_INPUT_CLASS, _KEYBOARD, _POINTER = 5, 0x40, 0x80
+_INPUT_CLASS = 5
+_KEYBOARD = 0x40
+_POINTER = 0x80
 _MINOR_CLASSES = {1: "gamepad", 2: "gamepad", 3: "remote"}
 
 

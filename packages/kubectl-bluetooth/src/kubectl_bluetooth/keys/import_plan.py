@@ -56,7 +56,8 @@ def objects(
 
     `privacy` is that of the folder's bluetoothd: empty if it was off, None if it is not known.
     """
-    new, notes = Objects(), []
+    new = Objects()
+    notes = []
     for bond in bonds:
         secret = _secret(f"bluetooth-bond-{bond.device}", {RADIO: bond.radio}, bond.files)
         blocked = {BLOCKED: str(bond.is_blocked).lower()}

@@ -33,7 +33,8 @@ class Options:
 def import_bonds(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     """Returns the exit status."""
     terminal.wait()
-    folder, privacy = bluez_folder.read(options.folder), _privacy(options)
+    folder = bluez_folder.read(options.folder)
+    privacy = _privacy(options)
     target = Target.read(kubectl)
     # An old computer also has the bonds of dongles that are long gone.
     present = bluez_folder.plugged_in() if options.folder == FOLDER else set()

@@ -81,9 +81,12 @@ class Restore:
                     yield from self._secret(name, secret)
 
     def _secret(self, name: str, secret: Object) -> Iterator[Step | str]:
-        role, address = stored.role(name), stored.address(name)
-        what, present = _WHAT[role].format(address), self.cluster.secrets.get(name)
-        known, saved = self.cluster.peripherals.get(address), self.backup.peripherals.get(address)
+        role = stored.role(name)
+        address = stored.address(name)
+        what = _WHAT[role].format(address)
+        present = self.cluster.secrets.get(name)
+        known = self.cluster.peripherals.get(address)
+        saved = self.backup.peripherals.get(address)
         if known is not None and "deletionTimestamp" in known["metadata"]:
             yield f"{address} is being unpaired. To restore it, run this command again afterwards."
             return
@@ -110,7 +113,8 @@ class Restore:
 
 
 def _object(saved: Object, present: Object | None) -> Iterator[Step | str]:
-    kind, name = saved["kind"], saved["metadata"]["name"]
+    kind = saved["kind"]
+    name = saved["metadata"]["name"]
     if present is None:
         yield Step(f"Create {kind} {name}{_listed(saved['spec'], ' with ')}", "create", saved)
         return

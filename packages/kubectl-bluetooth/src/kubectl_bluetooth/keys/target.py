@@ -80,7 +80,8 @@ class Target:
 
 def _run(kubectl: Kubectl, step: Step) -> None:
     body = step.body
-    kind, name = _KINDS.get(body["kind"], ""), body["metadata"]["name"]
+    kind = _KINDS.get(body["kind"], "")
+    name = body["metadata"]["name"]
     match step.verb:
         case "create":
             try:

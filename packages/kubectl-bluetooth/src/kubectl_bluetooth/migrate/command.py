@@ -27,7 +27,8 @@ likenStatus. For liken's audio-operator, add trusted-sound-server or trustedSoun
 def migrate(kubectl: Kubectl, terminal: Terminal, *, dry_run: bool, yes: bool, backup: Path) -> int:
     """Print the plan, and carry it out. `backup` is a folder. Returns the exit status."""
     terminal.wait()
-    namespace, kubectl = kubectl.namespace or NAMESPACE, kubectl.without_namespace()
+    namespace = kubectl.namespace or NAMESPACE
+    kubectl = kubectl.without_namespace()
     found = read(kubectl, namespace)
     planned = [*stops(found), *steps(found)]
     if not planned:

@@ -11,7 +11,8 @@ from ..keys.stored import IDENTITY, RADIO, new_secret
 from ..kubectl import Object
 from ..shared.objects import is_address, name_of
 
-_BOND, _IDENTITY = "bluetooth-bond-", "bluetooth-identity-"
+_BOND = "bluetooth-bond-"
+_IDENTITY = "bluetooth-identity-"
 # linux/input-event-codes.h
 _EVENT_TYPES = {"EV_KEY": 1, "EV_REL": 2, "EV_ABS": 3, "EV_MSC": 4, "EV_SW": 5, "EV_LED": 0x11}
 _AXIS = ("minimum", "maximum", "fuzz", "flat", "resolution")
@@ -43,7 +44,8 @@ def copies(secrets: Iterable[Object]) -> list[Copy]:
 
 
 def _copies(secret: Object) -> Iterator[Copy]:
-    labels, data = secret["metadata"].get("labels", {}), secret.get("data") or {}
+    labels = secret["metadata"].get("labels", {})
+    data = secret.get("data") or {}
     if (radio := labels.get(IDENTITY)) and data.get("identity"):
         files = {"identity": data["identity"]}
         yield Copy(new_secret(_IDENTITY + radio, {IDENTITY: radio}, files), secret, radio)
@@ -71,7 +73,8 @@ def _nodes(encoded: str) -> str:
 
 def _snapshot(node: Object) -> Object:
     """Without EV_SYN, by which the relay knows that force feedback and repeats are missing too."""
-    ids, codes = node["id"], node.get("codes", {})
+    ids = node["id"]
+    codes = node.get("codes", {})
     return {
         "name": str(node["name"]),
         "id": [int(ids.get(part, 0)) for part in ("bus", "vendor", "product", "version")],

@@ -151,7 +151,8 @@ def _without_finalizer(kind: str, item: Object, finalizer: str) -> Iterator[Step
 
 
 def _patch(text: str, kind: str, item: Object, patch: Object | list[Object], *options: str) -> Step:
-    metadata, type_ = item["metadata"], "json" if isinstance(patch, list) else "merge"
+    metadata = item["metadata"]
+    type_ = "json" if isinstance(patch, list) else "merge"
     where = [f"--namespace={metadata['namespace']}"] if "namespace" in metadata else []
     command = ("patch", kind, metadata["name"], f"--type={type_}", f"--patch={json.dumps(patch)}")
     return Step(text, (*command, *where, *options))

@@ -45,7 +45,8 @@ TICK = 0.2  # seconds between two looks at the keyboard
 _FINAL = ("DeviceNotOwned", "InvalidSpec")
 # Seconds after the end of the window in which an operator ends the request.
 # The pairing of an approved device can outlast the window, for example while a passkey is typed.
-_OVERDUE, _OVERDUE_WITH_DEVICE = 5.0, 60.0
+_OVERDUE = 5.0
+_OVERDUE_WITH_DEVICE = 60.0
 
 
 @dataclass(frozen=True)
@@ -189,7 +190,9 @@ class _Pairing:
     """Follows one PairingRequest to its end."""
 
     def __init__(self, kubectl: Kubectl, terminal: Terminal, name: str, options: Options) -> None:
-        self._kubectl, self._terminal, self._name = kubectl, terminal, name
+        self._kubectl = kubectl
+        self._terminal = terminal
+        self._name = name
         self._seconds = options.seconds
         self._dialog = Dialog(options.pattern)
         self._started_at = time.monotonic()
@@ -208,7 +211,8 @@ class _Pairing:
                 if event is not None and event.type == "DELETED":
                     raise Problem("The PairingRequest was deleted.", UNFINISHED)
                 if event is not None and event.object:
-                    known, request = request, Request.parse(event.object)
+                    known = request
+                    request = Request.parse(event.object)
                     self._report(known, request)
                 if request.finished:
                     break
@@ -250,7 +254,8 @@ class _Pairing:
         from .view import PairingView
 
         # Not from status.windowClosesAt, because the clocks of cluster and user can differ.
-        now, opened_at = time.monotonic(), self._opened_at
+        now = time.monotonic()
+        opened_at = self._opened_at
         remaining = None if opened_at is None else opened_at + self._seconds - now
         ages = {address: now - heard_at for address, heard_at in self._heard_at.items()}
         return PairingView(request, self._dialog, remaining, ages)

@@ -12,7 +12,8 @@ from ..kubectl import Object
 from ..shared.objects import OPEN, Request, SeenDevice
 
 _KEYS = string.digits[1:] + string.ascii_lowercase
-_ENTER, _BACKSPACE = "\r\n", "\b\x7f"
+_ENTER = "\r\n"
+_BACKSPACE = "\b\x7f"
 
 
 class Question(Enum):
@@ -146,7 +147,8 @@ class Dialog:
         """Add typed digits, until Enter completes the number."""
         for key in pressed:
             if key in _ENTER and self.typed:
-                typed, self.typed = self.typed, ""
+                typed = self.typed
+                self.typed = ""
                 return {"confirm": typed}
             if key in _BACKSPACE:
                 self.typed = self.typed[:-1]

@@ -20,7 +20,8 @@ from ..terminal import Terminal
 from ..workloads import replacing, rollout
 
 # The operator learns the kind of a device when its input nodes appear, just after the pairing.
-_KIND_KNOWN_WITHIN, _INTERVAL = 10.0, 1.0  # seconds
+_KIND_KNOWN_WITHIN = 10.0  # seconds
+_INTERVAL = 1.0  # seconds
 _RESTART_TIMEOUT = 120  # seconds
 
 
@@ -92,7 +93,8 @@ def _suggest_use(
 
 
 def _restart(kubectl: Kubectl, terminal: Terminal, program: Program, paired: Peripheral) -> int:
-    workload, old = program.workload, {pod["metadata"]["uid"] for pod in program.pods}
+    workload = program.workload
+    old = {pod["metadata"]["uid"] for pod in program.pods}
     place = kubectl.without_namespace().with_namespace(workload.namespace)
     try:
         place.run("rollout", "restart", f"{workload.kind}/{workload.name}")

@@ -13,13 +13,16 @@ from datetime import datetime
 from .objects import GROUP, Object
 from .text import readable
 
-NAMESPACE, TYPE = "bluetooth-web", f"{GROUP}/login"
-INVITATION, SESSION = "invitation", "session"
+NAMESPACE = "bluetooth-web"
+TYPE = f"{GROUP}/login"
+INVITATION = "invitation"
+SESSION = "session"
 CERTIFICATE = "bluetooth-web-certificate"  # the Secret in which the page keeps its own
 VALID_FOR = 600  # seconds
 _NAME = f"{GROUP}/name"
 # A Secret without the marker is from 0.2.0, and has the same format.
-_MARKER, _FORMAT = f"{GROUP}/format", "2"
+_MARKER = f"{GROUP}/format"
+_FORMAT = "2"
 
 
 def stored(value: str) -> str:

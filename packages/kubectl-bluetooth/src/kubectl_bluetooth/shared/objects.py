@@ -19,7 +19,8 @@ GROUP = "bluetooth.liken.sh"
 ADAPTERS = f"adapters.{GROUP}"
 PERIPHERALS = f"peripherals.{GROUP}"
 REQUESTS = f"pairingrequests.{GROUP}"
-OPEN, PAIRED = "Open", "Paired"
+OPEN = "Open"
+PAIRED = "Paired"
 # The annotation that asks the operator to disconnect a device. It removes it when it is done.
 DISCONNECT = f"{GROUP}/disconnect"
 NO_NAME = "Unnamed device"
@@ -56,7 +57,8 @@ class Adapter:
     @classmethod
     def parse(cls, item: Object) -> Self:
         """Parse an Adapter."""
-        name, node = item["metadata"]["name"], item.get("status", {}).get("node", "")
+        name = item["metadata"]["name"]
+        node = item.get("status", {}).get("node", "")
         label = readable(item.get("spec", {}).get("alias") or node or name)
         return cls(name, node, Condition.of(item, "Ready"), label)
 
@@ -100,9 +102,11 @@ class Peripheral:
     @classmethod
     def parse(cls, item: Object) -> Self:
         """Parse a Peripheral."""
-        name, status = item["metadata"]["name"], item.get("status", {})
+        name = item["metadata"]["name"]
+        status = item.get("status", {})
         # The status can have the shape of liken's Go operator.
-        reported, battery = status.get("deviceName") or status.get("name"), status.get("battery")
+        reported = status.get("deviceName") or status.get("name")
+        battery = status.get("battery")
         percentage = battery.get("percentage") if isinstance(battery, dict) else battery
         spec = item.get("spec", {})
         alias = readable(spec.get("alias", ""))
@@ -175,7 +179,8 @@ class Peripheral:
 
 
 def _is_answered(item: Object) -> bool:
-    status, generation = item.get("status", {}), item["metadata"].get("generation", 0)
+    status = item.get("status", {})
+    generation = item["metadata"].get("generation", 0)
     return bool(status) and status.get("observedGeneration", generation) >= generation
 
 

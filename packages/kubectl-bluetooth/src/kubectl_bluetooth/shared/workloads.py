@@ -8,7 +8,8 @@ from typing import Any
 # On a template: the kind and the name of its workload.
 LABEL = "bluetooth.liken.sh/workload"
 # The annotation of a pod for deploy/components/claim-by-annotation, and the name of its claim.
-CLAIM_ANNOTATION, OWN_CLAIM = "bluetooth.liken.sh/claim", "bluetooth"
+CLAIM_ANNOTATION = "bluetooth.liken.sh/claim"
+OWN_CLAIM = "bluetooth"
 # The page acts as this account to restart a workload, and the policy limits it to that.
 RESTARTER = "system:serviceaccount:bluetooth-web:bluetooth-web-restarts"
 RESTART_POLICY = "web-restarts.bluetooth.liken.sh"

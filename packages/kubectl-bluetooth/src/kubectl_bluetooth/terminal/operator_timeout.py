@@ -8,7 +8,8 @@ from ..problem import UNFINISHED, Problem
 from . import Terminal
 
 # Seconds. An operator answers in less than one, and a restarted one on a Raspberry Pi within 30.
-SAY_AFTER, GIVE_UP_AFTER = 5.0, 45.0
+SAY_AFTER = 5.0
+GIVE_UP_AFTER = 45.0
 _DOCTOR = '"kubectl bluetooth doctor" says why.'
 
 
@@ -16,7 +17,8 @@ class OperatorTimeout:
     """`then` says what becomes of the user's wish if the command gives up."""
 
     def __init__(self, terminal: Terminal, then: str = "") -> None:
-        self._terminal, self._then = terminal, then
+        self._terminal = terminal
+        self._then = then
         self._since: float | None = None
         self._has_said = False
 
@@ -24,7 +26,8 @@ class OperatorTimeout:
         """Call this often. Raises Problem if there was no answer for too long."""
         now = time.monotonic()
         if is_answered or self._since is None:
-            self._since, self._has_said = None if is_answered else now, False
+            self._since = None if is_answered else now
+            self._has_said = False
         elif now - self._since >= GIVE_UP_AFTER:
             raise Problem(f"The operator does not answer. {self._then}{_DOCTOR}", UNFINISHED)
         elif now - self._since >= SAY_AFTER and not self._has_said:

@@ -21,7 +21,8 @@ def device_table(width: int, titles: Sequence[str], rows: Iterable[Sequence[str]
 
     `titles` are those of the columns. ADDRESS has to follow NAME.
     """
-    is_narrow, name = width < NARROW, titles.index("NAME")
+    is_narrow = width < NARROW
+    name = titles.index("NAME")
     table = Table(box=None, pad_edge=False, header_style="dim")
     for title in titles:
         if not (is_narrow and title == "ADDRESS"):

@@ -85,7 +85,8 @@ def _converse(
     device_test: DeviceTest,
     lines: queue.SimpleQueue[str],
 ) -> None:
-    shown, errors = "", list[str]()
+    shown = ""
+    errors = list[str]()
     for event in kubectl.watch(PERIPHERALS, device.name, tick=_TICK):
         if event and event.object:
             device_test.is_connected = Peripheral.parse(event.object).connected.status == "True"

@@ -101,7 +101,8 @@ def _delete(kubectl: Kubectl, name: str) -> None:
 
 def wait_for_start(kubectl: Kubectl, name: str, seconds: float) -> None:
     """Raise Problem with the reason unless the pod starts in time."""
-    end, pod = time.monotonic() + seconds, Object()
+    end = time.monotonic() + seconds
+    pod = Object()
     for event in kubectl.watch("pods", name, tick=1.0):
         pod = event.object if event and event.object else pod
         if pod.get("status", {}).get("phase", "Pending") != "Pending":

@@ -22,9 +22,17 @@ from typing import Any
 inputid = importlib.import_module("inputid")  # the image has it, and the plugin does not
 
 # From linux/input.h, on a 64-bit kernel.
-EVENT, EFFECT = struct.Struct("llHHi"), struct.Struct("HhH4xHH2xHH28x")
-EV_KEY, EV_REL, EV_ABS, EV_FF, FF_RUMBLE, KEY_UNKNOWN = 1, 2, 3, 0x15, 0x50, 240
-EVIOCGNAME, EVIOCGABS, EVIOCSFF = 0x81004506, 0x80184540, 0x40304580
+EVENT = struct.Struct("llHHi")
+EFFECT = struct.Struct("HhH4xHH2xHH28x")
+EV_KEY = 1
+EV_REL = 2
+EV_ABS = 3
+EV_FF = 0x15
+FF_RUMBLE = 0x50
+KEY_UNKNOWN = 240
+EVIOCGNAME = 0x81004506
+EVIOCGABS = 0x80184540
+EVIOCSFF = 0x40304580
 INTERVAL = 0.1  # seconds between two lines
 
 
@@ -100,7 +108,8 @@ def name_of(kind: int, code: int) -> str:
 
 def events(nodes: dict[int, Any]) -> list[tuple[int, int, int]]:
     """Collect the types, codes and values of one interval."""
-    end, data = time.monotonic() + INTERVAL, b""
+    end = time.monotonic() + INTERVAL
+    data = b""
     while (left := end - time.monotonic()) > 0:
         for fd in select.select(list(nodes), [], [], left)[0]:
             data += os.read(fd, 256 * EVENT.size)
@@ -114,7 +123,8 @@ def main() -> None:
     if not nodes:
         sys.exit("The pod has no input node. The container runtime may ignore CDI.")
     print(json.dumps({"hardware": hardware(nodes)}))
-    has_rumbled, last = False, None
+    has_rumbled = False
+    last = None
     while True:
         read = events(nodes)
         # KEY_UNKNOWN is the operator's own press after a sleep.

@@ -78,7 +78,8 @@ def restoring(item: Object) -> Object:
     """Return the patch that puts the recorded mounts back; an empty one if none was removed."""
     if REMOVED not in annotations_of(item):
         return {}
-    spec, missing = item["spec"]["template"]["spec"], _missing(item)
+    spec = item["spec"]["template"]["spec"]
+    missing = _missing(item)
     volumes = list(spec.get("volumes", ()))
     for record in sorted(missing, key=lambda record: record.volume_index):
         if record.volume not in volumes:

@@ -45,7 +45,8 @@ def obstacle(kubectl: Kubectl, found: list[Object]) -> str:
 
 def objects(workload: Workload, policy: Object, binding: Object) -> list[Object]:
     """Each has one owner, so that it is deleted with either the policy or its binding."""
-    name, (*_, namespace, account) = name_for(workload), RESTARTER.split(":")
+    name = name_for(workload)
+    (*_, namespace, account) = RESTARTER.split(":")
 
     def made(kind: str, owner: Object, **content: object) -> Object:
         reference = {key: owner[key] for key in ("apiVersion", "kind")}

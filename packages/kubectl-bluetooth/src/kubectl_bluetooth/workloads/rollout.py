@@ -30,7 +30,9 @@ def follow(
     timeout: int,
 ) -> bool:
     """Wait for the pods that `is_new` accepts, print the result, and return whether they run."""
-    end, running_since, said = time.monotonic() + timeout, None, set()
+    end = time.monotonic() + timeout
+    running_since = None
+    said = set()
     while True:
         asked_at = time.monotonic()
         diagnosis = progress(reading.read(kubectl, workload.namespace), workload, is_new)

@@ -87,10 +87,8 @@ def _prefix(workload: Workload) -> str:
 
 def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
     """Yield each request with its parameters."""
-    player, taken = (
-        0,
-        {"pad", *(f"pad-{n}" for n in range(1, 9))} if requirements.players else set(),
-    )
+    player = 0
+    taken = {"pad", *(f"pad-{n}" for n in range(1, 9))} if requirements.players else set()
     for known, by_name in requirements.named:
         name = request_name(known)
         name = f"controller-{known.name}" if name in taken else name

@@ -160,7 +160,8 @@ def _give(
     goal: _Goal,
     options: Options,
 ) -> int:
-    item, workload = goal.item, program.workload
+    item = goal.item
+    workload = program.workload
     removed = conversion.removable(item, goal.collisions, force=options.force)
     paths = [collision.path for collision in removed]
     change = patch.merged(goal.patch_for(item), conversion.removing(item, removed))
@@ -213,7 +214,8 @@ def _creations(
             f"Create the DeviceClass {device_class}",
             partial(kubectl.create, claims.device_class()),
         )
-    name, marks = wanted["metadata"]["name"], wanted["metadata"]["annotations"]
+    name = wanted["metadata"]["name"]
+    marks = wanted["metadata"]["annotations"]
     container = marks.get(CONTAINER_ANNOTATION)
     if key_of(wanted) not in now.templates:
         yield f"Create the ResourceClaimTemplate {name}", partial(kubectl.create, wanted)
@@ -231,7 +233,8 @@ def _changes(
     kubectl: Kubectl, now: Cluster, item: Object, change: Object, of_mounts: str
 ) -> Iterator[Step]:
     """Yield the steps that apply a patch. `of_mounts` says what it does to the mounts."""
-    workload, spec = Workload.of(item), change.get("spec", {})
+    workload = Workload.of(item)
+    spec = change.get("spec", {})
     annotations = spec.get("template", {}).get("metadata", {}).get("annotations", {})
     is_annotated = any(annotations.values())
     parts = {
@@ -251,7 +254,8 @@ def _changes(
 
 
 def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
-    item, chosen = goal.item, goal.container["name"]
+    item = goal.item
+    chosen = goal.container["name"]
     if before := now.templates.get(f"{program.workload.namespace}/{template_of(item)}"):
         selections = Selection.of(before), Selection.of(goal.template)
         yield from replacing.comparison(now, program, *selections)
@@ -339,7 +343,8 @@ def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: O
 
 def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: _Goal) -> None:
     """The patch is a comment, because `kubectl apply` would take it for the whole workload."""
-    item, change = goal.item, goal.patch_for(patch.without_use(goal.item))
+    item = goal.item
+    change = goal.patch_for(patch.without_use(goal.item))
     terminal.ready()
     if claims.DEVICE_CLASS in json.dumps(goal.template["spec"]) and claims.is_missing(
         kubectl, claims.DEVICE_CLASS

@@ -74,9 +74,15 @@ class ActionHandler:
         cdi: Path = DEFAULT_DIRECTORY,
         le_commands: LeCommands | None = None,
     ) -> None:
-        self._api, self._bluez, self._namespace = api, bluez, namespace
-        self._update_claim, self._storage, self._leadership = update_claim, storage, leadership
-        self._keyring, self._cdi, self._le_commands = keyring, cdi, le_commands
+        self._api = api
+        self._bluez = bluez
+        self._namespace = namespace
+        self._update_claim = update_claim
+        self._storage = storage
+        self._leadership = leadership
+        self._keyring = keyring
+        self._cdi = cdi
+        self._le_commands = le_commands
         self._events = EventRecorder(api)
         self._calls = ApiCalls(api, namespace, keyring, self._events)
         self._write_limiter = WriteLimiter()
@@ -193,7 +199,8 @@ class ActionHandler:
         return any(parse_metadata(cast("RawObject", raw)).deleting for raw in found)
 
     async def _update_claim_nodes(self, action: UpdateClaimNodes) -> None:
-        claimed, mirrors = action.claimed, action.mirrors
+        claimed = action.claimed
+        mirrors = action.mirrors
         folders = claimed.folder, claimed.numbered_folder
         given = delivery(mirrors, claimed.parameters, action.input_kind, *folders)
         annotations = {

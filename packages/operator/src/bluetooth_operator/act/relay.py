@@ -24,7 +24,8 @@ class RelayConnection:
     """
 
     def __init__(self, path: str, changed: Callable[[], None]) -> None:
-        self._path, self._changed = path, changed
+        self._path = path
+        self._changed = changed
         self._client: Client | None = None
         self._answered = asyncio.Event()
         self._desired: DesiredState | None = None

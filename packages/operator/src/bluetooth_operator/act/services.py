@@ -10,7 +10,8 @@ from draplugin.kube import Backoff
 
 _log = logging.getLogger(__name__)
 
-RESTART_AFTER, LONGEST_WAIT = 5.0, 60.0  # seconds
+RESTART_AFTER = 5.0  # seconds
+LONGEST_WAIT = 60.0  # seconds
 
 
 async def supervise(name: str, service: Callable[[], Awaitable[None]]) -> None:

@@ -10,9 +10,11 @@ import errno
 import os
 from pathlib import Path
 
-PIPE, HOLD = "stop", "loading"
+PIPE = "stop"
+HOLD = "loading"
 # bluetoothd waits up to 10 s for its radios (src/main.c, SHUTDOWN_GRACE_SECONDS).
-_LONGEST_STOP, _POLL_EVERY = 20.0, 0.05  # seconds
+_LONGEST_STOP = 20.0  # seconds
+_POLL_EVERY = 0.05  # seconds
 
 
 async def stop(root: Path) -> bool:

@@ -15,7 +15,8 @@ from draplugin.kube import Backoff
 from ..kinds.ledger import BondKey, digests
 
 _log = logging.getLogger(__name__)
-RESTART_AFTER, LONGEST_WAIT = 5.0, 30.0  # seconds
+RESTART_AFTER = 5.0  # seconds
+LONGEST_WAIT = 30.0  # seconds
 LEAST_BLOCKS = 4  # a bond has up to three files, and each is replaced by a copy
 
 Files = Mapping[BondKey, Mapping[str, bytes]]
@@ -25,7 +26,9 @@ class BondFiles:
     """The complete bonds on this node's disk; `bluez` returns the present state of bluetoothd."""
 
     def __init__(self, root: Path, bluez: Callable[[], State], changed: Callable[[], None]) -> None:
-        self._root, self._bluez, self._changed = root, bluez, changed
+        self._root = root
+        self._bluez = bluez
+        self._changed = changed
         self._files: dict[BondKey, Mapping[str, bytes]] = {}
         self._watches: dict[Address, asyncio.Task[None]] = {}
 

@@ -29,7 +29,8 @@ from ..kinds.formats import format_problem
 
 DATA_KEY = "data-key"
 PLAIN = "plain"
-_NONCE, _KEY = 12, 32  # bytes
+_NONCE = 12  # bytes
+_KEY = 32  # bytes
 # The name of a key is also the value of a label.
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?")
 _MARKER = re.compile(r"# *format +(\d{1,9}) *")
@@ -83,7 +84,8 @@ class Keyring:
         """The manifest of a bond's Secret with encrypted data, if a key is set."""
         if not self.current:
             return manifest
-        metadata, data_key = manifest["metadata"], os.urandom(_KEY)
+        metadata = manifest["metadata"]
+        data_key = os.urandom(_KEY)
         place = _place(self.current, bond)
         data = {
             name: _encode(_encrypt(data_key, base64.b64decode(value), place + name))
@@ -142,7 +144,8 @@ def _parse(place: str, entry: list[str]) -> tuple[str, bytes]:
         name, text = entry
         key = base64.b64decode(text, validate=True)
     except (ValueError, binascii.Error):
-        name, key = "", b""
+        name = ""
+        key = b""
     if len(key) != _KEY or not _NAME.fullmatch(name):
         raise KeyFileError(f"{place} is not a name and 32 bytes in base64")
     return name, key

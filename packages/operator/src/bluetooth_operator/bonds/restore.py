@@ -32,7 +32,8 @@ from .ledger_file import LedgerFile
 
 _log = logging.getLogger(__name__)
 
-RETRY_EVERY, LONGEST_WAIT = 5.0, 120.0  # seconds
+RETRY_EVERY = 5.0  # seconds
+LONGEST_WAIT = 120.0  # seconds
 KERNEL_MODULE = Path("/sys/module/bluetooth")
 # bluetoothd's container waits for this file in the storage directory (deploy/base/operator.yaml).
 RESTORED = "restored"

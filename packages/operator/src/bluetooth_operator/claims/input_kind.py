@@ -19,7 +19,11 @@ from bluezclient import DeviceDescription, classify
 from inputid import codes
 from uinputrelay import Snapshot
 
-GAMEPAD, KEYBOARD, REMOTE, MOUSE, OTHER = "gamepad", "keyboard", "remote", "mouse", "other"
+GAMEPAD = "gamepad"
+KEYBOARD = "keyboard"
+REMOTE = "remote"
+MOUSE = "mouse"
+OTHER = "other"
 KINDS = (GAMEPAD, KEYBOARD, REMOTE, MOUSE, OTHER)
 # The words of `bluezclient.classify.kind` for a device that announces itself as a gamepad.
 ANNOUNCED_GAMEPADS = ("gamepad", "joystick")

@@ -19,10 +19,14 @@ KIND: Final = "ControllerParameters"
 # struct input_absinfo holds fuzz and flat as signed 32-bit numbers.
 MAX_AMOUNT = 2**31 - 1
 
-UDEV, NAMES, JOYDEV, RUMBLE = "udev", "names", "joydev", "rumble"
+UDEV = "udev"
+NAMES = "names"
+JOYDEV = "joydev"
+RUMBLE = "rumble"
 DISCOVERY = frozenset({UDEV, NAMES, JOYDEV})
 FEEDBACK = frozenset({RUMBLE})
-CONNECTED, PAIRED = "connected", "paired"
+CONNECTED = "connected"
+PAIRED = "paired"
 ORDERS = ("address", CONNECTED, PAIRED)
 
 # The kernel does not change the number of contacts that a device has reserved, so ABS_MT_SLOT is

@@ -30,13 +30,17 @@ ADDRESS = "address"
 PARAMETERS = "parameters"
 NODES = "nodes"
 # Only for claims with `discovery`. An earlier release ignores them.
-FOLDER, NUMBERED_FOLDER, JOYSTICKS = "folder", "numbered-folder", "joysticks"
+FOLDER = "folder"
+NUMBERED_FOLDER = "numbered-folder"
+JOYSTICKS = "joysticks"
 # Only with the orders `connected` and `paired`.
 PLACE = "place"
-_FORMAT, _DEMAND = "format", "demand"
+_FORMAT = "format"
+_DEMAND = "demand"
 
 # linux/kdev_t.h: a device number has 12 bits for the major and 20 for the minor number.
-_MAX_MAJOR, _MAX_MINOR = (1 << 12) - 1, (1 << 20) - 1
+_MAX_MAJOR = (1 << 12) - 1
+_MAX_MINOR = (1 << 20) - 1
 _MAX_TEXT = 64
 
 

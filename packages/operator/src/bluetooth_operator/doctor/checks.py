@@ -277,7 +277,8 @@ def settings(facts: Facts) -> Iterator[Finding]:
 
 def image(facts: Facts) -> Iterator[Finding]:
     """The BlueZ in bluetoothd's image and its age, which the node's own updates do not change."""
-    package, day = facts.files.bluez_package, facts.files.packages_date
+    package = facts.files.bluez_package
+    day = facts.files.packages_date
     if not package:
         yield _hidden("The BlueZ in the image of bluetoothd, and its age.")
     elif day is None:

@@ -114,7 +114,8 @@ def parse_secret(raw: RawObject) -> StoredBond:
         raise MalformedObject(
             f"Secret {metadata.key}: its name or its label {label} has no address"
         )
-    namespace, annotations = metadata.label(names.NAMESPACE_LABEL), metadata.annotations or {}
+    namespace = metadata.label(names.NAMESPACE_LABEL)
+    annotations = metadata.annotations or {}
     request = annotations.get(names.REQUEST_ANNOTATION, "")
     bond = StoredBond(adapter, device, {}, namespace=namespace, request=request)
     bond = replace(bond, pairing=_pairing(metadata), version=metadata.version, held=held)

@@ -46,7 +46,8 @@ class OperatorLease:
 
 def parse_lease(raw: RawObject) -> OperatorLease:
     """Parse a Lease. Raises MalformedObject if it has no name."""
-    metadata, spec = parse_metadata(raw), section(_Spec, raw, "spec")[0]
+    metadata = parse_metadata(raw)
+    spec = section(_Spec, raw, "spec")[0]
     annotations = metadata.annotations or {}
     listed = annotations.get(names.ADAPTERS_ANNOTATION, "").split(",")
     radios = frozenset(address for text in listed if (address := parse_address(text)) is not None)

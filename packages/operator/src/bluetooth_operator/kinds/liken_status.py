@@ -103,7 +103,8 @@ def _own(status: Mapping[str, Any], liken: LikenPeripheral) -> dict[str, Any]:
         is_current = liken.link_reason and liken_reason(liken.link_reason) == reason
         return liken.link_reason if is_current else _OWN_REASONS.get(reason, reason)
 
-    bond, adapter = liken.bond or LikenBond(), parse_address(str(status.get("adapter")))
+    bond = liken.bond or LikenBond()
+    adapter = parse_address(str(status.get("adapter")))
     unless_set = {
         "deviceName": liken.name,
         "connected": bond.connected,

@@ -117,7 +117,8 @@ class PairingRequest:
         spec, problem = section(PairingRequestSpec, raw, "spec")
         status, malformed = status_of(PairingRequestStatus, raw)
         status = _recovered(status, malformed, raw)
-        adapter, device = parse_address(spec.adapter), parse_address(spec.device)
+        adapter = parse_address(spec.adapter)
+        device = parse_address(spec.device)
         return cls(metadata, adapter, device, spec, status, problem, malformed)
 
     @property

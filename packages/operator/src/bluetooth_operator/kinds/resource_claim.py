@@ -27,7 +27,8 @@ class AllocatedClaim:
 
 def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
     """Parse a claim. Returns None unless it has a device of this driver on this node."""
-    metadata, status = raw["metadata"], raw.get("status", {})
+    metadata = raw["metadata"]
+    status = raw.get("status", {})
 
     def own(entries: Iterable[Object]) -> list[Object]:
         return [it for it in entries if (it["driver"], it["pool"]) == (names.DRIVER, node)]
@@ -35,7 +36,8 @@ def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
     results = own(status.get("allocation", {}).get("devices", {}).get("results", ()))
     if not results:
         return None
-    namespace, users = metadata["namespace"], status.get("reservedFor", ())
+    namespace = metadata["namespace"]
+    users = status.get("reservedFor", ())
     return AllocatedClaim(
         ClaimRef(namespace, metadata["name"], metadata["uid"]),
         tuple(decode(Allocation, result)[0] for result in results),

@@ -22,7 +22,8 @@ class BondCollector(Collector):
     """Reads the files at each scrape; `root` is bluetoothd's storage directory."""
 
     def __init__(self, latest: Callable[[], World | None], root: Path) -> None:
-        self._latest, self._root = latest, root
+        self._latest = latest
+        self._root = root
 
     def collect(self) -> Iterator[Metric]:
         """Return the metric, without values until the Secrets are known."""

@@ -97,7 +97,8 @@ class Metrics(Measurements):
 
     def _follow(self, world: World) -> None:
         """Count what has changed since the last World."""
-        self._world, before = world, self._awake
+        before = self._awake
+        self._world = world
         self._liken.follow(world)
         self._awake = {
             controller.address: (controller, is_awake(world, controller))

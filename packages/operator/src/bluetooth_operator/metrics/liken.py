@@ -20,7 +20,8 @@ from ..plan.controllers.controller import controllers
 from ..world import World
 from .collector import Samples, family
 
-_PERIPHERAL, _SOURCE = ("peripheral",), ("source",)
+_PERIPHERAL = ("peripheral",)
+_SOURCE = ("source",)
 # Name -> its labels, and what it says.
 METRICS = {
     "liken_build_info": (("component", "version"), "1 with the version of the operator"),

@@ -20,7 +20,8 @@ class Allocations:
     """Calls `changed` when `claims` has changed. `watch` has to be started."""
 
     def __init__(self, api: Api, node: str, changed: Callable[[], None]) -> None:
-        self._node, self._changed = node, changed
+        self._node = node
+        self._changed = changed
         self._claims: dict[str, AllocatedClaim] = {}
         self.watch = Reflector(api, RESOURCECLAIMS, keep=self._keep)
         self.watch.subscribe(self._follow)

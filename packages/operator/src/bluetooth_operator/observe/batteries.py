@@ -25,7 +25,9 @@ class Batteries:
         changed: Callable[[], None],
         read: Callable[[Address], Battery | None] | None = None,
     ) -> None:
-        self._bluez, self._changed, self._read = bluez, changed, read or kernel_battery
+        self._bluez = bluez
+        self._changed = changed
+        self._read = read or kernel_battery
         self.charge: Mapping[Address, Battery] = {}
         self._devices: list[Address] = []
         self._due = asyncio.Event()

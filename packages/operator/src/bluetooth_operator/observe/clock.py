@@ -18,7 +18,8 @@ class Clock:
         time_of_day: Callable[[], float] = time.time,
         steady: Callable[[], float] = time.monotonic,
     ) -> None:
-        self._time_of_day, self._steady = time_of_day, steady
+        self._time_of_day = time_of_day
+        self._steady = steady
         self._difference = time_of_day() - steady()
 
     def now(self, *, ignore_steps: bool) -> float:

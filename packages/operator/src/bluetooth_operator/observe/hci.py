@@ -18,13 +18,22 @@ from dataclasses import dataclass
 from bluezclient import Address
 from bluezclient.storage.kernel import parse_device_list
 
-EVENT, COMMAND_COMPLETE, COMMAND_STATUS = 4, 0x0E, 0x0F
-_AF_BLUETOOTH, _BTPROTO_HCI, _SOL_HCI, _HCI_FILTER = 31, 1, 0, 2
-_HCIGETDEVLIST, _HCIGETDEVINFO, _MAX_RADIOS = 0x800448D2, 0x800448D3, 16
+EVENT = 4
+COMMAND_COMPLETE = 0x0E
+COMMAND_STATUS = 0x0F
+_AF_BLUETOOTH = 31
+_BTPROTO_HCI = 1
+_SOL_HCI = 0
+_HCI_FILTER = 2
+_HCIGETDEVLIST = 0x800448D2
+_HCIGETDEVINFO = 0x800448D3
+_MAX_RADIOS = 16
 # These members of struct hci_dev_info (include/net/bluetooth/hci_sock.h): dev_id, bdaddr, flags,
 # features, acl_mtu, and the counters cmd_tx, evt_rx, acl_rx and sco_rx.
 _INFO = struct.Struct("=H8x6sIx8s15xH14xII4xI4xI8x")
-_UP, _INIT, _RAW = 1 << 0, 1 << 1, 1 << 8
+_UP = 1 << 0
+_INIT = 1 << 1
+_RAW = 1 << 8
 _LE_BYTE, _LE_BIT = 4, 0x40  # Core, Vol 2 Part C 3.3
 # Read Local Version Information (Core, Vol 4 Part E 7.4.1). Every radio must answer it, and it
 # changes nothing.

@@ -15,13 +15,17 @@ from bluezclient.storage import kernel_adapters
 
 from .hci import COMMAND_COMPLETE, COMMAND_STATUS, open_replies
 
-_HCIGETCONNLIST, _MAX_LINKS = 0x800448D4, 64
+_HCIGETCONNLIST = 0x800448D4
+_MAX_LINKS = 64
 # struct hci_conn_list_req and struct hci_conn_info of include/net/bluetooth/hci_sock.h
-_REQUEST, _LINK = struct.Struct("=HH"), struct.Struct("=2x6sBxHI")
-_LE_LINK, _BT_CONNECT = 0x80, 5
+_REQUEST = struct.Struct("=HH")
+_LINK = struct.Struct("=2x6sBxHI")
+_LE_LINK = 0x80
+_BT_CONNECT = 5
 _HCI_LM_ENCRYPT = 0x04
 # LE Create Connection, its extended form, and LE Create Connection Cancel (Core, Vol 4 Part E 7.8).
-_ATTEMPTS, _CANCEL = (b"\x0d\x20", b"\x43\x20"), b"\x0e\x20"
+_ATTEMPTS = (b"\x0d\x20", b"\x43\x20")
+_CANCEL = b"\x0e\x20"
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,7 +94,9 @@ class KernelLinks:
         reply = bytearray(_REQUEST.pack(index, _MAX_LINKS) + bytes(_MAX_LINKS * _LINK.size))
         fcntl.ioctl(hci, _HCIGETCONNLIST, reply, True)
         _, count = _REQUEST.unpack_from(reply)
-        established, connecting, encrypted = set(), set(), set()
+        established = set()
+        connecting = set()
+        encrypted = set()
         for raw, kind, state, mode in list(_LINK.iter_unpack(reply[_REQUEST.size :]))[:count]:
             address = Address.from_little_endian(raw)
             if (kind, state) == (_LE_LINK, _BT_CONNECT):

@@ -19,7 +19,8 @@ from .hci import KernelRadio
 
 # Seconds of silence before a probe. A probe keeps a USB radio awake for two seconds (the default of
 # usbcore.autosuspend), so a radio without connections gets it less often.
-SILENCE_WITH_DEVICES, SILENCE_WHEN_IDLE = 30.0, 120.0
+SILENCE_WITH_DEVICES = 30.0
+SILENCE_WHEN_IDLE = 120.0
 ANSWER_WITHIN = 10.0  # seconds; the kernel itself waits two
 UNANSWERED_PROBES = 3
 # After each reset twice as many probes must stay unanswered before the next, up to an hour's worth.

@@ -49,7 +49,10 @@ class Objects:
         changed: Callable[[], None],
         keyring: Keyring = NO_KEYS,
     ) -> None:
-        self._api, self._node, self._namespace, self._changed = api, node, namespace, changed
+        self._api = api
+        self._node = node
+        self._namespace = namespace
+        self._changed = changed
         self._parsers: Mapping[Resource, Callable[[RawObject], Value]] = {
             ADAPTERS: Adapter.parse,
             PERIPHERALS: Peripheral.parse,

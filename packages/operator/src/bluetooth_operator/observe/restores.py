@@ -46,7 +46,9 @@ class Restores:
         at, revived = (known.at, known.revived) if known else (now - REPORT_FOR, frozenset())
         lost_privacy = self._lost_privacy(cluster)
         if self._is_due:
-            at, revived, self._is_due = now, revived | (self._latest - self._throughout), False
+            at = now
+            revived = revived | (self._latest - self._throughout)
+            self._is_due = False
             listed = ", ".join(sorted(str(device) for _, device in revived)) or "none"
             _log.warning("the API server is back at an earlier state; revived devices: %s", listed)
         self._throughout &= self._latest

@@ -43,7 +43,8 @@ def _shared_addresses(world: World) -> Iterator[Annotate]:
 
 
 def _for_abandoned(world: World) -> Iterator[tuple[Address, Action]]:
-    abandoned, objects = world.abandoned_adapters(), world.objects
+    abandoned = world.abandoned_adapters()
+    objects = world.objects
     for radio in sorted(abandoned.keys() & objects.adapters.keys()):
         yield from ((radio, action) for action in _adapter(world, objects.adapters[radio]))
     for peripheral in objects.peripherals.values():

@@ -41,7 +41,8 @@ def _reshapes(world: World, is_on: bool) -> Iterator[Action]:
         (PERIPHERALS, world.objects.peripherals),
     ):
         for known in objects.values() if is_on else (o for o in objects.values() if o.liken):
-            radio, status = known.adapter, known.status
+            radio = known.adapter
+            status = known.status
             if (
                 radio is None
                 or not status.address

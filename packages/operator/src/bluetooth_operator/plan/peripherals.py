@@ -78,7 +78,8 @@ def _served(world: World, controller: Controller) -> Iterator[Action]:
 
 def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) -> Iterator[Adopt]:
     """Create the Peripheral, or move it to this radio. It follows the Secret, if there is one."""
-    stored, precondition = controller.stored, None
+    stored = controller.stored
+    precondition = None
     if stored is not None and stored.adapter != controller.adapter:
         return
     if stored is not None:
@@ -89,7 +90,8 @@ def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) 
         if request is None:
             return
         precondition = Precondition.of(PAIRINGREQUESTS, request.metadata)
-    name, labels = controller.address.dashes, {names.ADAPTER_LABEL: controller.adapter.dashes}
+    name = controller.address.dashes
+    labels = {names.ADAPTER_LABEL: controller.adapter.dashes}
     over = peripheral.metadata.version if peripheral else None
     is_blocked = peripheral is None and stored is not None and stored.is_blocked
     yield Adopt(
@@ -124,7 +126,8 @@ def _unpairing(world: World, controller: Controller) -> str:
 
 def _spec(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
     """Bring the device to what the spec says. It is never trusted before it is bonded."""
-    device, spec = controller.device, peripheral.spec
+    device = controller.device
+    spec = peripheral.spec
     if device is None or not device.bonded:
         return
     has_to_wait = is_pairing(world) or (awaits_restart(world, controller) and devices_in_use(world))
@@ -159,7 +162,8 @@ def write(
 
 def _facts(world: World, peripheral: Peripheral, controller: Controller) -> PeripheralStatus:
     """The status without its conditions."""
-    device, known = controller.device, peripheral.status
+    device = controller.device
+    known = peripheral.status
     prepared = world.claims_on(controller.address)
     claims = tuple(sorted(str(claimed.claim) for claimed in prepared))
     paired_at, request = _pairing(world, controller)
@@ -290,7 +294,8 @@ def _bonded(world: World, controller: Controller, link: Link | None) -> Conditio
 
 
 def _stored(world: World, controller: Controller) -> Condition:
-    stored, name = controller.stored, secret_name(controller.address)
+    stored = controller.stored
+    name = secret_name(controller.address)
     problem = saving_problem(world, controller.adapter, controller.address)
     if problem and not (stored and stored.problem):
         message = f"The bond cannot be saved, and is lost with the operator's pod: {problem}."

@@ -33,7 +33,8 @@ def read(root: Path) -> Settings:
 
 def write(root: Path, privacy: str) -> None:
     """Write the files with this value of `Adapter.spec.privacy`. bluetoothd must be stopped."""
-    folder, settings = root / FOLDER, read(root)
+    folder = root / FOLDER
+    settings = read(root)
     folder.mkdir(exist_ok=True)
     for name in (MAIN, INPUT):
         (folder / f"{name}.new").write_text(content(name, settings, privacy), encoding="utf-8")

@@ -10,7 +10,8 @@ import re
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
-MAIN, INPUT = "main.conf", "input.conf"
+MAIN = "main.conf"
+INPUT = "input.conf"
 
 
 class Key(NamedTuple):
@@ -71,7 +72,8 @@ def _text(value: str) -> str:
 _YES = dict.fromkeys(("yes", "on", "1"), "true")
 _NO = dict.fromkeys(("no", "off", "0"), "false")
 _BOOLEAN = _words("true", "false", **_YES, **_NO)
-_SECONDS, _SCAN = _number(0, (1 << 31) - 1), _number(4, 0x4000)
+_SECONDS = _number(0, (1 << 31) - 1)
+_SCAN = _number(4, 0x4000)
 _UUIDS = "([0-9a-f-]{4,36}(,|$))*"
 
 _GROUPS: Mapping[tuple[str, str], Mapping[str, Spelling]] = {

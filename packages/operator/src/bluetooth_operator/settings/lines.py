@@ -55,7 +55,8 @@ def check(entries: Mapping[str, bytes]) -> Settings:
             place = f'Line {number} of {file}, "{readable(line)[:_MAX_QUOTED]}", is left out.'
             try:
                 key, value = _setting(file, group, line)
-                values[key], places[key] = value, place
+                values[key] = value
+                places[key] = place
             except ValueError as error:
                 problems.append(f"{place} {error}")
     if int(values.get(SHORTEST, 0)) > int(values.get(LONGEST, 1 << 16)):
@@ -80,7 +81,8 @@ def _idle_timeout(content: bytes) -> int | None:
 def _lines(content: bytes) -> Iterator[tuple[int, str, str]]:
     """Each line that is neither a comment nor the name of a group, with its number and group."""
     is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))  # as Windows PowerShell writes it
-    text, group = content.decode("utf-16" if is_wide else "utf-8-sig", "replace"), ""
+    text = content.decode("utf-16" if is_wide else "utf-8-sig", "replace")
+    group = ""
     for number, line in enumerate(map(str.strip, re.split("\r\n?|\n", text)), 1):
         if header := re.fullmatch(r"\[\s*(\w+)\s*\]\s*([#;].*)?", line):
             group = header[1]

@@ -31,7 +31,8 @@ class Timing(NamedTuple):
 
 
 # Xbox controllers ask for no interval, and lag with that of the kernel (hci_alloc_dev_priv).
-GAMEPAD, KERNEL = Timing(7, 9), Timing(24, 40)
+GAMEPAD = Timing(7, 9)
+KERNEL = Timing(24, 40)
 
 
 def timing(settings: Settings, default: Timing) -> Timing:

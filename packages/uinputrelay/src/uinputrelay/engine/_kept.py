@@ -37,8 +37,10 @@ _DESIRED = "desired state"
 _MIRROR = "mirror "
 _PLACEHOLDER = "placeholder "
 _INPUT = "input "
-_EFFECTS, _READER = "effects of ", "reader of "
-_SNAPSHOT, _WITH_RUMBLE = "snapshot", "snapshot_with_rumble"
+_EFFECTS = "effects of "
+_READER = "reader of "
+_SNAPSHOT = "snapshot"
+_WITH_RUMBLE = "snapshot_with_rumble"
 
 
 @dataclass(frozen=True)

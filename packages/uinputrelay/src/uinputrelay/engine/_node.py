@@ -117,7 +117,8 @@ class MirroredNode:
 
         ``ForwardingThread`` explains ``on_end``.
         """
-        source, forwarder = self.source, self.forwarder
+        source = self.source
+        forwarder = self.forwarder
         if self._thread or source is None or forwarder is None:
             return
         try:
@@ -132,7 +133,8 @@ class MirroredNode:
 
     def pause(self) -> None:
         """End the thread. The kernel queues the events until ``resume``."""
-        thread, self._thread = self._thread, None
+        thread = self._thread
+        self._thread = None
         if thread is not None:
             thread.stop()
 
@@ -168,8 +170,10 @@ class MirroredNode:
         """Become the planned node, except for its input node. With ``renew``, return the mirror."""
         self.use_stored(planned.snapshot)
         taken = self.take_mirror() if renew else []
-        self.target, self.was_desired = planned.target, planned.was_desired
-        self.replaced, self.reserved = planned.replaced, planned.reserved
+        self.target = planned.target
+        self.was_desired = planned.was_desired
+        self.replaced = planned.replaced
+        self.reserved = planned.reserved
         self.part_of = planned.part_of
         return taken
 
@@ -200,7 +204,8 @@ class MirroredNode:
 
     def set_mirror(self, mirror: Mirror, rumble: Rumble | None = None) -> None:
         """Use this new mirror."""
-        self.mirror, self.rumble = mirror, rumble
+        self.mirror = mirror
+        self.rumble = rumble
         self._flats = {}
         self.forwarder = Forwarder(mirror, rest_positions(self.snapshot))
         self.error = ""
@@ -224,11 +229,14 @@ class MirroredNode:
             with suppress(OSError):  # the next forwarder must not get what was only watched
                 self.source.mask(frozenset())
                 self.source.discard()
-        taken, self.mirror, self.forwarder = self.mirror, None, None
+        taken = self.mirror
+        self.mirror = None
+        self.forwarder = None
         return [taken]
 
     def _stop_rumble(self) -> None:
-        rumble, self.rumble = self.rumble, None
+        rumble = self.rumble
+        self.rumble = None
         if rumble is not None:
             rumble.stop()
 
@@ -261,7 +269,8 @@ class MirroredNode:
         self._last_detached = "" if may_return else self.input_node.sysfs_path
         self.input_node = None
         self.error = ""
-        self.before_start, self.awaits_release = None, False
+        self.before_start = None
+        self.awaits_release = False
         self._grabs_postponed = 0
         self.pass_output()
         self._close_source()
@@ -335,7 +344,8 @@ class MirroredNode:
         """Forward the desired event types."""
         if self.target.is_read and not forwarder.is_forwarding:
             self._still_periods = StillPeriods(self.snapshot)
-            call, self.before_start = self.before_start, None
+            call = self.before_start
+            self.before_start = None
             if call is not None:
                 call()
         elif forwarder.is_forwarding and not self.target.is_read:
@@ -354,7 +364,8 @@ class MirroredNode:
             source.mask(_use.TYPES if self.target.watched else frozenset())
 
     def _end_watch(self) -> None:
-        watch, self._watch = self._watch, None
+        watch = self._watch
+        self._watch = None
         if watch is not None:
             watch.close()
 
@@ -384,7 +395,8 @@ class MirroredNode:
     def _close_source(self) -> None:
         self.pause()
         self._end_watch()
-        source, self.source = self.source, None
+        source = self.source
+        self.source = None
         if source is None:
             return
         source.close()
@@ -444,7 +456,8 @@ class MirroredNode:
 
     def state(self) -> NodeState:
         """Return the observed state."""
-        mirror, forwarder = self.mirror, self.forwarder
+        mirror = self.mirror
+        forwarder = self.forwarder
         return NodeState(
             snapshot=self.snapshot,
             path=mirror.path if mirror else None,

@@ -173,7 +173,8 @@ def _assign_inputs(
 
     Whether a new one has replaced a listed one is only certain if all of them could be read.
     """
-    nodes, ages = result.nodes, {each.input_node: each.age for each in found}
+    nodes = result.nodes
+    ages = {each.input_node: each.age for each in found}
     assigned = assign(peripheral.address, [each[:2] for each in found], attached)
     listed = {mirror_id: nodes[mirror_id] for mirror_id in nodes_by_id(peripheral)}
     expected = {i: listed[i].snapshot for i in listed.keys() - _keyboards(listed).keys()}

@@ -222,7 +222,8 @@ class Engine:
     @contextmanager
     def _resuming(self, *, may_resume: bool) -> Iterator[None]:
         """Allow or forbid the start of threads. Those that run are not affected."""
-        before, self._may_resume = self._may_resume, may_resume
+        before = self._may_resume
+        self._may_resume = may_resume
         try:
             yield
         finally:
@@ -315,7 +316,8 @@ class Engine:
     def _update_mirrors(self, input_nodes: list[InputNode]) -> None:
         present = {input_node.sysfs_path for input_node in input_nodes}
         self._detach_absent(present)
-        logged, self._errors = self._errors, {}
+        logged = self._errors
+        self._errors = {}
         known = {mirror_id: node.facts() for mirror_id, node in self._nodes.items()}
         attached = attached_inputs(self._desired, known, self._kept_inputs.attached())
         found = {p.address: self._find(p, input_nodes, attached) for p in self._desired.peripherals}
@@ -447,7 +449,8 @@ class Engine:
         """Call ``on_change`` if more than counters changed since the last call."""
         if self._on_change is None:
             return
-        observed, before = self.observe(), self._reported
+        observed = self.observe()
+        before = self._reported
         if before is None or _without_counters(observed) != _without_counters(before):
             self._reported = observed
             self._on_change(observed)

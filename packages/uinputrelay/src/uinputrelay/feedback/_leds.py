@@ -37,7 +37,9 @@ class Leds:
     def __init__(
         self, store: DescriptorStore, schedule: Callable[[float], None], clock: Callable[[], float]
     ) -> None:
-        self._store, self._schedule, self._clock = store, schedule, clock
+        self._store = store
+        self._schedule = schedule
+        self._clock = clock
         self._before = _read_kept(store.take_data(_KEPT))
         self._written: dict[Path, Values] = {}
         self._first_desired: dict[Path, float] = {}

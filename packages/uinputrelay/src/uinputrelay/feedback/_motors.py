@@ -22,7 +22,8 @@ _log = logging.getLogger(__name__)
 
 PACE = 0.02  # s between two writes
 # s. The effect ends unless it is played again, so that the motors also stop if the relay hangs.
-LENGTH, REPEAT = 2.0, 1.0
+LENGTH = 2.0
+REPEAT = 1.0
 RETRY = 1.0  # s
 
 
@@ -67,7 +68,8 @@ class Motors:
         except BaseException:
             device.close()
             raise
-        self._effect.id, self._strengths = -1, OFF
+        self._effect.id = -1
+        self._strengths = OFF
         return device
 
     def _write(self, device: evdev.InputDevice[str], strengths: Strengths) -> None:
@@ -83,6 +85,7 @@ class Motors:
 
     def close(self) -> None:
         """Stop the motors."""
-        device, self._device = self._device, None
+        device = self._device
+        self._device = None
         if device is not None:
             device.close()

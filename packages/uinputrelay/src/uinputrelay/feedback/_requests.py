@@ -35,7 +35,8 @@ def read_events(owner: int) -> list[tuple[int, int, int]]:
 
 def answer(owner: int, store: Callable[[int, Effect | None], None]) -> None:
     """Let a waiting request succeed, after ``store`` has got its effect, or None to erase it."""
-    upload, erase = ff.UInputUpload(), ff.UInputErase()
+    upload = ff.UInputUpload()
+    erase = ff.UInputErase()
     if _succeeds(owner, _BEGIN_UPLOAD, upload):
         store(upload.effect.id, effect_of(upload.effect))
         _succeeds(owner, _END_UPLOAD, upload)

@@ -73,7 +73,8 @@ class Rumble:
 
     def drive(self, node: InputNode | None) -> None:
         """Drive the motors of this input node from now on, and stop those of the one before."""
-        before, self._node = self._node, node
+        before = self._node
+        self._node = node
         if _sysfs_path(node) != _sysfs_path(before):
             os.eventfd_write(self._wakeup, 1)
 

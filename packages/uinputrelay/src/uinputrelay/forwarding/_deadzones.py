@@ -55,7 +55,8 @@ def dead_zones(snapshot: Snapshot, flats: Mapping[int, int]) -> DeadZones | None
 
     Only axes that rest in the middle have one: a half-pulled trigger would stick at its centre.
     """
-    axes, rests = snapshot.absinfo, rest_positions(snapshot)
+    axes = snapshot.absinfo
+    rests = rest_positions(snapshot)
     zones = {
         code: (flat, centre(axes[code]))
         for code, flat in flats.items()

@@ -36,7 +36,8 @@ SIZE = _ioctls.EVENT_SIZE
 BATCH_BYTES = _ioctls.BATCH * SIZE
 # Offsets of the low bytes of an event's type and code. Types fit into one byte, and so do the codes
 # of EV_SYN. Searching slices of these bytes takes a few loops in C.
-_TYPES, _CODES = slice(16, None, SIZE), slice(18, None, SIZE)
+_TYPES = slice(16, None, SIZE)
+_CODES = slice(18, None, SIZE)
 _REPEATED = 2
 # Maximum number of reads while the state keeps changing. The next events synchronize such a device
 # anyway, and during more reads its queue would overflow.
@@ -100,7 +101,8 @@ class Forwarder:
                 source.mask(frozenset())
                 self._empty_queue(source.fd, forward=False)
         else:
-            self._source, self._unfinished = source, b""
+            self._source = source
+            self._unfinished = b""
         source.mask(types)
         self._types = types
         self._synchronize(forward=True)
@@ -117,12 +119,14 @@ class Forwarder:
             if self.keyboard is not None:
                 self._emit(State(keys=self.keyboard.state().keys), State())
         finally:  # the one before may be destroyed next
-            self.keyboard, self._moved_keys = keyboard, keys
+            self.keyboard = keyboard
+            self._moved_keys = keys
         self._synchronize(forward=True)
 
     def stop(self) -> None:
         """Stop forwarding, and release all keys, contacts and axes of the mirror in one frame."""
-        self._source, self._unfinished = None, b""
+        self._source = None
+        self._unfinished = b""
         current = self.state()
         self._emit(current, self._centred(at_rest(current, self.rests)))
 
@@ -168,7 +172,8 @@ class Forwarder:
             self._write_whole_frames(self._unfinished + data)
 
     def _call_before_next(self) -> None:
-        call, self.before_next = self.before_next, None
+        call = self.before_next
+        self.before_next = None
         if call is not None:
             call()
 
@@ -298,7 +303,8 @@ def _null_device() -> int:
 
 def lost_at(data: bytes) -> int:
     """Return the offset of the first SYN_DROPPED event, or -1 without one."""
-    types, event_codes = data[_TYPES], data[_CODES]
+    types = data[_TYPES]
+    event_codes = data[_CODES]
     at = event_codes.find(codes.SYN_DROPPED)
     while at >= 0 and types[at] != codes.EV_SYN:
         at = event_codes.find(codes.SYN_DROPPED, at + 1)
@@ -307,7 +313,8 @@ def lost_at(data: bytes) -> int:
 
 def last_report(data: bytes) -> int:
     """Return the offset after the last SYN_REPORT event, or 0 without one."""
-    types, event_codes = data[_TYPES], data[_CODES]
+    types = data[_TYPES]
+    event_codes = data[_CODES]
     at = types.rfind(codes.EV_SYN)
     while at >= 0 and event_codes[at] != codes.SYN_REPORT:
         at = types.rfind(codes.EV_SYN, 0, at)
@@ -328,13 +335,15 @@ def without_repeats(data: bytes) -> bytes:
         frame.append(event)
         if (event_type, code) == (codes.EV_SYN, codes.SYN_REPORT):
             kept += [] if removed and len(frame) == 1 else frame
-            frame, removed = [], False
+            frame = []
+            removed = False
     return b"".join(kept + frame)
 
 
 def only_keys(data: bytes, keys: frozenset[int]) -> bytes:
     """Return the events of these keys with the scan code before each, and the ends of frames."""
-    kept, scan = [], b""
+    kept = []
+    scan = b""
     for start in range(0, len(data), SIZE):
         event = data[start : start + SIZE]
         _, _, event_type, code, _ = _ioctls.EVENT.unpack(event)

@@ -23,7 +23,9 @@ from ..snapshot import Snapshot
 
 TYPES = frozenset({codes.EV_KEY, codes.EV_REL, codes.EV_ABS})
 # Parts of an axis's range. For a DualSense: 16 of 256 steps, 0.125 g, and 8 degrees per second.
-_CONTROL, _ACCELERATION, _ROTATION = 16, 64, 512
+_CONTROL = 16
+_ACCELERATION = 64
+_ROTATION = 512
 _AT_STOP = 6  # in a diagonal, each axis of a stick is a seventh from its end
 _NEVER = 1 << 40
 
@@ -72,7 +74,8 @@ class Uses(ctypes.Structure):
     @classmethod
     def of(cls, snapshot: Snapshot) -> Uses:
         """Return a new counter for an input node."""
-        uses, known = cls(), noise(snapshot)
+        uses = cls()
+        known = noise(snapshot)
         for code, axis in enumerate(uses.axes):
             axis.noise = known.get(code, _NEVER)
         return uses
@@ -102,7 +105,8 @@ class UseWatch:
 
     def __init__(self, node: InputNode, snapshot: Snapshot) -> None:
         """Raises OSError or WrongDeviceError."""
-        self.events, self._polled = Uses.of(snapshot), Uses.of(snapshot)
+        self.events = Uses.of(snapshot)
+        self._polled = Uses.of(snapshot)
         self._count = -1
         self._fd = open_checked(node.path, node.identity)
         try:
@@ -119,7 +123,8 @@ class UseWatch:
         positions = {code: _ioctls.absinfo(self._fd, code).value for code in self._codes}
         for code, position in positions.items():
             self._polled.move(code, position)
-        before, self._count = self._count, self.events.count + self._polled.count
+        before = self._count
+        self._count = self.events.count + self._polled.count
         self._unmoved = {code: at for code, at in self._unmoved.items() if positions[code] == at}
         moved = positions.keys() - self._unmoved.keys()
         is_pressed = bool(_ioctls.keys(self._fd))

@@ -111,7 +111,8 @@ class Discovery:
 
     def take_announced(self) -> set[str]:
         """Return the sysfs paths to which udev has applied its rules, or is about to; once."""
-        announced, self._announced = self._announced, set()
+        announced = self._announced
+        self._announced = set()
         return announced
 
     def scan(self) -> list[InputNode]:

@@ -63,7 +63,8 @@ class InputSnapshots:
         return self._snapshots[path]
 
     def _refresh(self, node: InputNode) -> None:
-        path, known = node.sysfs_path, self._snapshots[node.sysfs_path]
+        path = node.sysfs_path
+        known = self._snapshots[node.sysfs_path]
         if (left := self._due[path] - self._clock()) > 0:
             self._schedule(left)
             return
@@ -82,7 +83,8 @@ class InputSnapshots:
 
     def take_changed(self) -> set[str]:
         """Return the sysfs paths of the nodes that were known until udev changed them, once."""
-        changed, self._changed = self._changed, set()
+        changed = self._changed
+        self._changed = set()
         return changed
 
     def age(self, node: InputNode) -> float:

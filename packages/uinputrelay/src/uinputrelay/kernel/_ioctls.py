@@ -26,7 +26,8 @@ EVENT = struct.Struct("@qqHHi")  # struct input_event where long is 64 bits
 EVENT_SIZE = EVENT.size
 BATCH = 64  # events per read or write; evdev buffers at least as many for each reader
 
-_WRITE, _READ = 1, 2
+_WRITE = 1
+_READ = 2
 _ABSINFO = struct.Struct("@6i")
 _ID = struct.Struct("@4H")
 _SETUP = struct.Struct("@4H80sI")
@@ -70,8 +71,16 @@ UI_SET_CODE = {
         codes.EV_SW: 109,
     }.items()
 }
-_GNAME, _GPHYS, _GUNIQ, _GPROP, _GMTSLOTS, _GKEY, _GSW, _GBIT = 6, 7, 8, 9, 10, 0x18, 0x1B, 0x20
-_GABS, _SABS = 0x40, 0xC0
+_GNAME = 6
+_GPHYS = 7
+_GUNIQ = 8
+_GPROP = 9
+_GMTSLOTS = 10
+_GKEY = 0x18
+_GSW = 0x1B
+_GBIT = 0x20
+_GABS = 0x40
+_SABS = 0xC0
 
 
 def require_64_bits() -> None:

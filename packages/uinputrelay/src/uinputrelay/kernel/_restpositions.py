@@ -37,7 +37,8 @@ SHORTEST_STILL_PERIOD = 10.0  # s
 
 Axes = Mapping[int, AbsInfo]
 Reading = Mapping[int, int]
-_minimum, _maximum = attrgetter("minimum"), attrgetter("maximum")
+_minimum = attrgetter("minimum")
+_maximum = attrgetter("maximum")
 
 
 class StillPeriods:
@@ -63,7 +64,8 @@ class StillPeriods:
         """Compare the state of the device with the last ones. ``now`` is in seconds."""
         axes = {code: state.axes[code] for code in self._codes & state.axes.keys()}
         if state.keys or not self._are_equal(axes, self._axes):
-            self._axes, self._began = axes, now
+            self._axes = axes
+            self._began = now
         elif now - self._began >= SHORTEST_STILL_PERIOD:
             self._began = math.inf  # each period is judged once
             rests = rest_positions(replace(self._snapshot, rests=self._axes))

@@ -10,14 +10,26 @@ from collections.abc import Iterable, Iterator
 
 from inputid import codes
 
-_USAGE_PAGE, _USAGE, _USAGE_MINIMUM, _USAGE_MAXIMUM = 0x04, 0x08, 0x18, 0x28
-_LOGICAL_MAXIMUM, _PHYSICAL_MAXIMUM, _REPORT_SIZE, _REPORT_COUNT = 0x24, 0x44, 0x74, 0x94
-_INPUT, _COLLECTION, _END_COLLECTION = 0x80, 0xA0, 0xC0
-_VARIABLE, _RELATIVE = 0x02, 0x04
-_APPLICATION, _CONSUMER_CONTROL = 0x01, 0x0C0001
+_USAGE_PAGE = 0x04
+_USAGE = 0x08
+_USAGE_MINIMUM = 0x18
+_USAGE_MAXIMUM = 0x28
+_LOGICAL_MAXIMUM = 0x24
+_PHYSICAL_MAXIMUM = 0x44
+_REPORT_SIZE = 0x74
+_REPORT_COUNT = 0x94
+_INPUT = 0x80
+_COLLECTION = 0xA0
+_END_COLLECTION = 0xC0
+_VARIABLE = 0x02
+_RELATIVE = 0x04
+_APPLICATION = 0x01
+_CONSUMER_CONTROL = 0x0C0001
 _BUTTON_1 = 0x090001
 _VENDOR_DEFINED = 0xFF00  # the kernel assigns no code to the usages of this page
-_X, _AC_PAN, _VOLUME = 0x010030, 0x0C0238, 0x0C00E0
+_X = 0x010030
+_AC_PAN = 0x0C0238
+_VOLUME = 0x0C00E0
 _VECTOR_X = 0x010040  # the kernel does not know it, and makes REL_MISC or ABS_MISC of it
 
 # Event code -> usage. From X to Wheel, codes and usages have the same order. The kernel derives two

@@ -35,7 +35,9 @@ class JoystickPlaceholders:
     def __init__(
         self, prefix: str, uinput: str, kept: Iterable[Mirror], keep: Callable[[Mirror, str], None]
     ) -> None:
-        self._prefix, self._uinput, self._keep = prefix, uinput, keep
+        self._prefix = prefix
+        self._uinput = uinput
+        self._keep = keep
         self._devices = {device.joystick or 0: device for device in kept}
 
     @property

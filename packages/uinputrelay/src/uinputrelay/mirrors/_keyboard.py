@@ -29,7 +29,8 @@ INTERVAL = 0.001  # s
 _DEVICES = Path("/sys/devices/virtual/misc/uhid")
 _INPUTS = Path("/sys/class/input")
 # include/uapi/linux/uhid.h: struct uhid_create2_req, which follows the type of the event.
-_DESTROY, _CREATE2 = 1, 11
+_DESTROY = 1
+_CREATE2 = 11
 _EVENT = struct.Struct("<I128s64s64sHHIIII")
 # On BUS_BLUETOOTH, a driver for this product could use the mirror and expect answers from it.
 _BUS_VIRTUAL = 0x06

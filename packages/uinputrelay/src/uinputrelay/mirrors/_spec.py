@@ -126,7 +126,9 @@ def _without_radio_switches(
 def _axis(code: int, axis: AbsInfo, differences: list[str]) -> AbsInfo:
     """Change one axis so that uinput accepts it (uinput.c, uinput_validate_absinfo)."""
     changes = []
-    low, high, flat = axis.minimum, axis.maximum, axis.flat
+    low = axis.minimum
+    high = axis.maximum
+    flat = axis.flat
     if low > high:
         changes.append(f"minimum {low} and maximum {high} exchanged")
         low, high = high, low
@@ -134,7 +136,10 @@ def _axis(code: int, axis: AbsInfo, differences: list[str]) -> AbsInfo:
         last = min(max(high, 0), _MAX_SLOTS - 1)
         if last != high:
             changes.append(f"maximum {last} instead of {high}")
-        low, high, flat, axis = min(low, last), last, 0, axis._replace(value=0)
+        low = min(low, last)
+        high = last
+        flat = 0
+        axis = axis._replace(value=0)
     elif high - low <= checks.INT32[1] and flat > high - low:
         changes.append(f"flat {high - low} instead of {flat}")
         flat = high - low

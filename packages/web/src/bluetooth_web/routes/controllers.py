@@ -35,7 +35,8 @@ async def _controller(request: web.Request) -> web.StreamResponse:
 
 @routes.post("/controllers/{name}/name")
 async def _rename(request: web.Request) -> web.Response:
-    controller, alias = named(request, "controllers"), await field(request, "alias")
+    controller = named(request, "controllers")
+    alias = await field(request, "alias")
     name = controller.name
     if len(alias.encode(errors="replace")) > _ALIAS_BYTES or re.search("[\x00-\x1f\x7f]", alias):
         raise Refusal(400, "This name is not possible", "Choose a shorter one, in one line.")
@@ -48,7 +49,8 @@ async def _rename(request: web.Request) -> web.Response:
         return page(request, "rename", visible(request) | question)
     await _change(request, name, {"spec": {"alias": alias or None}})
     # Its own page warns of a name that is taken, and says how a program gets the controller.
-    known, is_new = visible(request), await field(request, "new")
+    known = visible(request)
+    is_new = await field(request, "new")
     is_taken = name in known["controllers"] and known["controllers"][name].is_name_taken
     has_more = is_taken or is_new or affected
     return go(f"/controllers/{name}" if has_more else "/")
@@ -62,7 +64,8 @@ async def _question(request: web.Request) -> web.StreamResponse:
 
 @routes.post("/controllers/{name}/{action:block|unblock|unpair}")
 async def _act(request: web.Request) -> web.Response:
-    cluster, name = request.app[CLUSTER], named(request, "controllers").name
+    cluster = request.app[CLUSTER]
+    name = named(request, "controllers").name
     if (action := _action(request)) != "unpair":
         await _change(request, name, {"spec": {"trusted": action == "unblock"}})
         return go("/")

@@ -22,7 +22,8 @@ async def _radios(request: web.Request) -> web.StreamResponse:
 
 @routes.post("/pair")
 async def _open_window(request: web.Request) -> web.Response:
-    cluster, radio = request.app[CLUSTER], await field(request, "radio")
+    cluster = request.app[CLUSTER]
+    radio = await field(request, "radio")
     async with cluster.deciding:
         known = visible(request)
         if radio not in known["radios"]:
@@ -31,7 +32,8 @@ async def _open_window(request: web.Request) -> web.Response:
         for pairing in known["pairings"].values():
             if pairing.radio == radio and not pairing.has_ended:
                 return go(f"/pair/{pairing.name}")
-        name, labels = f"web-{secrets.token_hex(4)}", {OWN: mark_of(login_of(request))}
+        name = f"web-{secrets.token_hex(4)}"
+        labels = {OWN: mark_of(login_of(request))}
         body = {
             "apiVersion": f"{GROUP}/v1alpha1",
             "kind": REQUESTS.kind,
@@ -49,7 +51,8 @@ async def _pairing(request: web.Request) -> web.StreamResponse:
 
 @routes.post("/pair/{name}/{field:device|confirm}")
 async def _answer(request: web.Request) -> web.Response:
-    cluster, key = request.app[CLUSTER], request.match_info["field"]
+    cluster = request.app[CLUSTER]
+    key = request.match_info["field"]
     value = await field(request, "value")
     async with cluster.deciding:
         pairing = named(request, "pairings")
@@ -62,7 +65,8 @@ async def _answer(request: web.Request) -> web.Response:
             raise Refusal(400, "This is not a number", "Go back, and type only digits.")
         is_too_late = key == "device" and heard is not None and (pairing.chosen or heard.is_taken)
         if not (pairing.has_ended or is_too_late):
-            patch, namespace = {"spec": {key: value}}, cluster.settings.household
+            patch = {"spec": {key: value}}
+            namespace = cluster.settings.household
             written = await cluster.api.patch(REQUESTS, pairing.name, patch, namespace)
             await cluster.shown(cluster.requests, written)
     return go(f"/pair/{pairing.name}")
@@ -70,7 +74,8 @@ async def _answer(request: web.Request) -> web.Response:
 
 @routes.post("/pair/{name}/cancel")
 async def _cancel(request: web.Request) -> web.Response:
-    cluster, name = request.app[CLUSTER], named(request, "pairings").name
+    cluster = request.app[CLUSTER]
+    name = named(request, "pairings").name
     await cluster.api.delete(REQUESTS, name, cluster.settings.household)
     await cluster.until(lambda: name not in visible(request)["pairings"])
     return go("/")

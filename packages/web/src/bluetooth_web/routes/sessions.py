@@ -24,14 +24,16 @@ async def _login_page(request: web.Request) -> web.Response:
 
 @routes.post("/session", name="public-session")
 async def _log_in(request: web.Request) -> web.Response:
-    code, nonce = await field(request, "code"), await field(request, "nonce")
+    code = await field(request, "code")
+    nonce = await field(request, "nonce")
     session = await logins.exchange(request.app[CLUSTER], code, nonce)
     if session is None and login_of(request):
         return go("/")
     if session is None:
         text = "An invitation works once, and for ten minutes."
         raise Refusal(401, "This invitation is used up", text)
-    response, is_secure = go("/"), is_encrypted(request)
+    response = go("/")
+    is_secure = is_encrypted(request)
     for name in (COOKIE,) if is_secure else (COOKIE, PLAIN_COOKIE):
         response.set_cookie(
             name,

@@ -49,5 +49,8 @@ STANDARD: Library = {
     **network.FUNCTIONS,
 }
 #: Libraries of newer versions.
-FORMATS, TOLERANT_VERSIONS = formats.FUNCTIONS, kubernetes.TOLERANT_VERSIONS
-MAP_INSERT, LISTS, INCLUDES = collections.MAP_INSERT, collections.LISTS, collections.INCLUDES
+FORMATS = formats.FUNCTIONS
+TOLERANT_VERSIONS = kubernetes.TOLERANT_VERSIONS
+MAP_INSERT = collections.MAP_INSERT
+LISTS = collections.LISTS
+INCLUDES = collections.INCLUDES

@@ -11,7 +11,8 @@ from ..errors import EvaluationError
 from ..values import INT64, UINT64, Duration, Timestamp, Uint, Value, compare
 from .library import COMPARABLE, Library
 
-_YEAR_1, _YEAR_9999 = -62135596800, 253402300799
+_YEAR_1 = -62135596800
+_YEAR_9999 = 253402300799
 _NANOS = 10**9
 
 

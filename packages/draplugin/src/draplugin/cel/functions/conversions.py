@@ -90,12 +90,14 @@ def parse_duration(text: str) -> Duration:
     rest = text[1:] if text[:1] in ("+", "-") else text
     if rest == "0":
         return Duration(0)
-    total, offset = 0, 0
+    total = 0
+    offset = 0
     while offset < len(rest):
         match = _DURATION_PART.match(rest, offset)
         if match is None or not (match["whole"] or match["part"]):
             raise _conversion_error(text, "google.protobuf.Duration")
-        unit, part = _UNITS[match["unit"]], match["part"] or ""
+        unit = _UNITS[match["unit"]]
+        part = match["part"] or ""
         total += int(match["whole"] or "0") * unit
         total += int(part or "0") * unit // 10 ** len(part)
         offset = match.end()

@@ -44,7 +44,8 @@ def parse_clauses(text: str) -> Iterator[str | Clause]:
 
 
 def _clause(match: re.Match[str]) -> Clause:
-    verb, precision = match["verb"], match["precision"]
+    verb = match["verb"]
+    precision = match["precision"]
     if precision == "":
         raise EvaluationError("could not find end of precision specifier")
     if verb not in VERBS:
@@ -54,7 +55,8 @@ def _clause(match: re.Match[str]) -> Clause:
 
 def format_string(text: str, args: tuple[Value, ...]) -> str:
     """Replace the clauses of a format string by the arguments; raises `EvaluationError`."""
-    out, index = [], 0
+    out = []
+    index = 0
     for part in parse_clauses(text):
         if isinstance(part, str):
             out.append(part)

@@ -36,7 +36,8 @@ def content(slice_: Object) -> list[Object]:
 
 def counter_slices(counters: Counters) -> list[list[Object]]:
     """Return the `sharedCounters` of each slice that these counter sets need."""
-    sets, size = _counter_sets("name", counters), _SETS_IN_A_SLICE
+    sets = _counter_sets("name", counters)
+    size = _SETS_IN_A_SLICE
     return [sets[start : start + size] for start in range(0, len(sets), size)]
 
 

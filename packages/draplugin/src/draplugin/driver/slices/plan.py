@@ -112,7 +112,8 @@ def plan(
     generations = {slice_["spec"]["pool"]["generation"] for slice_ in usable.values()}
     generation = max(generations, default=0)
     if missing or len(changed) > 1 or len(generations) > 1:
-        changed, generation = list(usable), generation + 1
+        changed = list(usable)
+        generation = generation + 1
 
     def body_of(name: str) -> Object:
         base = usable.get(name)

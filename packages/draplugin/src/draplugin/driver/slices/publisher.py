@@ -151,7 +151,8 @@ class SlicePublisher(BackgroundTask):
         is_same = devices_of(desired or (), ()) == devices_of(self._desired or (), ())
         if self._revision and (desired, counters) == (self._desired, self._counters) and is_same:
             return
-        self._desired, self._counters = desired, counters
+        self._desired = desired
+        self._counters = counters
         self._revision += 1
         self._wake.set()
 
@@ -187,7 +188,8 @@ class SlicePublisher(BackgroundTask):
             while True:
                 await self._wake.wait()
                 # If another client deletes the slices repeatedly, this limits the writes.
-                delay, self._recreate_delay = self._recreate_delay, 0.0
+                delay = self._recreate_delay
+                self._recreate_delay = 0.0
                 await asyncio.sleep(delay)
                 self._wake.clear()
                 if self._revision and not await self._attempt():
@@ -228,7 +230,8 @@ class SlicePublisher(BackgroundTask):
         """Plan and write until the server's slices match the desired devices."""
         for _ in range(MAX_PASSES):
             desired, omissions = self._valid_devices()
-            counters, is_published = self._counters, self._revision == self._published_revision
+            counters = self._counters
+            is_published = self._revision == self._published_revision
             chunks = None if desired is None else split(desired, self._max_devices)
             current = self._of_pool(await self._current())
             owner = await self._owner() if chunks is not None else None
@@ -310,7 +313,8 @@ class SlicePublisher(BackgroundTask):
                 )
 
     async def _put(self, body: Object, request: Awaitable[Object]) -> None:
-        name, self._written_version = key_of(body), None
+        name = key_of(body)
+        self._written_version = None
         try:
             stored = await request
         except Invalid as error:
@@ -326,7 +330,8 @@ class SlicePublisher(BackgroundTask):
         _log.info("slice %s: generation %d, %d devices", name, generation, len(devices))
 
     async def _delete(self, slice_: Object) -> None:
-        name, self._written_version = key_of(slice_), None
+        name = key_of(slice_)
+        self._written_version = None
         self._deleting.add(name)
         self._last_writes.pop(name, None)
         with contextlib.suppress(Conflict):

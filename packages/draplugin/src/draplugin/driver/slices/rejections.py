@@ -36,7 +36,8 @@ class Rejections:
     def remove(self, devices: Sequence[Device]) -> tuple[tuple[Device, ...], tuple[Omission, ...]]:
         """Return the devices without their rejected parts, and a list of those parts."""
         self._devices = {device.name: device for device in devices}
-        kept, omissions = [], []
+        kept = []
+        omissions = []
         for device in devices:
             items = self._items(device)
             omissions += [Omission(device.name, item, why) for item, why in items.items()]

@@ -22,7 +22,8 @@ def misplaced(item: Object) -> Iterator[Finding]:
 
 def mistakes(pod: Object) -> Iterator[Finding]:
     """Yield what is wrong with the annotations of a pod."""
-    annotations, edit = annotations_of(pod), f"kubectl edit {Workload.of(pod).arguments}"
+    annotations = annotations_of(pod)
+    edit = f"kubectl edit {Workload.of(pod).arguments}"
     if CLAIM_ANNOTATION not in annotations:
         for key in filter(_is_misspelt, annotations):
             yield Finding("problem", f"Its annotation {key} has to be {CLAIM_ANNOTATION}.", edit)

@@ -17,7 +17,8 @@ def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
     `device` is the name of the Peripheral. `name` is its new alias, or else its own name.
     """
     renamed = cluster.with_attribute("name", as_attribute(readable(name)), device)
-    before, after = controller_of(cluster, device), controller_of(renamed, device)
+    before = controller_of(cluster, device)
+    after = controller_of(renamed, device)
     if before is None or after is None:
         return []
     return [

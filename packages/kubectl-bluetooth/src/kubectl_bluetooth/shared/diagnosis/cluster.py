@@ -33,9 +33,11 @@ class Workload(NamedTuple):
         metadata = item["metadata"]
         owners = metadata.get("ownerReferences", ()) if item["kind"] == "Pod" else ()
         owner = next((it for it in owners if it.get("controller")), {**metadata, **item})
-        kind, name = owner["kind"].lower(), owner["name"]
+        kind = owner["kind"].lower()
+        name = owner["name"]
         if kind == "replicaset" and (digest := metadata.get("labels", {}).get("pod-template-hash")):
-            kind, name = "deployment", name.removesuffix(f"-{digest}")
+            kind = "deployment"
+            name = name.removesuffix(f"-{digest}")
         return cls(metadata["namespace"], kind, name)
 
     @classmethod
@@ -228,7 +230,8 @@ class Cluster:
 
     def users(self, claim: str) -> list[Object]:
         """Return the visible pods that use a claim."""
-        namespace, status = claim.partition("/")[0], self.claims.get(claim, {}).get("status", {})
+        namespace = claim.partition("/")[0]
+        status = self.claims.get(claim, {}).get("status", {})
         keys = (f"{namespace}/{user['name']}" for user in status.get("reservedFor", ()))
         return [self.pods[key] for key in keys if key in self.pods]
 

@@ -37,7 +37,8 @@ def _has_succeeded(container: Object) -> bool:
 
 
 def _failure(pod: Object, container: Object) -> Finding | None:
-    state, name = container.get("state", {}), container["name"]
+    state = container.get("state", {})
+    name = container["name"]
     waiting = state.get("waiting", {})
     if "terminated" not in state and waiting.get("reason", "") in _STARTING:
         return None

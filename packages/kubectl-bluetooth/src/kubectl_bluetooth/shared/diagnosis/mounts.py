@@ -22,7 +22,8 @@ LOSS = (
     "Without the node's /dev/input, the program loses USB keyboards, wired gamepads and infrared"
     " receivers."
 )
-_INPUT, _UDEV = "/dev/input", "/run/udev"
+_INPUT = "/dev/input"
+_UDEV = "/run/udev"
 # The paths below /dev/input that a claim can deliver. A mount of /dev/input/by-id is harmless.
 _DELIVERED = re.compile(f"{_INPUT}/(event[0-9]+|js[0-9]+|by-request(/.*)?)")
 _ENTRIES = f"{_UDEV}/data"

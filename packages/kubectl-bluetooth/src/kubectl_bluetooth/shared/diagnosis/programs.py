@@ -137,7 +137,8 @@ def _age(template: Object) -> tuple[int, str]:
 def _with_annotated_claim(pod: Object) -> Object:
     """Return the spec of a pod as deploy/components/claim-by-annotation changes it."""
     spec: Object = pod["spec"]
-    annotations, entries = annotations_of(pod), spec.get("resourceClaims", [])
+    annotations = annotations_of(pod)
+    entries = spec.get("resourceClaims", [])
     template = annotations.get(CLAIM_ANNOTATION)
     if not template or any(entry["name"] == OWN_CLAIM for entry in entries):
         return spec

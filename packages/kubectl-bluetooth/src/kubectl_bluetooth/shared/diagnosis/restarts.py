@@ -21,7 +21,8 @@ def better_controller(
         own = {
             it["device"] for it in results(claim) if it["request"].split("/")[0] == request["name"]
         }
-        has, first = [it for it in cluster.controllers if it.name in own], options(request)[0]
+        has = [it for it in cluster.controllers if it.name in own]
+        first = options(request)[0]
         free = [it for it in matching(cluster, first) if _is_waiting(cluster, it, first)]
         off = [controller for controller in has if not controller.is_on]
         here = [controller for controller in free if has and controller.node == has[0].node]
@@ -45,7 +46,8 @@ def _is_waiting(cluster: Cluster, controller: Controller, option: Object) -> boo
 
 
 def _restart(pods: list[Object], entry: Object, why: str) -> Finding:
-    workload, text = Workload.of(pods[0]), f"{why} A pod gets its controllers when it starts"
+    workload = Workload.of(pods[0])
+    text = f"{why} A pod gets its controllers when it starts"
     if not workload.use:
         return Finding("problem", f"{text}, so delete it and create it again.")
     if "resourceClaimTemplateName" in entry:

@@ -35,7 +35,9 @@ class Selection:
         """Return the selection for which `use` has made a template."""
         devices = devices_of(template)
         named: list[str] = []
-        players, any_other, device_class = 0, "", DEVICE_CLASS
+        players = 0
+        any_other = ""
+        device_class = DEVICE_CLASS
         for request in requests(devices):
             option = options(request)[0]
             selectors = [selector["cel"]["expression"] for selector in option.get("selectors", ())]

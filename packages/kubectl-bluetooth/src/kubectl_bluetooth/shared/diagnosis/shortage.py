@@ -93,7 +93,8 @@ def _shortage(
         return mismatch(cluster, option)
     obstacles = {it.name: _obstacle(cluster, workload, it, option, ending) for it in candidates}
     free = Counter(it.node for it in candidates if not obstacles[it.name])
-    most, first = max(free.values(), default=0), next(filter(None, obstacles.values()), None)
+    most = max(free.values(), default=0)
+    first = next(filter(None, obstacles.values()), None)
     if option.get("allocationMode") == "All":
         return first
     if most >= (needed := option.get("count", 1)):
@@ -126,7 +127,8 @@ def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Fin
     if not pods:
         names = ", ".join(cluster.paired(controller.name).users) or f"claim {controller.claim}"
         return Finding("problem", f"{controller} is in use by {names}.", "kubectl bluetooth list")
-    holder, pod = Workload.of(pods[0]), pods[0]["metadata"]
+    holder = Workload.of(pods[0])
+    pod = pods[0]["metadata"]
     if "deletionTimestamp" in pod:
         return Finding("warning", f"{controller} is in use until pod {pod['name']} has ended.")
     spec = cluster.workloads.get(holder, {}).get("spec", {})

@@ -152,9 +152,11 @@ def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Fin
     """Without its claim, only a name shows that a pod waits for this driver."""
     namespace = pod["metadata"]["namespace"]
     if "resourceClaimTemplateName" in entry:
-        kind, known = "ResourceClaimTemplate", cluster.templates
+        kind = "ResourceClaimTemplate"
+        known = cluster.templates
     else:
-        kind, known = "ResourceClaim", cluster.claims
+        kind = "ResourceClaim"
+        known = cluster.claims
     name = entry.get("resourceClaimTemplateName") or entry["resourceClaimName"]
     ours = cluster.our_names(known, namespace)
     meant = get_close_matches(name, ours, 1)
@@ -307,7 +309,8 @@ def _why_no_pod(item: Object) -> str:
 
 
 def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    held, pods = held_by(cluster, program), [program.next_pod] if program.next_pod else program.pods
+    held = held_by(cluster, program)
+    pods = [program.next_pod] if program.next_pod else program.pods
     for pod in pods:
         for entry, key in claims_of(pod):
             template = f"{pod['metadata']['namespace']}/{entry.get('resourceClaimTemplateName')}"

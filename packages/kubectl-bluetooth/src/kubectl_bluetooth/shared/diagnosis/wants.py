@@ -15,7 +15,8 @@ from ..selectors import may_match
 from .cluster import Cluster, Controller
 
 ATTRIBUTES = f'device.attributes["{GROUP}"]'
-_KIND, _ICON = f'{ATTRIBUTES}.?inputKind.orValue("")', f'{ATTRIBUTES}.?icon.orValue("")'
+_KIND = f'{ATTRIBUTES}.?inputKind.orValue("")'
+_ICON = f'{ATTRIBUTES}.?icon.orValue("")'
 # The selectors of 0.3.0, whose operator does not publish the attribute inputKind.
 _EARLIER_GAMEPAD = f'has({ATTRIBUTES}.joystick) && {_ICON} != "input-keyboard"'
 _EARLIER_REMOTE = (
@@ -100,7 +101,8 @@ def _why_not(selectors: Sequence[str], controller: Controller) -> str:
             return f"has another {attribute}"
     if _has_never_connected(controller):
         return "has not connected since it was paired"
-    kind, wanted = attributes.get("inputKind"), wanted_kinds(selectors)
+    kind = attributes.get("inputKind")
+    wanted = wanted_kinds(selectors)
     if wanted and kind in _KINDS and kind not in wanted:
         return f"is a {kind}"
     facts = [

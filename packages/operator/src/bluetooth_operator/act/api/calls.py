@@ -61,7 +61,10 @@ class ApiCalls:
     """`namespace` is that of the Secrets."""
 
     def __init__(self, api: Api, namespace: str, keyring: Keyring, events: EventRecorder) -> None:
-        self._api, self._namespace, self._keyring, self._events = api, namespace, keyring, events
+        self._api = api
+        self._namespace = namespace
+        self._keyring = keyring
+        self._events = events
 
     async def execute(self, action: ApiCall) -> None:
         """Execute one action; raises what the call raises."""
@@ -164,7 +167,8 @@ class ApiCalls:
             raise Conflict(f"Adapter {action.adapter.dashes} has changed")
 
     async def _write_status(self, action: WriteStatus) -> None:
-        resource, known = action.resource, action.metadata
+        resource = action.resource
+        known = action.metadata
         status = joined(render(action.status), action.liken)
         if action.marks_block:
             mark = {"metadata": {"annotations": {names.BLOCKED_ANNOTATION: "true"}}}
@@ -211,7 +215,8 @@ class ApiCalls:
         subresource: str | None = None,
     ) -> Object:
         metadata = {**patch.get("metadata", {}), "resourceVersion": known.resource_version}
-        body, namespace = {**patch, "metadata": metadata}, known.namespace or None
+        body = {**patch, "metadata": metadata}
+        namespace = known.namespace or None
         return await self._api.patch(resource, known.name, body, namespace, subresource=subresource)
 
     async def _get(self, resource: Resource, name: str, namespace: str | None = None) -> Object:

@@ -25,13 +25,18 @@ class Leadership:
     """This operator's part in the election. Calls `changed` when `operators` has changed."""
 
     def __init__(self, api: Api, namespace: str, node: str, changed: Callable[[], None]) -> None:
-        self._api, self._namespace, self._node, self._changed = api, namespace, node, changed
+        self._api = api
+        self._namespace = namespace
+        self._node = node
+        self._changed = changed
         self._watched: tuple[OperatorLease, float] | None = None
         self._may_skip = False
         self._held: tuple[float, float] | None = None  # since and until
         self._read_first: dict[tuple[str, str], float] = {}
         self._operators: Mapping[str, frozenset[Address]] | None = None
-        self._listing, self._lists_begun, self._last_list = asyncio.Lock(), 0, 0
+        self._listing = asyncio.Lock()
+        self._lists_begun = 0
+        self._last_list = 0
 
     @property
     def operators(self) -> Mapping[str, frozenset[Address]] | None:
@@ -43,7 +48,8 @@ class Leadership:
         if self._may_skip:
             self._may_skip = False
             return
-        began, lease = _now(), await self._read()
+        began = _now()
+        lease = await self._read()
         if lease is not None and lease.holder != self._node and not self._has_expired(lease):
             self._resign()
             return
@@ -94,7 +100,8 @@ class Leadership:
         return _now() - self._watched[1] >= GONE_AFTER
 
     def _resign(self) -> None:
-        self._held, self._read_first = None, {}
+        self._held = None
+        self._read_first = {}
         self._set(None)
 
     async def _list(self) -> None:
@@ -109,7 +116,8 @@ class Leadership:
                 self._update([parse_lease(cast("RawObject", raw)) for raw in found])
 
     def _update(self, leases: list[OperatorLease]) -> None:
-        now, known = _now(), self._read_first
+        now = _now()
+        known = self._read_first
         by_renewal = {(e.name, e.renewed): e for e in leases if e.name != names.LEADER_LEASE}
         self._read_first = {renewal: known.get(renewal, now) for renewal in by_renewal}
         live = [by_renewal[r] for r, since in self._read_first.items() if now - since < GONE_AFTER]

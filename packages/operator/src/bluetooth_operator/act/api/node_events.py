@@ -29,7 +29,8 @@ class NodeEvents:
 
     def set_problem(self, problem: tuple[Reason, str] | None) -> None:
         """Report this problem if it lasts. One with the same reason counts as the same."""
-        before, self._problem = self._problem, problem
+        before = self._problem
+        self._problem = problem
         if (before and before[0]) == (problem and problem[0]):
             return
         self.stop()

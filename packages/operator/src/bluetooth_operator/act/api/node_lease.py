@@ -40,7 +40,8 @@ _log = logging.getLogger(__name__)
 RENEW_EVERY = 15.0  # seconds
 # A server without power does not refuse a request. Together these are the longest time for which
 # its return is not noticed.
-TIMEOUT, RETRY_AFTER = 15.0, 5.0
+TIMEOUT = 15.0
+RETRY_AFTER = 5.0
 
 
 class NodeLease:
@@ -60,8 +61,12 @@ class NodeLease:
         returned: Callable[[], None],
         renewed: Callable[[bool], None] = lambda _: None,
     ) -> None:
-        self._api, self._namespace, self._node = api, namespace, node
-        self._radios, self._changed, self._returned = radios, changed, returned
+        self._api = api
+        self._namespace = namespace
+        self._node = node
+        self._radios = radios
+        self._changed = changed
+        self._returned = returned
         self._owner: Mapping[str, str] | None = None
         self._renewed: frozenset[Address] = frozenset()
         self._due = asyncio.Event()
@@ -99,7 +104,8 @@ class NodeLease:
                     await self._due.wait()
 
     async def _renew(self) -> None:
-        now, self._renewed = time.time(), frozenset(self._radios())
+        now = time.time()
+        self._renewed = frozenset(self._radios())
         async with asyncio.timeout(TIMEOUT):
             self._owner = self._owner or reference(await self._api.get(NODES, self._node))
             lease = lease_manifest(self._owner, self._renewed, self._namespace, now)
@@ -137,7 +143,8 @@ class NodeLease:
             last = int(self._version.resource_version)
             self._report(found is not None and int(found.version.resource_version) < last)
             self._returned()
-        self.receipts, self._desired = found.receipts if found else frozenset(), None
+        self.receipts = found.receipts if found else frozenset()
+        self._desired = None
         if not await self._write(lease, found.version if found else None):
             raise Conflict(f"another program writes the Lease {self._node}")
 

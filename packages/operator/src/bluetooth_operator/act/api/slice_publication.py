@@ -37,7 +37,8 @@ class Publication:
         """Take the desired devices; returns them when they have to be published now."""
         devices = tuple(devices)
         if devices != self._desired:
-            self._desired, self._last_change = devices, now
+            self._desired = devices
+            self._last_change = now
         if devices == self._published:
             self._first_change = None
             return None
@@ -46,7 +47,8 @@ class Publication:
         if now < self.due(now):
             return None
         self._limiter.count(now)
-        self._published, self._first_change = devices, None
+        self._published = devices
+        self._first_change = None
         return devices
 
     def due(self, now: float) -> float:

@@ -14,7 +14,8 @@ from .storage import BondStorage
 
 async def set_blocked(bluez: Client, storage: BondStorage, action: SetBlocked) -> None:
     """Execute the action; raises what the call raises."""
-    address, adapter = action.device, action.adapter
+    address = action.device
+    adapter = action.adapter
     change = partial(bluez.set_blocked, address, action.blocked, adapter=adapter)
     if HID_OVER_GATT not in bluez.state.require_device(address, adapter).uuids:
         await change()

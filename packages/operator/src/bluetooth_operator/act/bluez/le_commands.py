@@ -22,14 +22,22 @@ from ...plan.controllers.le_kernel_entries import LeDevice
 _log = logging.getLogger(__name__)
 
 SOCKET = "le-commands"
-RETRY_AFTER, LONGEST_WAIT = 5.0, 60.0  # seconds
+RETRY_AFTER = 5.0  # seconds
+LONGEST_WAIT = 60.0  # seconds
 NEEDS_POD = "that needs the bluetoothd of the operator's pod"
-_DISCONNECT, _ADD_DEVICE, _REMOVE_DEVICE, _LOAD_PARAMETERS = 0x14, 0x33, 0x34, 0x35
-_GET_FLAGS, _SET_FLAGS = 0x4F, 0x50
+_DISCONNECT = 0x14
+_ADD_DEVICE = 0x33
+_REMOVE_DEVICE = 0x34
+_LOAD_PARAMETERS = 0x35
+_GET_FLAGS = 0x4F
+_SET_FLAGS = 0x50
 _TAKE_DOWN = 0xFF01
-_DEVICE_PRIVACY, _ADDRESS_RESOLUTION = 1 << 1, 1 << 2
+_DEVICE_PRIVACY = 1 << 1
+_ADDRESS_RESOLUTION = 1 << 2
 # When the kernel connects a device that advertises.
-_NEVER, _IF_DIRECTED, _ALWAYS = b"\0", b"\1", b"\2"
+_NEVER = b"\0"
+_IF_DIRECTED = b"\1"
+_ALWAYS = b"\2"
 _STATUS = 8  # its place in a reply
 # The number of addresses that fills the accept list of a radio. Broadcom's radios hold this many.
 _LONGEST_ACCEPT_LIST = 128

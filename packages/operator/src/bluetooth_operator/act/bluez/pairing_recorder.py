@@ -30,7 +30,10 @@ class PairingRecorder:
         observe: Callable[[], World],
         relist: Callable[[], None],
     ) -> None:
-        self._api, self._ledger, self._observe, self._relist = api, ledger, observe, relist
+        self._api = api
+        self._ledger = ledger
+        self._observe = observe
+        self._relist = relist
 
     async def begin(self, request: DesiredWindow, device: Address) -> None:
         """Raises ApiError or OSError, and then no pairing may begin: its keys would be lost."""

@@ -55,7 +55,10 @@ class Windows:
         recorder: PairingRecorder,
         changed: Callable[[], None],
     ) -> None:
-        self._client, self._agent, self._recorder, self._changed = client, agent, recorder, changed
+        self._client = client
+        self._agent = agent
+        self._recorder = recorder
+        self._changed = changed
         self._windows: dict[Address, _Window] = {}
 
     def states(self) -> Mapping[str, WindowState]:
@@ -95,7 +98,10 @@ class _Window:
         changed: Callable[[], None],
         adapter: Address,
     ) -> None:
-        self._client, self._agent, self._changed, self._adapter = client, agent, changed, adapter
+        self._client = client
+        self._agent = agent
+        self._changed = changed
+        self._adapter = adapter
         self._recorder = recorder
         self._requests: Mapping[str, DesiredWindow] = {}
         self._pairings: dict[str, WindowState] = {}
@@ -145,7 +151,8 @@ class _Window:
                     self._changed()
                 except Exception:
                     _log.exception("the pairing window of %s failed", self._adapter)
-                self._seen, self._window = self._all_seen(), None
+                self._seen = self._all_seen()
+                self._window = None
                 await asyncio.sleep(backoff.next(at_least=REOPEN_AFTER))
         finally:
             unsubscribe()
@@ -154,7 +161,8 @@ class _Window:
         """Open the window until one device was paired or could not be paired."""
         opened = self._client.pairing_window(self._adapter, self._agent, on_prompt=self._answer)
         async with opened as window:
-            self._window, self._problem = window, ""
+            self._window = window
+            self._problem = ""
             self._changed()
             await self._pair_while_requested(window, await self._next())
 

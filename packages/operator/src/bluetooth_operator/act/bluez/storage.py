@@ -35,7 +35,8 @@ class BondStorage:
     """`root` is the directory. While `is_loading`, bluetoothd is away on purpose."""
 
     def __init__(self, root: Path, bluez: Client) -> None:
-        self._root, self._bluez = root, bluez
+        self._root = root
+        self._bluez = bluez
         self._problem = ""
         self.ledger = LedgerFile(root)
         self.privacy = read_privacy(root)
@@ -110,7 +111,8 @@ class BondStorage:
         def is_back(state: State) -> bool:
             return state.available and len(state.adapters) >= radios
 
-        self.is_loading, was_running = True, False
+        self.is_loading = True
+        was_running = False
         try:
             if first is not None:
                 await first()

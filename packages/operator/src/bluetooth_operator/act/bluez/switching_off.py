@@ -18,7 +18,8 @@ class SwitchOffs:
     """`last` has the latest one of each device."""
 
     def __init__(self, api: Api, bluez: Client) -> None:
-        self._api, self._bluez = api, bluez
+        self._api = api
+        self._bluez = bluez
         self.last: Mapping[Address, SwitchedOff] = {}
 
     async def execute(self, action: SwitchOff) -> None:

@@ -73,7 +73,10 @@ class ControllerHandler:
         health: HealthReports | None = None,
     ) -> None:
         self._health = health or HealthReports("")
-        self._observe, self._changed, self._cdi, self._warn = observe, changed, cdi, warn
+        self._observe = observe
+        self._changed = changed
+        self._cdi = cdi
+        self._warn = warn
         self._refused: dict[str, frozenset[str]] = {}
         self._begun: dict[str, _Begun] = {}
 
@@ -181,7 +184,8 @@ def _controllers(claim: Claim) -> list[Allocation]:
 
 def _unmet(world: World, claim: Claim) -> Iterator[str]:
     for allocation in _controllers(claim):
-        address, asked = _address(allocation), parameters_for(claim, allocation, Parameters)
+        address = _address(allocation)
+        asked = parameters_for(claim, allocation, Parameters)
         facts = world.mirrors(address), input_kind_of(world, address)
         yield from unmet(address, asked, *facts, admin_access=bool(allocation.admin_access))
 
@@ -190,8 +194,10 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
     if allocation.device.endswith(names.MEDIA_SUFFIX):
         return _media_bus(world, allocation)
     _refuse_unusable(world, claim, allocation)
-    address, parameters = _address(allocation), parameters_of(claim, allocation)
-    mirrors, folder = world.mirrors(address), folder_of(claim, allocation)
+    address = _address(allocation)
+    parameters = parameters_of(claim, allocation)
+    mirrors = world.mirrors(address)
+    folder = folder_of(claim, allocation)
     numbered = numbered_folder_of(claim, allocation)
     given = delivery(mirrors, parameters, input_kind_of(world, address), folder, numbered)
     place = place_of(claim, allocation) if parameters.puts_connected_first else None
@@ -215,7 +221,8 @@ def _gamepads(world: World, claim: Claim) -> set[str]:
 
 
 def _refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
-    address, parameters = _address(allocation), parameters_of(claim, allocation)
+    address = _address(allocation)
+    parameters = parameters_of(claim, allocation)
     mirrors = world.mirrors(address)
     if is_being_unpaired(world, address):
         message = f"Controller {address} is being unpaired. Claim another controller."

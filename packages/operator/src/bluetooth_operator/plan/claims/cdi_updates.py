@@ -29,7 +29,8 @@ def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
 
 def reason_to_evict(world: World, address: Address) -> str:
     """Why pods with a claim on a controller have the taint node-moved; empty if none has it."""
-    mirrors, on_it = world.mirrors(address), world.claims_on(address)
+    mirrors = world.mirrors(address)
+    on_it = world.claims_on(address)
     end = "the pod is evicted" if world.taints_kept else "delete its pod"
     if file := world.foreign_files.get(address.dashes):
         return f"The Go operator has given the device to a claim in {file}, so {end}."
@@ -47,7 +48,8 @@ def reason_to_evict(world: World, address: Address) -> str:
         why = f"The record of a claim cannot be read: {problem}."
         fate = "are evicted"
     else:
-        why, fate = _why_moved(moved, mirrors), "have the old ones and are evicted"
+        why = _why_moved(moved, mirrors)
+        fate = "have the old ones and are evicted"
     if not world.taints_kept:
         return f"{why} Delete the pods with these claims: {claims}."
     return f"{why} Pods with these claims {fate}: {claims}."

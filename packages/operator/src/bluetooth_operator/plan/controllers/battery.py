@@ -13,7 +13,8 @@ from ...world import World
 from .controller import Controller, controllers
 
 # In percent. The voltage of a battery recovers while it rests, so readings go up and down.
-LOW_BELOW, LOW_UNTIL = 15, 20
+LOW_BELOW = 15
+LOW_UNTIL = 20
 # Seconds after a connection in which 0 is no reading. Some remotes report it until they have
 # measured.
 WAKING = 15.0
@@ -43,7 +44,8 @@ def last_battery(world: World, controller: Controller) -> LastBattery | None:
     """The present charge, or else the one in the status."""
     peripheral = world.objects.peripherals.get(controller.address)
     status = peripheral.status if peripheral else PeripheralStatus()
-    percentage, reading = battery(world, controller.device), _reading(world, controller.device)
+    percentage = battery(world, controller.device)
+    reading = _reading(world, controller.device)
     if percentage is None or reading is None:
         link = world.bluez.links.get((controller.adapter, controller.address))
         has_ended = link is not None and not link.connected

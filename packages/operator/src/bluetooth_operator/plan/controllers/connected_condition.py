@@ -78,7 +78,8 @@ def connected_condition(world: World, controller: Controller) -> Condition:
     """The condition Connected of a device, with the reasons of `bluezclient.Reason`."""
     # The wake press depends on Asleep, even if bluetoothd starts late after a reboot.
     if not world.bluez.available and last_disconnection(world, controller)[0] is not Reason.ASLEEP:
-        reason, message = Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
+        reason = Reason.BLUETOOTH_UNAVAILABLE
+        message = world.bluetoothd_problem
         return condition("Connected", None, reason, message)
     device = controller.device
     link = world.bluez.links.get((controller.adapter, controller.address))
@@ -119,7 +120,8 @@ def _empty_battery(world: World, controller: Controller, reason: Reason) -> str:
 
 
 def _switched_off(world: World, controller: Controller) -> str:
-    done, device = why_off(world, controller), controller.device
+    done = why_off(world, controller)
+    device = controller.device
     if done is None or device is None:
         return ""
     cause = f"after {done.idle_seconds} s without use" if done.idle_seconds else "on request"

@@ -24,7 +24,9 @@ RECONNECT_AFTER = 15.0
 def connections(world: World) -> Iterator[Call | Reconnect]:
     """A call occupies the radio for seconds, so only claimed devices get one, outside windows."""
     for controller in controllers(world):
-        adapter, address, device = controller.adapter, controller.address, controller.device
+        adapter = controller.adapter
+        address = controller.address
+        device = controller.device
         radio = world.radios().get(adapter)
         is_wanted = not (is_untrusted(world, address) or is_being_unpaired(world, address))
         if not (is_wanted and radio and radio.powered and device and device.bonded):

@@ -19,7 +19,8 @@ from .in_use import devices_in_use_on
 
 def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
     """End the links that carry nothing, and reset the deaf radios that nobody uses."""
-    faults, of_host = world.le_faults, host_bonds(world)
+    faults = world.le_faults
+    of_host = host_bonds(world)
     stale_links = sorted(faults.stale_links - of_host.keys())
     yield from (Disconnect(*key) for key in stale_links if key[0] in world.radios())
     used_by_host = {radio for (radio, _), device in of_host.items() if device.connected}
@@ -30,7 +31,8 @@ def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
 
 def has_failed(world: World, controller: Controller) -> bool:
     """Whether a press would not connect the device, because a connection has failed."""
-    device, faults = controller.device, world.le_faults
+    device = controller.device
+    faults = world.le_faults
     if device is None or HID_OVER_GATT not in device.uuids:
         return False
     is_stuck = any(radio == controller.adapter for radio, _ in faults.stuck_connections)

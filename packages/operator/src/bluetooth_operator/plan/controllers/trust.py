@@ -12,7 +12,8 @@ def is_untrusted(world: World, address: Address) -> bool:
 
     A restore can create the Secret before the Peripheral.
     """
-    peripheral, stored = world.objects.peripherals.get(address), world.objects.bonds.get(address)
+    peripheral = world.objects.peripherals.get(address)
+    stored = world.objects.bonds.get(address)
     if peripheral is None:
         return stored is not None and stored.is_blocked
     return not peripheral.spec.trusted

@@ -32,7 +32,9 @@ def unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iter
     A key that the user may not have meant is held first, and then stays blocked in bluetoothd.
     Nothing is done before it is certain that a user has deleted the Peripheral: see `uninstall`.
     """
-    device, adapter, address = controller.device, controller.adapter, controller.address
+    device = controller.device
+    adapter = controller.adapter
+    address = controller.address
     if not world.bluez.available or peripheral.metadata.uid not in world.uninstall.checked:
         return
     state = bond_states(world).get((adapter, address))

@@ -18,7 +18,8 @@ from .controller import Controller, controllers, is_connected
 SHORTEST_SLEEP = 10.0  # seconds
 # The devices that type data, from the Assigned Numbers. 2.6: the appearances card reader and
 # barcode scanner among HID devices, and the categories barcode scanner, sensor and weight scale.
-_READERS, _READER_CATEGORIES = (0x03C6, 0x03C8), (0x02C0, 0x0540, 0x0C80)
+_READERS = (0x03C6, 0x03C8)
+_READER_CATEGORIES = (0x02C0, 0x0540, 0x0C80)
 # 2.8: a mask and a value for the classes of device. Of the peripherals: sensing device, card reader
 # and handheld scanner. Of the imaging devices: scanner.
 _READER_CLASSES = ((0x1F3C, 0x0510), (0x1F3C, 0x0518), (0x1F3C, 0x0520), (0x1F40, 0x0640))
@@ -26,7 +27,8 @@ _READER_CLASSES = ((0x1F3C, 0x0510), (0x1F3C, 0x0518), (0x1F3C, 0x0520), (0x1F40
 
 def gets_wake_press(device: DeviceDescription, all_parameters: Iterable[Parameters]) -> bool:
     """Not a device that types data, because the press would become a part of it."""
-    appearance, class_of_device = device.appearance or 0, device.class_of_device or 0
+    appearance = device.appearance or 0
+    class_of_device = device.class_of_device or 0
     is_reader = (
         appearance in _READERS
         or appearance & ~0x3F in _READER_CATEGORIES

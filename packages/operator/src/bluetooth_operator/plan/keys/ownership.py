@@ -53,10 +53,13 @@ def paired_device(world: World, request: PairingRequest) -> Address | None:
     The ticket shows that, and later the Secret. An older bond of the device does not count, also
     if the request had paired it and the new keys were lost with the pod.
     """
-    adapter, address, metadata = request.adapter, candidate(world, request), request.metadata
+    adapter = request.adapter
+    address = candidate(world, request)
+    metadata = request.metadata
     if request.status.phase != "Open" or adapter is None or address is None:
         return None
-    stored, state = world.objects.bonds.get(address), _loaded(world).get((adapter, address))
+    stored = world.objects.bonds.get(address)
+    state = _loaded(world).get((adapter, address))
     if stored is not None and stored.namespace not in ("", metadata.namespace):
         # The device advertised a private address, so only the pairing has shown whose it is.
         return None

@@ -34,7 +34,8 @@ def local_keys(world: World) -> Mapping[BondKey, Digests]:
 def pairing_record_of(world: World, key: BondKey) -> PairingRecord | None:
     """The ticket with which the present bond was made; None if it is older than all tickets."""
     adapter, device = key
-    keys, requests = local_keys(world).get(key), open_requests(world)
+    keys = local_keys(world).get(key)
+    requests = open_requests(world)
     pairing_records = (
         pairing_record
         for (radio, approved), pairing_record in world.ledger.pairing_records.items()

@@ -84,7 +84,9 @@ def _state(world: World, key: BondKey) -> BondState:
 
 def judge(world: World, key: BondKey, copies: Copies) -> BondState:
     """Return the state of a bond's key or of an identity key: the first row that applies."""
-    keys, pairing_record, stored = copies.keys, copies.pairing_record, copies.stored
+    keys = copies.keys
+    pairing_record = copies.pairing_record
+    stored = copies.stored
     here = stored if stored is not None and stored.adapter == key[0] else None
     rows = (
         (pairing_record is not None and _is_valid(world, key, pairing_record), BondState.NEWER),
@@ -140,7 +142,8 @@ def _was_unpaired(world: World, key: BondKey, pairing_record: PairingRecord | No
 
 def _is_behind(world: World, stored: StoredBond) -> bool:
     """Whether the Secret of a bond has an earlier key than the disk."""
-    key, keys = (stored.adapter, stored.device), digests(stored.files)
+    key = (stored.adapter, stored.device)
+    keys = digests(stored.files)
     shared = world.ledger.pairing_of(key)
     if shared is None:
         return False

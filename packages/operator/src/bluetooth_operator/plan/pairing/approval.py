@@ -22,7 +22,8 @@ def approved_device(world: World, request: PairingRequest) -> Address | None:
 
     The approval is recorded in the condition Pairing first, and the device's Secret is read.
     """
-    device, adapter = request.device, request.adapter
+    device = request.device
+    adapter = request.adapter
     if device is None or adapter is None or not is_first_to_approve(world, request):
         return None
     # Bonds that wait for the end of a game keep no other device from being paired.
@@ -40,7 +41,8 @@ def approved_device(world: World, request: PairingRequest) -> Address | None:
 
 def refusal(world: World, request: PairingRequest) -> tuple[Reason, str] | None:
     """Why the device that a request names must not be paired for it; None if it may be."""
-    namespace, device = request.metadata.namespace, request.device
+    namespace = request.metadata.namespace
+    device = request.device
     if device is None or _owners(world, device) <= {namespace}:
         return None
     message = (

@@ -285,7 +285,8 @@ def _why_expired(request: PairingRequest, status: PairingRequestStatus) -> tuple
 
 
 def _wait(world: World, request: PairingRequest, status: PairingRequestStatus) -> _Outcome:
-    device, problem = request.device, world.window_of(request).problem
+    device = request.device
+    problem = world.window_of(request).problem
     if problem:
         message = f"The radio cannot search for devices: {problem}. The operator tries again."
         is_pairing = request.status.holds("Pairing")
@@ -336,7 +337,8 @@ def _causes(world: World, request: PairingRequest, outcome: _Outcome) -> str:
 
 
 def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator[WriteStatus]:
-    metadata, causes = request.metadata, _causes(world, request, outcome)
+    metadata = request.metadata
+    causes = _causes(world, request, outcome)
     outcome = replace(outcome, message=outcome.message + causes)
     is_open = outcome.phase == "Open" and outcome.reason in LISTENING
     complete = outcome.phase == "Paired"

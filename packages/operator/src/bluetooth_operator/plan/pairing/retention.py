@@ -19,7 +19,8 @@ def _would_return(request: PairingRequest) -> bool:
     Any tool may apply a manifest again. One that has the address is kept unless it sets its own
     time.
     """
-    metadata, spec = request.metadata, request.spec
+    metadata = request.metadata
+    spec = request.spec
     applied = (metadata.annotations or {}).get(_LAST_APPLIED, "")
     has_address = '"device":' in applied or (bool(spec.device) and metadata.generation == 1)
     return metadata.is_synced or (has_address and spec.ttl_seconds_after_finished == DEFAULT_TTL)
@@ -34,7 +35,8 @@ def _delete_at(request: PairingRequest) -> float | None:
 
 def delete(world: World, request: PairingRequest) -> Iterator[Delete]:
     """Delete a finished request whose time has come."""
-    due, metadata = _delete_at(request), request.metadata
+    due = _delete_at(request)
+    metadata = request.metadata
     if due is not None and due <= world.now:
         yield Delete(PAIRINGREQUESTS, metadata.name, metadata.namespace, metadata.uid or None)
 

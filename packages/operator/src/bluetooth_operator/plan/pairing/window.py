@@ -48,7 +48,8 @@ def desired_windows(world: World) -> Iterator[DesiredWindow]:
         if has_expired(world, request):
             continue
         if not _is_done(world, request):
-            metadata, device = request.metadata, approved_device(world, request)
+            metadata = request.metadata
+            device = approved_device(world, request)
             confirm = request.spec.confirm
             yield DesiredWindow(metadata.uid, metadata.namespace, adapter, device, confirm)
 

@@ -48,7 +48,8 @@ def adapters(world: World) -> Iterator[Action]:
     """Create missing Adapters, and update the Adapters of this node's radios."""
     radios = world.radios()
     for address in sorted(world.owned_adapters()):
-        adapter, radio = world.objects.adapters.get(address), radios.get(address)
+        adapter = world.objects.adapters.get(address)
+        radio = radios.get(address)
         if adapter is None:
             if radio is not None:
                 yield Adopt(ADAPTERS, address.dashes, names.ADAPTER_FINALIZER)
@@ -106,7 +107,8 @@ def write(
     world: World, adapter: Adapter, status: AdapterStatus, conditions: Iterable[Condition]
 ) -> Iterator[WriteStatus]:
     """Write a status with these conditions, unless the Adapter has it."""
-    metadata, known = adapter.metadata, adapter.status.conditions
+    metadata = adapter.metadata
+    known = adapter.status.conditions
     status = replace(
         status,
         observed_generation=metadata.generation,

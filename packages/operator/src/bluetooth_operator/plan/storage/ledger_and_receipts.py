@@ -47,7 +47,8 @@ def storage(world: World) -> Storage:
 
 def receipts(world: World) -> frozenset[str]:
     """Those of the keys that are in a Secret now, and the listed ones that still decide a state."""
-    bonds, keys = world.objects.bonds, local_keys(world)
+    bonds = world.objects.bonds
+    keys = local_keys(world)
     in_secrets = {
         (bond.adapter, bond.device): receipt((bond.adapter, bond.device), digests(bond.files))
         for bond in bonds.values()
@@ -74,7 +75,8 @@ def _is_needed(world: World, key: BondKey) -> bool:
 
 def _is_running(world: World, key: BondKey) -> bool:
     """Whether the request of a ticket is open, and no Secret has a bond for it yet."""
-    request, stored = world.ledger.pairing_records[key].request, world.objects.bonds.get(key[1])
+    request = world.ledger.pairing_records[key].request
+    stored = world.objects.bonds.get(key[1])
     return request in open_requests(world) and not (stored and stored.request == request)
 
 

@@ -55,7 +55,8 @@ def local_bonds(world: World) -> Iterator[Action]:
 
 
 def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
-    has_left, stored = key[0] not in world.owned_adapters(), world.objects.bonds.get(key[1])
+    has_left = key[0] not in world.owned_adapters()
+    stored = world.objects.bonds.get(key[1])
     match state:
         case BondState.UNREAD | BondState.NEWER | BondState.FOREIGN:
             return
@@ -75,7 +76,8 @@ def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
 
 
 def _remove(world: World, key: BondKey) -> Iterator[Unpair | RemoveFiles]:
-    radio, observed_versions = world.radios().get(key[0]), ObservedVersions.of(world, key[1])
+    radio = world.radios().get(key[0])
+    observed_versions = ObservedVersions.of(world, key[1])
     if key not in loaded_keys(world):
         yield RemoveFiles(*key, observed_versions)
     elif radio is not None and radio.powered:  # bluetoothd refuses it while the radio is off
@@ -97,7 +99,8 @@ def _keep(world: World, held: StoredBond) -> Iterator[Delete | SaveBond]:
 
     The number alone does not show that, because a backup can bring one from another history.
     """
-    stored, version = world.objects.bonds.get(held.device), held.version
+    stored = world.objects.bonds.get(held.device)
+    version = held.version
     known = {request.metadata.uid for request in world.objects.requests}
     if stored and stored.request in known and stored.pairing > int(version.resource_version):
         yield Delete(SECRETS, held.name, world.namespace, version.uid)

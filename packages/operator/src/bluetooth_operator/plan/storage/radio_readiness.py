@@ -86,7 +86,8 @@ def to_load(world: World) -> tuple[StoredBond, ...]:
 
 def _is_lacking(world: World, bond: StoredBond) -> bool:
     key = bond.adapter, bond.device
-    peripheral, shared = world.objects.peripherals.get(bond.device), world.ledger.stored.get(key)
+    peripheral = world.objects.peripherals.get(bond.device)
+    shared = world.ledger.stored.get(key)
     if peripheral is not None and peripheral.metadata.deleting:
         return False
     replaceable = (BondState.SUPERSEDED, BondState.REVOKED, BondState.HELD, BondState.FOREIGN)

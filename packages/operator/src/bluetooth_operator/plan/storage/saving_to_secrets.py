@@ -27,7 +27,8 @@ def secrets(world: World) -> Iterator[SaveBond]:
     """
     for controller in controllers(world):
         peripheral = world.objects.peripherals.get(controller.address)
-        bond, stored = _bond(world, controller), controller.stored
+        bond = _bond(world, controller)
+        stored = controller.stored
         if bond is None or controller.address in world.objects.unread:
             continue
         bond = replace(bond, snapshots=snapshots_of(world, controller), key=world.bond_key)
@@ -54,12 +55,15 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
 
     Within one pairing the Secret loses no file and no key. A newer pairing replaces everything.
     """
-    adapter, address, stored = controller.adapter, controller.address, controller.stored
+    adapter = controller.adapter
+    address = controller.address
+    stored = controller.stored
     if stored is not None and stored.problem:
         # It may be the only copy, which another key or a later release can read.
         return None
     key = adapter, address
-    files, state = world.bond_files.get(key), bond_states(world).get(key)
+    files = world.bond_files.get(key)
+    state = bond_states(world).get(key)
     if (
         state is BondState.NEWER
         and adapter not in world.radios()
@@ -91,10 +95,8 @@ def _number(world: World, key: BondKey) -> int:
     One from a lost history could outrank a pairing after the restore. So the key then counts as
     made just after the one that it replaces.
     """
-    stored, own = (
-        world.objects.bonds.get(key[1]),
-        world.ledger.stored.get(key, StoredPairing({})).number,
-    )
+    stored = world.objects.bonds.get(key[1])
+    own = world.ledger.stored.get(key, StoredPairing({})).number
     replaced = stored.pairing if stored else 0
     return replaced + 1 if own > replaced and not has_receipt(world, key) else max(own, replaced)
 
@@ -110,7 +112,8 @@ def _made_with(pairing_record: PairingRecord | None, bond: StoredBond) -> Stored
 
 def saving_problem(world: World, adapter: Address, device: Address) -> str:
     """Why a new bond is not saved, without a full stop; empty if that may only take a moment."""
-    key, stored = (adapter, device), world.objects.bonds.get(device)
+    key = (adapter, device)
+    stored = world.objects.bonds.get(device)
     if bond_states(world).get(key) is not BondState.NEWER:
         return ""
     if stored is not None and stored.problem:

@@ -1,4 +1,5 @@
-"""Pure functions that derive actions and desired states from a World, one module for each subject.
+"""Pure functions that derive actions and desired states from a `World`, the observed state.
 
-They never raise. A malformed object affects no other object.
+There is one module for each subject. The functions never raise, and a malformed Kubernetes object
+affects no other object.
 """

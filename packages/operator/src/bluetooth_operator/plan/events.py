@@ -1,7 +1,8 @@
-"""The events about an object, which `kubectl describe` shows as its history.
+"""Derives the Kubernetes events about an object, which `kubectl describe` shows as its history.
 
-They are derived from the difference between the present status and the next one. So a restarted
-operator repeats none. A controller that sleeps and wakes many times a day causes no events.
+The events follow from the difference between the object's current status and the status that is
+about to be written. A restarted operator therefore does not repeat any event. A controller that
+sleeps and wakes many times a day causes no events.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from ..kinds.peripheral import PeripheralStatus
 from ..kinds.reasons import Reason
 
 _NEVER = bluezclient.Reason.NEVER_CONNECTED
+# The reasons for a disconnection in normal use, such as a controller that falls asleep.
 _NAPS = {reason for reason in bluezclient.Reason if is_benign(reason)} - {_NEVER}
 # The reasons of a PairingRequest that makes progress.
 PROGRESS = (
@@ -31,27 +33,34 @@ PROGRESS = (
     Reason.CONFIRMATION_REQUIRED,
     Reason.SAVING_BOND,
 )
-# The other reasons of Ready are those of the other conditions.
+# The reasons for which a change of a Peripheral's condition Ready causes an event. Most other
+# reasons of Ready are copied from another condition, which causes its own event.
 _ONLY_IN_READY = (
     Reason.UNPAIRING,
     Reason.INVALID_SPEC,
     Reason.NOT_TRUSTED,
     Reason.CONNECTION_FAILED,
 )
-# Conditions of a Peripheral that are False for a while in normal use.
+# The reasons with which a condition of a Peripheral is False for a while in normal use. Their
+# events are not warnings.
 _EXPECTED = (
     Reason.SAVING_BOND,
     Reason.NO_INPUT_NODE,
     Reason.NOT_AN_INPUT_DEVICE,
     Reason.UNPAIRING,
     Reason.NOT_TRUSTED,
-    bluezclient.Reason.DISCONNECTED_BY_HOST,  # ends the connection of each pairing
+    # The connection that is made for a pairing ends with this reason.
+    bluezclient.Reason.DISCONNECTED_BY_HOST,
 )
 
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """One event. `reason` and `note` are those of a condition, if it belongs to one."""
+    """A Kubernetes event that the operator creates about an object.
+
+    If the event reports a changed condition, `reason` and `note` are the reason and the message of
+    that condition. `warning` selects the event type Warning instead of Normal.
+    """
 
     reason: str
     note: str
@@ -68,10 +77,14 @@ NEW_IDENTITY_KEY = Event(
 
 
 def request_events(before: PairingRequestStatus, after: PairingRequestStatus) -> Iterator[Event]:
-    """The devices that were found, and each step of the pairing."""
+    """Yield the events for a change of a PairingRequest's status.
+
+    There is one event for each newly seen device of a known kind, and one for each step of the
+    pairing. A step that is neither progress nor success is a warning.
+    """
     listed = {seen.address for seen in before.seen}
     for seen in after.seen:
-        # Beacons and the like have no kind.
+        # Beacons and similar devices have no known kind, and cause no event.
         if seen.kind and seen.address not in listed:
             note = f"Found {seen.kind} {seen.address} {readable(seen.name)}".rstrip()
             yield Event("DeviceFound", note)
@@ -81,7 +94,11 @@ def request_events(before: PairingRequestStatus, after: PairingRequestStatus) ->
 
 
 def peripheral_events(before: PeripheralStatus, after: PeripheralStatus) -> Iterator[Event]:
-    """Changes of the bond, the input nodes and the connection, and a low battery."""
+    """Yield the events for a change of a Peripheral's status.
+
+    They report changes of the bond, the input nodes and the connection, and a battery that has
+    become low. Ordinary sleeping and waking cause no event.
+    """
     for old, new in _changes(before.conditions, after.conditions):
         if new.status != "Unknown" and _is_notable(old, new):
             is_fine = new.holds and new.reason != Reason.PARTLY_LOST
@@ -93,7 +110,7 @@ def peripheral_events(before: PeripheralStatus, after: PeripheralStatus) -> Iter
 
 
 def adapter_events(before: AdapterStatus, after: AdapterStatus) -> Iterator[Event]:
-    """Changes of the radio, and its move to another node."""
+    """Yield the events for an Adapter whose conditions changed or whose radio changed its node."""
     if before.node not in ("", after.node):
         yield Event("NodeChanged", f"The radio moved from node {before.node} to {after.node}.")
     for _, new in _changes(before.conditions, after.conditions):
@@ -103,7 +120,10 @@ def adapter_events(before: AdapterStatus, after: AdapterStatus) -> Iterator[Even
 def _changes(
     before: Iterable[Condition], after: Iterable[Condition]
 ) -> Iterator[tuple[Condition | None, Condition]]:
-    """The conditions with another status or reason, each with what it was."""
+    """Yield (old, new) for each condition whose status or reason has changed.
+
+    `old` is None if the condition did not exist before.
+    """
     known = {old.type: old for old in before}
     for new in after:
         old = known.get(new.type)
@@ -112,6 +132,7 @@ def _changes(
 
 
 def _is_notable(old: Condition | None, new: Condition) -> bool:
+    """Return whether the change of a Peripheral's condition from `old` to `new` causes an event."""
     if new.type == "Ready":
         return new.reason in _ONLY_IN_READY
     if new.type != "Connected":

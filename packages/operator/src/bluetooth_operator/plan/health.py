@@ -8,12 +8,17 @@ from ..world import World
 from .controllers.controller import controllers
 from .peripherals import conditions_of
 
-# By the name of a device: whether it is healthy, and a message.
+# Maps the name of a device to whether the device is healthy, and a message.
 Health = Mapping[str, tuple[bool, str]]
 
 
 def health(world: World) -> Health:
-    """A controller is healthy while it is Ready, even while it is asleep."""
+    """Return whether each controller in a prepared claim is healthy, with a message for the user.
+
+    A controller is healthy while its condition Ready is True, even if it is asleep. A claimed
+    controller that is no longer paired on this node is unhealthy. A paired controller is left out
+    until its Peripheral exists.
+    """
     claimed = {each.address for each in world.prepared}
     gone = False, f"The device is no longer paired with a radio of node {world.node}."
     found = dict.fromkeys((address.dashes for address in claimed), gone)

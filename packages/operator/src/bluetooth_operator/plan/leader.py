@@ -1,4 +1,9 @@
-"""What the leader does for other nodes. Only it sees all objects, and which operators run."""
+"""Plans what the leader does on behalf of other nodes.
+
+The leader is the one operator that sees the objects of all nodes and knows which operators are
+running. For example, when a node is switched off, no operator there can update its Adapter and its
+Peripherals. The leader then marks them as not Ready. Such a radio is called abandoned.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +28,11 @@ from .radios import adapters
 
 
 def leader(world: World) -> Iterator[Action]:
-    """Report radios with the same address, and act for the radios that no operator serves."""
+    """Yield the actions that only the leader takes, or nothing if this operator is not the leader.
+
+    The leader annotates an Adapter whose address is used by radios on several nodes. It also
+    updates the objects of the radios that no operator serves.
+    """
     if not world.is_leader:
         return
     yield from _shared_addresses(world)
@@ -33,7 +42,10 @@ def leader(world: World) -> Iterator[Action]:
 
 
 def _shared_addresses(world: World) -> Iterator[Annotate]:
-    """Tell the operator that serves a radio which other nodes have one with its address."""
+    """Yield updates of the Adapter annotation that lists other nodes with the same radio address.
+
+    The operator that serves the radio reports these nodes in the condition AddressInUse.
+    """
     for address, adapter in world.objects.adapters.items():
         others = ",".join(sorted(set(world.nodes_with(address)) - {adapter.status.node}))
         if adapter.status.node not in world.nodes_with(address):
@@ -43,6 +55,7 @@ def _shared_addresses(world: World) -> Iterator[Annotate]:
 
 
 def _for_abandoned(world: World) -> Iterator[tuple[Address, Action]]:
+    """Yield the actions for the objects that no operator serves, each with its radio's address."""
     abandoned = world.abandoned_adapters()
     objects = world.objects
     for radio in sorted(abandoned.keys() & objects.adapters.keys()):
@@ -57,21 +70,28 @@ def _for_abandoned(world: World) -> Iterator[tuple[Address, Action]]:
 
 
 def _is_unserved(world: World, request: PairingRequest) -> bool:
+    """Return whether the radio of a PairingRequest is unknown, or its operator is gone."""
     radio = request.adapter
     is_known = radio in world.objects.adapters or (radio and world.nodes_with(radio))
     return radio in world.abandoned_adapters() or not is_known
 
 
 def _adapter(world: World, adapter: Adapter) -> Iterator[Action]:
+    """Yield the actions that mark an abandoned Adapter as not Ready, and manage its finalizer."""
     yield from adapters.finalizer(adapter, None)
     ready = condition("Ready", False, *adapters.operator_gone(adapter.status.node))
     yield from adapters.write(world, adapter, replace(adapter.status, powered=False), [ready])
 
 
 def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterator[Action]:
-    """Its pods have ended with the node, which removes the key when it returns."""
+    """Yield the actions for a Peripheral whose radio has no running operator.
+
+    The Peripheral is marked as not Ready and not connected. If a user has deleted it, the leader
+    finishes the unpairing without the node: the pods that used the device have ended with the node,
+    and the node removes its copy of the key when it returns.
+    """
     if peripheral.metadata.deleting:
-        # A request that is still open would let the node store its key again.
+        # Wait for such a request to end. While it is open, the node could store the key again.
         is_pairing = any(
             request.adapter == radio and phases.is_revoked(world, request)
             for request in world.objects.requests
@@ -83,7 +103,8 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
     known = peripheral.status
     changed = {"Ready": condition("Ready", False, *problem)}
     if known.connected:
-        # Any other reason stays true, and the wake press depends on Asleep.
+        # Connected is changed only for a device that was connected. The reason of an earlier
+        # disconnection is still true, and the wake press depends on the reason Asleep.
         changed["Connected"] = condition("Connected", None, *problem)
         known = replace(known, connected=False, last_connected_at=rfc3339(world.now))
         known = replace(known, last_battery=kept_battery(known, world.now))

@@ -1,7 +1,11 @@
-"""Gives each status of a plan the shape that the setting `--liken-status` asks for.
+"""Converts each status in a plan to the format that the setting `--liken-status` selects.
 
-The plans know only this operator's shape. An object that has the other shape than the setting is
-written even if the plan has no news for it, so the setting can change in both directions.
+liken's Go operator uses the same kinds, but with other status fields. For example, its
+`status.battery` is an object, whereas this operator writes a number. With the setting, the operator
+also writes the Go operator's fields. All other plan modules know only this operator's format.
+
+An object whose status is not in the selected format is written again even if nothing else has
+changed, so the setting can be switched both on and off.
 """
 
 from __future__ import annotations
@@ -21,7 +25,10 @@ from .plan import Plan, plan
 
 
 def shaped_plan(world: World, *, is_on: bool) -> Plan:
-    """The whole plan, with each status in the desired shape."""
+    """Return the whole plan, with each status in the format that `--liken-status` selects.
+
+    If `is_on` is true, each status also contains the fields of liken's Go operator.
+    """
     whole = plan(world)
     if world.cluster is None or world.is_loading or world.is_stale or world.uninstall.active:
         return whole
@@ -34,7 +41,11 @@ def shaped_plan(world: World, *, is_on: bool) -> Plan:
 
 
 def _reshapes(world: World, is_on: bool) -> Iterator[Action]:
-    """Write the known status again, for each object of this operator that has other members."""
+    """Yield a status write for each object whose Go operator fields differ from the desired fields.
+
+    The rest of the status stays as it is. Only the objects of this operator's radios are written
+    and, if it is the leader, the objects of abandoned radios.
+    """
     known: Adapter | Peripheral
     for resource, objects in (
         (ADAPTERS, world.objects.adapters),
@@ -57,6 +68,10 @@ def _reshapes(world: World, is_on: bool) -> Iterator[Action]:
 
 
 def _shaped(world: World, action: Action, is_on: bool) -> Action:
+    """Return the action with the Go operator's status fields added or left out, as `is_on` says.
+
+    Only a write of an Adapter's or a Peripheral's status is changed.
+    """
     match action:
         case IfAbandoned(inner):
             return replace(action, action=_shaped(world, inner, is_on))
@@ -75,6 +90,7 @@ def _shaped(world: World, action: Action, is_on: bool) -> Action:
 def _members(
     world: World, known: Adapter | Peripheral, status: AdapterStatus | PeripheralStatus, is_on: bool
 ) -> LikenAdapter | LikenPeripheral | None:
+    """Return the Go operator's status fields for an object, or None if the setting is off."""
     if not is_on:
         return None
     if isinstance(status, AdapterStatus):
@@ -86,6 +102,7 @@ def _members(
 
 
 def _of_peripheral(world: World, known: Peripheral, status: PeripheralStatus) -> LikenPeripheral:
+    """Return the Go operator's status fields for a Peripheral."""
     device = world.bluez.device(known.address, known.adapter)
     is_paired = device is not None and device.paired
     bond = LikenBond(

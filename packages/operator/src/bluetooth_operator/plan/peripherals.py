@@ -1,7 +1,8 @@
-"""The Peripheral object of each bonded device: writes its status and applies its spec.
+"""Reconciles the Peripheral of each bonded device: creates it, writes its status, applies its spec.
 
-Only a deletionTimestamp unpairs. A bond that vanished, a radio that left and a Secret that cannot
-be read are reported in a condition and delete nothing.
+A device is unpaired only if its Peripheral has a deletionTimestamp. If a bond has vanished, a radio
+was unplugged or a Secret cannot be read, the operator reports that in a condition and deletes
+nothing.
 """
 
 from __future__ import annotations
@@ -52,7 +53,7 @@ MAX_PODS = 256  # as in the CRD
 
 
 def peripherals(world: World) -> Iterator[Action]:
-    """Create missing Peripherals, update those of this node's radios, and unpair deleted ones."""
+    """Yield the actions that create, update and unpair the Peripherals of this node's radios."""
     if world.cluster is None:
         return
     for controller in controllers(world):
@@ -60,13 +61,15 @@ def peripherals(world: World) -> Iterator[Action]:
             yield from _served(world, controller)
     listed = {controller.address for controller in controllers(world)} | world.objects.unread
     for address, peripheral in world.objects.peripherals.items():
-        # With a Secret it has moved, and the operator of that radio changes its label.
+        # If an unlisted device still has a Secret, it has moved to another radio. The operator of
+        # that radio changes the label of the Peripheral.
         is_left = address not in listed and address not in world.objects.bonds
         if is_left and peripheral.adapter in world.owned_adapters():
             yield from _without_bond(world, peripheral)
 
 
 def _served(world: World, controller: Controller) -> Iterator[Action]:
+    """Yield the actions that create, update or unpair the Peripheral of one controller."""
     peripheral = world.objects.peripherals.get(controller.address)
     if peripheral is not None and peripheral.metadata.deleting:
         yield from _unpair(world, peripheral, controller)
@@ -77,7 +80,12 @@ def _served(world: World, controller: Controller) -> Iterator[Action]:
 
 
 def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) -> Iterator[Adopt]:
-    """Create the Peripheral, or move it to this radio. It follows the Secret, if there is one."""
+    """Yield the action that creates a controller's Peripheral, or assigns it to this radio.
+
+    The action also sets the finalizer. If the device has a Secret, the Secret decides which radio
+    the Peripheral belongs to. Without a Secret, a Peripheral is created only while the
+    PairingRequest that paired the device is open.
+    """
     stored = controller.stored
     precondition = None
     if stored is not None and stored.adapter != controller.adapter:
@@ -100,6 +108,7 @@ def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) 
 
 
 def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
+    """Yield the actions that update a Peripheral's metadata and status, and apply its spec."""
     if not peripheral.metadata.is_adopted(names.PERIPHERAL_FINALIZER):
         yield from _adopt(world, controller, peripheral)
     if not is_starting(world, controller.adapter):
@@ -110,12 +119,14 @@ def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Itera
 
 
 def _unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
+    """Yield the status update of a deleted Peripheral, and the next step of its unpairing."""
     conditions = conditions_of(world, peripheral, controller)
     yield from write(world, peripheral, _facts(world, peripheral, controller), conditions)
     yield from unpair(world, peripheral, controller)
 
 
 def _unpairing(world: World, controller: Controller) -> str:
+    """Return the message for a device that is being unpaired, with the claims that delay this."""
     claims = ", ".join(sorted(str(each.claim) for each in world.claims_on(controller.address)))
     if not claims:
         return "The device is being unpaired."
@@ -125,7 +136,12 @@ def _unpairing(world: World, controller: Controller) -> str:
 
 
 def _spec(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
-    """Bring the device to what the spec says. It is never trusted before it is bonded."""
+    """Yield the calls to bluetoothd that apply a Peripheral's `spec.trusted` and `spec.alias`.
+
+    Nothing is applied to a device without a bond, so a device is never trusted before it is bonded.
+    Unblocking waits while a pairing runs. If it needs a restart of bluetoothd, it also waits until
+    no device is in use.
+    """
     device = controller.device
     spec = peripheral.spec
     if device is None or not device.bonded:
@@ -135,7 +151,8 @@ def _spec(world: World, peripheral: Peripheral, controller: Controller) -> Itera
         yield SetBlocked(controller.adapter, controller.address, False)
     if device.trusted != spec.trusted:
         yield SetTrusted(controller.adapter, controller.address, spec.trusted)
-    # bluetoothd's alias is the name of the device if no other was set. "" restores that.
+    # If no alias is set, bluetoothd reports the device's name as its alias. Setting the alias to ""
+    # restores that default.
     alias = readable(spec.alias) or device.name
     if alias and alias != device.alias:
         yield SetDeviceAlias(controller.adapter, controller.address, readable(spec.alias))
@@ -147,7 +164,10 @@ def write(
     status: PeripheralStatus,
     conditions: Sequence[Condition],
 ) -> Iterator[WriteStatus]:
-    """Write a status with these conditions, unless the Peripheral has it."""
+    """Yield a write of this status and these conditions, unless the Peripheral already has them.
+
+    The write includes the events about the change.
+    """
     generation = peripheral.metadata.generation
     known = peripheral.status.conditions
     status = replace(
@@ -161,7 +181,7 @@ def write(
 
 
 def _facts(world: World, peripheral: Peripheral, controller: Controller) -> PeripheralStatus:
-    """The status without its conditions."""
+    """Return the desired status of a controller's Peripheral, without the conditions."""
     device = controller.device
     known = peripheral.status
     prepared = world.claims_on(controller.address)
@@ -189,6 +209,11 @@ def _facts(world: World, peripheral: Peripheral, controller: Controller) -> Peri
 
 
 def _pods(world: World, claims: tuple[str, ...], known: PeripheralStatus) -> tuple[str, ...]:
+    """Return the pods that use these claims, for `status.pods`.
+
+    While the allocated claims are not known, the pods in the current status are kept, unless the
+    claims have changed.
+    """
     if world.allocated is None:
         return known.pods if claims == known.claims else ()
     pods = {pod for claim in world.allocated if str(claim.ref) in claims for pod in claim.pods}
@@ -196,7 +221,10 @@ def _pods(world: World, claims: tuple[str, ...], known: PeripheralStatus) -> tup
 
 
 def _pairing(world: World, controller: Controller) -> tuple[str, str]:
-    """When the device was paired last and by which request, as long as that request exists."""
+    """Return when the device was last paired, and the namespace/name of its PairingRequest.
+
+    Both strings are empty unless that request still exists and has finished.
+    """
     made_for = controller.stored.request if controller.stored else None
     pairings = (
         (request.status.finished_at, request.metadata.key)
@@ -209,7 +237,10 @@ def _pairing(world: World, controller: Controller) -> tuple[str, str]:
 def conditions_of(
     world: World, peripheral: Peripheral, controller: Controller
 ) -> tuple[Condition, ...]:
-    """The conditions of a Peripheral: Ready is the first, and Connected the last."""
+    """Return the desired conditions of a Peripheral.
+
+    Their order is Ready, Bonded, BondStored, InputReady, Connected.
+    """
     link = world.bluez.links.get((controller.adapter, controller.address))
     needed = (
         _bonded(world, controller, link),
@@ -223,7 +254,12 @@ def conditions_of(
 def _ready(
     world: World, peripheral: Peripheral, controller: Controller, needed: Sequence[Condition]
 ) -> Condition:
-    """Whether a pod can claim the device, asleep or awake: the first condition it lacks, if any."""
+    """Return the condition Ready, which says whether a pod can claim the device, even if it sleeps.
+
+    `needed` are the conditions that Ready depends on. Ready is False with the reason of the first
+    of them that is not True, or with a reason of its own, such as an unpairing or a block. A device
+    that is not an input device can be Ready without the condition InputReady.
+    """
     if peripheral.metadata.deleting:
         return condition("Ready", False, Reason.UNPAIRING, _unpairing(world, controller))
     if not peripheral.spec.trusted:
@@ -250,7 +286,7 @@ def _ready(
 
 
 def _radio_fault(world: World, controller: Controller) -> tuple[Reason, str] | None:
-    """Return why a press would not connect the device although its radio is on, or None."""
+    """Return why a button press would not connect the device although its radio is on, or None."""
     if problem := not_responding(world, controller.adapter):
         return problem
     if not has_failed(world, controller):
@@ -260,6 +296,7 @@ def _radio_fault(world: World, controller: Controller) -> tuple[Reason, str] | N
 
 
 def _when_claimable(world: World, controller: Controller) -> str:
+    """Return the message for a Ready device, which says when a pod can claim it."""
     if is_connected(world, controller) or not world.taints_kept:
         return "A pod can claim the device."
     if has_expired(world, controller.address.dashes):
@@ -271,6 +308,7 @@ def _when_claimable(world: World, controller: Controller) -> str:
 
 
 def _bonded(world: World, controller: Controller, link: Link | None) -> Condition:
+    """Return the condition Bonded: whether bluetoothd has a working key for the device."""
     problem = radio_problem(world, controller.adapter)
     # While a radio is being unplugged, bluetoothd shows it switched off and without its devices
     # (src/adapter.c, adapter_remove). That says nothing about their bonds.
@@ -294,6 +332,7 @@ def _bonded(world: World, controller: Controller, link: Link | None) -> Conditio
 
 
 def _stored(world: World, controller: Controller) -> Condition:
+    """Return the condition BondStored, which says whether the bond is saved in a usable Secret."""
     stored = controller.stored
     name = secret_name(controller.address)
     problem = saving_problem(world, controller.adapter, controller.address)
@@ -320,7 +359,11 @@ def _stored(world: World, controller: Controller) -> Condition:
 
 
 def _without_bond(world: World, peripheral: Peripheral) -> Iterator[Action]:
-    """Update or release a Peripheral that has neither a bond nor a Secret."""
+    """Yield the actions for a Peripheral whose device has neither a bond nor a Secret.
+
+    If a user has deleted the Peripheral, its deletion is finished. Otherwise all its conditions
+    become False with the reason BondRemoved.
+    """
     if peripheral.metadata.deleting:
         if is_being_unpaired(world, peripheral.address):
             yield FinishUnpairing(peripheral.metadata)

@@ -1,4 +1,4 @@
-"""The whole plan for one World: the actions, and the desired state of each declarative part."""
+"""Combines the decisions of all plan modules into one `Plan` of actions and desired states."""
 
 from __future__ import annotations
 
@@ -32,30 +32,38 @@ from .storage.ledger_and_receipts import Storage
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """Actions and desired states.
+    """The actions to run and the desired states to apply for one observed state (`World`)."""
 
-    A desired state that is None stays as it is. Without any device the slice is deleted.
-    `next_deadline` is the time at which the plan changes without any event, in seconds since the
-    epoch. `problem` says why the node has no usable radio.
-    """
-
+    # The calls to make to the API server, bluetoothd and the kernel, and the files to change.
     actions: tuple[Action, ...] = ()
+    # The PairingRequests whose pairing windows have to be open.
     windows: tuple[DesiredWindow, ...] = ()
+    # The devices of the node's ResourceSlice. An empty tuple deletes the slice, and None leaves it
+    # as it is.
     devices: tuple[Device, ...] | None = None
+    # The desired state of the relay; None leaves it as it is.
     relay: DesiredState | None = None
+    # The desired state of this node's bond storage, including the ledger; None leaves it as it is.
     storage: Storage | None = None
+    # The next time at which the plan can change without any event, in seconds since the epoch.
     next_deadline: float | None = None
+    # The reason and the message if the node has no radio, or a radio that cannot be used.
     problem: tuple[Reason, str] | None = None
+    # The desired kernel settings for each LE input device.
     le_devices: frozenset[LeDevice] = frozenset()
+    # The receipts that this node's Lease has to list; None leaves them as they are.
     receipts: frozenset[str] | None = None
+    # The health of the claimed controllers, for the kubelet; None if it is not known.
     health: Health | None = None
 
 
 def plan(world: World) -> Plan:
-    """Make the whole plan; it is empty until all objects have been listed once.
+    """Return the actions and the desired states that follow from the observed state.
 
-    Before that, the operator knows neither the stored bonds nor the Peripherals, and its desired
-    state would remove every mirror from the relay.
+    The plan is empty until all Kubernetes objects have been listed once. Before that, the operator
+    knows neither the stored bonds nor the Peripherals, and its desired state would remove every
+    mirror from the relay. The plan is also empty while bluetoothd is being restarted to load bonds.
+    While the cached objects may be outdated, the plan neither writes objects nor removes keys.
     """
     if world.cluster is None or world.is_loading:
         return Plan()
@@ -64,7 +72,11 @@ def plan(world: World) -> Plan:
 
 
 def _without_writes(whole: Plan) -> Plan:
-    """What a node does with objects that may be outdated: its controllers go on working."""
+    """Return the part of a plan that is safe while the cached Kubernetes objects may be outdated.
+
+    The local actions remain, so that the node's controllers keep working. Writes to the API server,
+    changes of the bond storage and unpairings are dropped.
+    """
     kinds = BluezCall | UpdateClaimNodes | SwitchOff | TakeDown
     local = (action for action in whole.actions if isinstance(action, kinds))
     actions = tuple(action for action in local if not isinstance(action, Unpair))
@@ -72,6 +84,7 @@ def _without_writes(whole: Plan) -> Plan:
 
 
 def _plan(world: World) -> Plan:
+    """Collect the decisions of all plan modules. During an uninstall, only release the objects."""
     if world.uninstall.active:
         return Plan(tuple(uninstall.uninstall(world)))
     deadlines = (

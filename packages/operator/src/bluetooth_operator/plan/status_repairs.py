@@ -1,7 +1,8 @@
-"""Removes members of a status that have the wrong type, such as those of an earlier CRD.
+"""Removes status fields that have the wrong type, such as fields written for an earlier CRD.
 
-The API server refuses each apply to an object that has one, because it cannot convert the stored
-object to its schema. A merge patch does not need that.
+The API server refuses every server-side apply to an object with such a field, because it cannot
+convert the stored object to the current schema. A merge patch does not need that conversion, so the
+repair uses a merge patch.
 """
 
 from __future__ import annotations
@@ -15,7 +16,11 @@ from .actions import RepairStatus
 
 
 def repairs(world: World) -> Iterator[RepairStatus]:
-    """One patch for each such object, by the leader. The object's own operator then writes it."""
+    """Yield a patch that removes the status fields of the wrong type, for each object with any.
+
+    Only the leader repairs objects. Afterwards, the operator that serves the object can write its
+    status again.
+    """
     objects = world.objects
     for resource, of_kind in (
         (ADAPTERS, objects.adapters.values()),
@@ -24,7 +29,8 @@ def repairs(world: World) -> Iterator[RepairStatus]:
     ):
         for known in of_kind if world.is_leader else ():
             if known.malformed:
-                # A later apply removes no member that a patch has set. Each one sets the phase.
+                # A later apply cannot remove a field that a patch has set, so the fields are
+                # removed instead of corrected. The exception is the phase, which every apply sets.
                 kept = {"phase": render(known.status).get("phase")}
                 members = {name: kept.get(name) for name in known.malformed}
                 yield RepairStatus(resource, known.metadata, members)

@@ -1,9 +1,12 @@
 """Distinguishes the deletion of a Peripheral by a user from the deletion of its whole kind.
 
 A user deletes a Peripheral to unpair the device. When the CustomResourceDefinition is deleted, the
-API server deletes all its objects too. They look the same, but then no device may be unpaired, and
-the objects must be released at once, because the operator is about to end. The API server marks the
-definition before the objects, so the definition is read after the deletion of an object is seen.
+API server deletes all its objects too. Both deletions look the same on the object. But during an
+uninstall no device may be unpaired, and the finalizers must be removed at once, because the
+operator is about to end.
+
+The API server marks the definition as deleted before it deletes the objects. So the operator reads
+the definitions after it has seen the deletion of an object, and only then acts on that deletion.
 """
 
 from __future__ import annotations
@@ -17,7 +20,11 @@ from .actions import Action, CheckUninstall, RemoveFinalizer
 
 
 def check(world: World) -> Iterator[CheckUninstall]:
-    """Read the definitions if an object was deleted since, and repeatedly during an uninstall."""
+    """Yield an action that reads whether the operator is being uninstalled, if a check is due.
+
+    A check is due when an Adapter or a Peripheral has been deleted since the last check. During an
+    uninstall it is repeated.
+    """
     metadata = [
         *(adapter.metadata for adapter in world.objects.adapters.values()),
         *(peripheral.metadata for peripheral in world.objects.peripherals.values()),
@@ -28,7 +35,11 @@ def check(world: World) -> Iterator[CheckUninstall]:
 
 
 def uninstall(world: World) -> Iterator[Action]:
-    """Release all objects. Objects of other nodes too, whose operators may have ended already."""
+    """Yield the actions for an uninstall: remove the finalizer of every Adapter and Peripheral.
+
+    This includes the objects of other nodes, whose operators may have ended already. The check
+    whether the uninstall is still going on is repeated too.
+    """
     yield from check(world)
     for resource, objects, finalizer in (
         (ADAPTERS, world.objects.adapters.values(), names.ADAPTER_FINALIZER),

@@ -1,7 +1,9 @@
-"""Updates the CDI files of prepared claims whose controller has other mirrors now.
+"""Handles prepared claims whose controller's mirrors have changed since the claim was prepared.
 
-A running container keeps its device nodes, and the taint node-moved evicts its pod. If a container
-of the pod is restarted before that, it is created from the CDI file.
+This happens, for example, when a firmware update gives a controller other input nodes. A running
+container keeps its old device nodes, so the taint node-moved evicts its pod. If a container of the
+pod is restarted before the eviction, it is created from the claim's CDI file. So the operator also
+writes the new mirrors into that file.
 """
 
 from __future__ import annotations
@@ -18,7 +20,7 @@ from ..controllers.descriptions import input_kind_of
 
 
 def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
-    """One update for each claim with a node that does not exist any more."""
+    """Yield an update of the CDI file for each prepared claim that lists outdated mirrors."""
     for claimed in world.prepared:
         mirrors = world.mirrors(claimed.address)
         if claimed.outdated(mirrors):
@@ -28,14 +30,20 @@ def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
 
 
 def reason_to_evict(world: World, address: Address) -> str:
-    """Why pods with a claim on a controller have the taint node-moved; empty if none has it."""
+    """Return a message that says why the pods that use a controller must be evicted, or "".
+
+    The controller gets the taint node-moved if the result is not empty. The possible causes are
+    that the mirrors have changed since a claim was prepared, that a CDI file or the record in it
+    cannot be read, and that liken's Go operator has prepared the claim.
+    """
     mirrors = world.mirrors(address)
     on_it = world.claims_on(address)
     end = "the pod is evicted" if world.taints_kept else "delete its pod"
     if file := world.foreign_files.get(address.dashes):
         return f"The Go operator has given the device to a claim in {file}, so {end}."
     if world.corrupt_files and not on_it:
-        # That claim can have any controller that no other has. None is prepared meanwhile.
+        # The claim in the unreadable file may contain any controller that is in no other claim. No
+        # claim is prepared while that file exists.
         return (
             f"{world.corrupt_files[0]} on node {world.node} cannot be read. If its claim has this"
             f" device, {end}. No other claim is prepared until that pod is gone."
@@ -56,6 +64,7 @@ def reason_to_evict(world: World, address: Address) -> str:
 
 
 def _why_moved(moved: Sequence[PreparedController], mirrors: Sequence[NodeState]) -> str:
+    """Return a sentence that says why the mirrors differ from the mirrors that these claims got."""
     present = {mirror.snapshot.fingerprint for mirror in mirrors}
     delivered = {node.fingerprint for claimed in moved for node in claimed.nodes}
     if delivered <= present:

@@ -1,8 +1,11 @@
-"""Marks the devices in a claim for which its pods are evicted.
+"""Marks the devices in a ResourceClaim whose taints make Kubernetes evict the claim's pods.
 
-The next pod of a Deployment would join a standing claim before that is released, whatever its
-taints are, and be evicted too. The policy `evictions` in deploy/base refuses new users of a marked
-claim. The API server removes the marks with the allocation.
+Suppose that the pods of a Deployment refer to one ResourceClaim by name, and a pod is evicted
+because its controller has disconnected. The next pod would join the claim before the claim is
+released, whatever taints the device has, and would be evicted too. So the operator marks the device
+with the condition Evicting in the claim's status. The admission policy in
+deploy/base/evictions.yaml refuses new users of a marked claim. The API server removes the marks
+together with the allocation.
 """
 
 from __future__ import annotations
@@ -17,7 +20,11 @@ from .tolerations import LEAD, evicted_at
 
 
 def marks(world: World, devices: Sequence[Device]) -> Iterator[MarkClaim]:
-    """One write for each claim whose marks differ from what the taints of `devices` mean."""
+    """Yield a status write for each claim in which the wrong devices are marked as Evicting.
+
+    A device has to be marked if one of its taints evicts the claim's pods now or within `LEAD`
+    seconds. `devices` are the desired devices of the ResourceSlice, with their taints.
+    """
     taints = {device.name: device.taints for device in devices if world.taints_kept}
     for claim in world.allocated or ():
         evicting = frozenset(

@@ -1,4 +1,4 @@
-"""The condition InputReady: whether pods can receive the events of a device."""
+"""Builds a Peripheral's condition InputReady: whether pods can receive the device's events."""
 
 from __future__ import annotations
 
@@ -20,11 +20,12 @@ from ..controllers.descriptions import description_of
 from .cdi_updates import reason_to_evict
 from .relay import relayed_devices
 
-MAX_DIFFERENCES = 8  # in one message
+# The maximum number of differences between a device and its mirrors in one message.
+MAX_DIFFERENCES = 8
 
 
 def input_ready(world: World, controller: Controller) -> Condition:
-    """The condition of one controller."""
+    """Return a controller's condition InputReady: whether pods can receive its events."""
     if _is_no_input_device(world, controller):
         message = "The device is paired. It has no keys or buttons that a pod could claim."
         return condition("InputReady", False, Reason.NOT_AN_INPUT_DEVICE, message)
@@ -73,6 +74,7 @@ def input_ready(world: World, controller: Controller) -> Condition:
 
 
 def _why_no_node(world: World, controller: Controller) -> str:
+    """Return the message that says why no input node of a controller is known, and what to do."""
     if is_connected(world, controller):
         return "The device has no input nodes yet. They appear a few seconds after the pairing."
     if _lacks_service_records(controller):
@@ -81,7 +83,7 @@ def _why_no_node(world: World, controller: Controller) -> str:
 
 
 def relay_error(world: World, address: Address) -> str:
-    """The first error of the relay about a device, as a sentence; empty if it has none."""
+    """Return a sentence with the first error that the relay reports for a device, or "" if none."""
     relayed = world.relay_state(address)
     errors = (*(node.error for node in world.mirrors(address)), relayed.error)
     first = next(filter(None, (*errors, *(node.error for node in relayed.nodes))), "")
@@ -89,7 +91,11 @@ def relay_error(world: World, address: Address) -> str:
 
 
 def _is_no_input_device(world: World, controller: Controller) -> bool:
-    """Such as a sensor or a speaker. An advertisement lists only some services, a bond all."""
+    """Return whether a device is known not to be an input device, such as a sensor or a speaker.
+
+    The answer is True only after the bond is stored, because an advertisement lists only some
+    services of a device, whereas the bond lists all of them.
+    """
     stored = controller.stored
     if stored is None or stored.snapshots or world.relay_state(controller.address).nodes:
         return False
@@ -101,11 +107,12 @@ def _is_no_input_device(world: World, controller: Controller) -> bool:
 
 
 def _lacks_service_records(controller: Controller) -> bool:
-    """Whether the service discovery of a BR/EDR input device has not finished.
+    """Return whether the service discovery of a BR/EDR input device has not finished.
 
-    bluetoothd cancels it when the caller of Pair ends (src/device.c, browse_request_exit), and does
-    not repeat it as for LE. To call the device is no repair: if it has connected meanwhile,
-    bluetoothd has told it to delete its key (profiles/input/server.c, connect_event_cb).
+    bluetoothd cancels the discovery when the caller of Pair exits (src/device.c,
+    browse_request_exit), and does not repeat it as it does for LE. Connecting to the device does
+    not repair this: if the device has connected in the meantime, bluetoothd has told it to delete
+    its key (profiles/input/server.c, connect_event_cb).
     """
     files = controller.stored.files if controller.stored else {}
     bond = Bond(controller.adapter, controller.address, files)
@@ -113,12 +120,16 @@ def _lacks_service_records(controller: Controller) -> bool:
 
 
 def sends_nothing(mirrors: Sequence[NodeState]) -> bool:
-    """Whether the nodes have no key, axis or switch, as those of an empty HID descriptor."""
+    """Return whether there are mirrors, and none of them declares a key, an axis or a switch.
+
+    A device with an empty HID descriptor has such mirrors.
+    """
     kinds = (EV_KEY, EV_REL, EV_ABS, EV_SW)
     return bool(mirrors) and not any(n.snapshot.codes(kind) for n in mirrors for kind in kinds)
 
 
 def _differences(mirrors: Sequence[NodeState]) -> str:
+    """Return a sentence that lists how the mirrors differ from the device, or "" if they do not."""
     texts = list(dict.fromkeys(text for node in mirrors for text in node.differences))
     more = f"; and {len(texts) - MAX_DIFFERENCES} more" if len(texts) > MAX_DIFFERENCES else ""
     listed = "; ".join(texts[:MAX_DIFFERENCES])

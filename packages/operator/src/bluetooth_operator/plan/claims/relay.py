@@ -1,4 +1,4 @@
-"""The desired state of the relay: the mirrors of every bonded controller, and their events."""
+"""Derives the relay's desired state: the mirrors of each controller, and the events to forward."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from ..controllers.wake_press import gets_wake_press, is_awake
 
 
 def desired_state(world: World) -> DesiredState:
-    """The whole desired state; it includes controllers that are asleep or not claimed."""
+    """Return the relay's desired state, including controllers that are asleep or not claimed."""
     relayed = (each for each in controllers(world) if each.address in relayed_devices(world))
     peripherals = tuple(_peripheral(world, controller) for controller in relayed)
     return DesiredState(
@@ -30,13 +30,18 @@ def desired_state(world: World) -> DesiredState:
 
 @derived
 def relayed_devices(world: World) -> frozenset[Address]:
-    """The controllers that the relay has room for. One that has mirrors keeps them."""
+    """Return the addresses of the controllers that the relay serves, at most `MAX_PERIPHERALS`.
+
+    If there are more controllers, the controllers that the relay already serves take precedence, so
+    that they keep their mirrors.
+    """
     known = {state.address for state in (world.relay.peripherals if world.relay else ())}
     addresses = (controller.address for controller in controllers(world))
     return frozenset(sorted(addresses, key=lambda each: each.colons not in known)[:MAX_PERIPHERALS])
 
 
 def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
+    """Return the desired state of the relay for one controller."""
     peripheral = world.objects.peripherals.get(controller.address)
     parameters = [claimed.parameters for claimed in world.claims_on(controller.address)]
     kind = input_kind_of(world, controller.address)
@@ -60,20 +65,25 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
 
 
 def _last_disconnection(world: World, controller: Controller) -> str:
-    """Of a device whose input nodes bluetoothd keeps (BlueZ, src/shared/uhid.h); else empty."""
+    """Return a text that changes whenever a keyboard disconnects, or "" for any other device.
+
+    bluetoothd keeps the input nodes of a keyboard after a disconnection (BlueZ, src/shared/uhid.h).
+    A change of this text tells the relay to release the keys that were pressed.
+    """
     device = controller.device
     link = world.bluez.links.get((controller.adapter, controller.address))
     if device is None or link is None or device.icon != "input-keyboard":
         return ""
-    # Without an end, it may have disconnected while no operator ran.
+    # If no disconnection was seen, the device may have disconnected while no operator ran.
     return str(link.ended or ("" if link.connected else link.since))
 
 
 def _replaced(world: World, controller: Controller) -> Iterator[DesiredNode]:
-    """Stored input nodes that the controller no longer has, until they are removed from the Secret.
+    """Yield the input nodes that a controller no longer has, but that its Secret still lists.
 
-    The relay knows which these are as long as they are listed. If the operator is killed before it
-    has written the Secret, it thus learns it again.
+    The relay reports such a node as replaced only as long as the desired state lists it. If the
+    operator is killed before it has updated the Secret, it can thus learn again from the relay
+    which nodes were replaced.
     """
     stored = controller.stored.snapshots if controller.stored else ()
     fingerprints = {snapshot.fingerprint for snapshot in stored}

@@ -1,8 +1,9 @@
-"""The devices of the node's ResourceSlice: one per bonded controller, one media bus per radio.
+"""Lists the devices of the node's ResourceSlice: each controller, and a media bus for each radio.
 
-A device is listed because it is bonded; taints say whether it is usable. Only `address` and
-`connected` are always present. Any other attribute is absent until its value is known: a selector
-that reads an absent attribute fails visibly, one that reads an empty value silently selects wrong.
+A controller is listed because it is bonded, and its taints say whether it is usable. Only its
+attributes `address` and `connected` are always present. Any other attribute is absent until its
+value is known. A selector that reads an absent attribute fails visibly, whereas a selector that
+reads an empty value would silently select the wrong device.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ from .input_ready import sends_nothing
 from .slice_order import preferred
 from .tolerations import DISCONNECTED, EXPIRED, has_expired
 
-# The names of the class of device's service bits 16 to 23, which are published.
+# The names of the service bits 16 to 23 in the class of device. They are published as attributes.
 _SERVICES = (
     "positioning",
     "networking",
@@ -42,15 +43,17 @@ _SERVICES = (
 
 
 def devices(world: World) -> tuple[Device, ...]:
-    """Every device of this node's pool: controllers in the order of `preferred`, then media buses.
+    """Return the devices for this node's ResourceSlice: the controllers, then the media buses.
 
-    A device that a claim has is listed until the claim is released, also if its radio has moved to
-    another node. Only its taints can evict the pod, also one whose claim was never prepared.
+    The controllers are in the order of `preferred`. A claimed device stays listed until its claim
+    is released, even if its radio has moved to another node. This is because only the taints of a
+    listed device can evict the pod, including a pod whose claim was never prepared.
     """
     # A radio whose Adapter was deleted keeps its controllers, which are still paired.
     known = world.owned_adapters() & {*world.objects.adapters, *world.radios()}
     if world.radios():
-        # Some radios have a new address after each boot. One without bonds leaves no bus behind.
+        # Some radios have a new address after each boot. So while the node has a radio, the media
+        # bus of an absent radio without bonds is not listed.
         known &= {*world.radios(), *(controller.adapter for controller in controllers(world))}
     suffix = names.MEDIA_SUFFIX
     awaited_buses = _addresses(
@@ -69,13 +72,15 @@ def devices(world: World) -> tuple[Device, ...]:
 
 
 def _addresses(texts: Iterable[str]) -> set[Address]:
+    """Return the Bluetooth addresses among these device names, ignoring all other names."""
     return {address for text in texts if (address := parse_address(text)) is not None}
 
 
 def _moved_away(address: Address) -> Device:
-    """A controller whose radio moved to another node while a pod here used it.
+    """Return the slice entry for a claimed controller that this node no longer serves.
 
-    It is listed until the claim is released, because the taints evict the pod.
+    This happens if its radio has moved to another node while a pod here used it. The controller is
+    listed until the claim is released, because its taints evict the pod.
     """
     return Device(
         name=address.dashes,
@@ -89,6 +94,7 @@ def _moved_away(address: Address) -> Device:
 
 
 def _controller(world: World, controller: Controller) -> Device:
+    """Return the slice entry for a controller, with its attributes and taints."""
     peripheral = world.objects.peripherals.get(controller.address)
     alias = as_typed(peripheral.spec.alias) if peripheral else ""
     attributes: dict[str, AttributeValue] = {
@@ -133,6 +139,7 @@ def _description_attributes(
 
 
 def _unpacked_class(class_of_device: int) -> dict[str, AttributeValue]:
+    """Return the attributes for the major class, minor class and services of a class of device."""
     unpacked = classify.class_of_device(class_of_device)
     words = {"majorClass": unpacked.major, "minorClass": unpacked.minor}
     services = [word for word in _SERVICES if word in unpacked.services]
@@ -148,7 +155,8 @@ def _taints(world: World, controller: Controller) -> Iterator[Taint]:
     is_off = not is_connected(world, controller)
     if is_off:
         yield DISCONNECTED
-    # A pod may tolerate `disconnected` for ever, so that alone does not end its claim.
+    # A pod may tolerate the taint `disconnected` forever, so that taint alone does not end its
+    # claim. An unpairing therefore also sets the taint node-moved.
     unpairing = is_being_unpaired(world, controller.address)
     if is_off and has_expired(world, controller.address.dashes):
         yield EXPIRED
@@ -159,6 +167,7 @@ def _taints(world: World, controller: Controller) -> Iterator[Taint]:
 
 
 def _media_bus(world: World, adapter: Address) -> Device:
+    """Return the slice entry for a radio's media bus, tainted while the radio is absent."""
     present = adapter in world.radios()
     return Device(
         name=f"{adapter.dashes}{names.MEDIA_SUFFIX}",

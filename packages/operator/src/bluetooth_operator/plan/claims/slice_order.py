@@ -1,7 +1,8 @@
-"""Which controller a claim should get: the scheduler takes the first one of a slice that matches.
+"""Orders the controllers in the ResourceSlice, which decides which controller a claim gets.
 
-The order changes only together with the attribute `connected`, at the end of a pairing, or when a
-user shares a device with the node.
+The scheduler allocates the first device of a slice that matches the claim. The order changes only
+when the attribute `connected` changes, when a pairing ends, or when a user shares a device with the
+node.
 """
 
 from __future__ import annotations
@@ -14,17 +15,20 @@ from ..controllers.controller import Controller, controllers, is_connected, last
 
 
 def connected_first(world: World) -> list[Controller]:
-    """Return the connected controllers by address, then the others from the last used.
+    """Return this node's controllers, the connected controllers first and sorted by address.
 
-    Controllers that are shared with the node come last.
+    The disconnected controllers follow, the most recently connected first. Controllers that are
+    shared with the node come last.
     """
     return sorted(controllers(world), key=partial(_rank, world))
 
 
 def preferred(world: World) -> list[Controller]:
-    """Return the controllers like `connected_first`, but the connected ones by their first pairing.
+    """Return this node's controllers in the order in which claims should get them.
 
-    A friend's new gamepad thus does not take the place of the owner's.
+    The connected controllers come first, sorted by the time of their first pairing, so that a
+    friend's new gamepad does not take the place of the owner's. The disconnected controllers
+    follow, the most recently connected first. Controllers that are shared with the node come last.
     """
 
     def key(controller: Controller) -> tuple[tuple[bool, bool, float], float]:
@@ -34,6 +38,7 @@ def preferred(world: World) -> list[Controller]:
 
 
 def _rank(world: World, controller: Controller) -> tuple[bool, bool, float]:
+    """Return a sort key: unshared before shared, connected first, then most recently connected."""
     peripheral = world.objects.peripherals.get(controller.address)
     is_shared = peripheral is not None and peripheral.spec.shared_with_node
     last = seconds(last_connected_at(world, controller)) or 0
@@ -43,7 +48,8 @@ def _rank(world: World, controller: Controller) -> tuple[bool, bool, float]:
 def _first_paired_at(world: World, controller: Controller) -> float:
     """Return the time of a controller's first pairing, or 0 if it was imported or restored.
 
-    `status.pairedAt` changes with each pairing, but the Peripheral stays from the first one.
+    This is the creation time of its Peripheral, in seconds since the epoch. `status.pairedAt`
+    changes with each pairing, but the Peripheral remains from the first pairing.
     """
     peripheral = world.objects.peripherals.get(controller.address)
     if peripheral is None or not peripheral.status.paired_at:

@@ -1,7 +1,10 @@
-"""When Kubernetes evicts the pods of a claim, and whether that has happened to a sleeping device.
+"""Computes when a taint evicts the pods of a claim, and whether a claim's toleration has expired.
 
-The time of a toleration counts from the taint's `timeAdded`. The scheduler ignores it, and would
-give the device to each new pod, which is evicted at once (pkg/controller/devicetainteviction).
+The seconds of a toleration count from the taint's `timeAdded` (pkg/controller/devicetainteviction).
+The scheduler ignores these seconds. For example, a claim tolerates a disconnected gamepad for 60
+seconds, and the gamepad has been off for an hour. The scheduler would allocate the gamepad to each
+new pod, and each pod would be evicted at once. To prevent that, the gamepad also gets the
+NoSchedule taint `EXPIRED` until it connects again.
 """
 
 from __future__ import annotations
@@ -16,15 +19,22 @@ from ...kinds.conditions import seconds
 from ...world import World
 
 DISCONNECTED = Taint(names.TAINT_DISCONNECTED, "NoExecute")
-# By its value the slice remembers the cause, also after the claim is gone and through a restart.
+# The value of this taint records its cause in the ResourceSlice, so that the operator still knows
+# the cause after the claim is gone, and after a restart.
 EXPIRED = Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule", "toleration-expired")
-# Seconds by which a claim is marked before its toleration ends. The next pod comes within
-# milliseconds, and the clock of the controller can differ.
+# A claim is marked as Evicting this many seconds before its toleration ends. The next pod is
+# created within milliseconds of an eviction, and the clock of Kubernetes' eviction controller can
+# differ from this node's clock.
 LEAD = 2.0
 
 
 def evicted_at(world: World, allocation: Allocation, taint: Taint) -> float:
-    """When the claim's pods are evicted for this taint; infinite if they never are."""
+    """Return when a taint on an allocated device evicts the pods of the claim.
+
+    The result is in seconds since the epoch. It is `math.inf` if the taint never evicts them, and
+    `-math.inf` if it evicts them at once because the claim does not tolerate it. A taint that is
+    not published yet counts from now.
+    """
     limits = _limits(allocation, taint)
     if taint.effect != "NoExecute" or None in limits:
         return math.inf
@@ -36,13 +46,21 @@ def evicted_at(world: World, allocation: Allocation, taint: Taint) -> float:
 
 
 def _limits(allocation: Allocation, taint: Taint) -> list[int | None]:
-    """Against an eviction, a toleration has to name the effect."""
+    """Return the `tolerationSeconds` of each toleration that protects against eviction by a taint.
+
+    None stands for a toleration without a time limit. A toleration protects against eviction only
+    if it names the effect NoExecute.
+    """
     matching = (it for it in allocation.tolerations if it.tolerates(taint))
     return [it.toleration_seconds for it in matching if it.effect == "NoExecute"]
 
 
 def has_expired(world: World, device: str) -> bool:
-    """Whether a claim's toleration has run out since this disconnected device was connected."""
+    """Return whether a claim's toleration for a disconnected device has run out.
+
+    `device` is the name of the device in the ResourceSlice. Once the taint `EXPIRED` is published,
+    the answer stays True until the device connects again, even if the claim is gone.
+    """
     published = world.published_taints.get(device, ())
     if any((it.key, it.value) == (EXPIRED.key, EXPIRED.value) for it in published):
         return True
@@ -51,16 +69,26 @@ def has_expired(world: World, device: str) -> bool:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When the tolerations for disconnected devices run out, and when their claims are marked."""
+    """Yield the times at which the tolerations for disconnected devices run out.
+
+    For each of them, also yield the time `LEAD` seconds earlier, at which the claim is marked as
+    Evicting. The times are in seconds since the epoch.
+    """
     for name, at in _ends(world):
         if any(it.key == DISCONNECTED.key for it in world.published_taints.get(name, ())):
             yield from (at - LEAD, at)
 
 
 def _ends(world: World) -> Iterator[tuple[str, float]]:
+    """Yield (device name, eviction time) for each allocation with a limited toleration.
+
+    Only the taint `DISCONNECTED` is considered. Allocations that tolerate it forever, or not at
+    all, are left out.
+    """
     for claim in world.allocated or () if world.taints_kept else ():
         for allocation in claim.allocations:
-            # Also one without an effect: only the scheduler honours that.
+            # This includes a toleration that names no effect. The scheduler honours such a
+            # toleration, but it does not prevent the eviction.
             at = evicted_at(world, allocation, DISCONNECTED)
             if at < math.inf and allocation.tolerates(DISCONNECTED):
                 yield allocation.device, at

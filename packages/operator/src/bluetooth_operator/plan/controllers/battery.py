@@ -1,4 +1,4 @@
-"""The charge of a device: the present one, the last known one, and whether that is low."""
+"""Determines a device's current and last known battery charge, and whether that charge is low."""
 
 from __future__ import annotations
 
@@ -12,16 +12,21 @@ from ...kinds.peripheral import LastBattery, PeripheralStatus
 from ...world import World
 from .controller import Controller, controllers
 
-# In percent. The voltage of a battery recovers while it rests, so readings go up and down.
+# A battery becomes low below LOW_BELOW percent, and stays low until it reaches LOW_UNTIL percent.
+# There are two limits because the voltage of a battery recovers while it rests, so that the
+# reported charge goes up and down.
 LOW_BELOW = 15
 LOW_UNTIL = 20
-# Seconds after a connection in which 0 is no reading. Some remotes report it until they have
-# measured.
+# For this many seconds after a device has connected, a charge of 0 is ignored. Some remotes report
+# 0 until they have measured their battery.
 WAKING = 15.0
 
 
 def battery(world: World, device: Device | None) -> int | None:
-    """The charge in percent; None while the device is disconnected, or the charge is not known."""
+    """Return the battery charge of a device in percent, or None if it is disconnected or unknown.
+
+    A charge of 0 counts as unknown during the first `WAKING` seconds of a connection.
+    """
     reading = _reading(world, device)
     if device is None or reading is None:
         return None
@@ -30,18 +35,25 @@ def battery(world: World, device: Device | None) -> int | None:
 
 
 def _reading(world: World, device: Device | None) -> Battery | None:
+    """Return a connected device's battery state from bluetoothd or else the kernel, or None."""
     if device is None or not device.connected:
         return None
     return device.battery or world.batteries.get(device.address)
 
 
 def _awake_at(world: World, device: Device) -> float:
+    """Return the time from which a reported charge of 0 counts, in seconds since the epoch."""
     link = world.bluez.link(device)
     return link.since + WAKING if link else 0
 
 
 def last_battery(world: World, controller: Controller) -> LastBattery | None:
-    """The present charge, or else the one in the status."""
+    """Return the last known battery charge of a controller, for `status.lastBattery`.
+
+    This is the current charge if the device reports one, and otherwise the charge that is recorded
+    in its Peripheral. The result is None if no charge was ever known. A battery that is charging is
+    not low.
+    """
     peripheral = world.objects.peripherals.get(controller.address)
     status = peripheral.status if peripheral else PeripheralStatus()
     percentage = battery(world, controller.device)
@@ -56,7 +68,12 @@ def last_battery(world: World, controller: Controller) -> LastBattery | None:
 
 
 def kept_battery(status: PeripheralStatus, ended: float) -> LastBattery | None:
-    """The charge in a status whose readings have `ended`. Up to 0.2.0 it has only `battery`."""
+    """Return the battery charge recorded in a status, for a device that no longer reports one.
+
+    If the recorded charge has no time yet, it gets the time `ended`, in seconds since the epoch.
+    The result is None if the status contains no charge. A status written by version 0.2.0 or
+    earlier contains only `battery`, which is used instead of `lastBattery`.
+    """
     last = status.last_battery
     if last is None and status.battery is not None:
         last = LastBattery(status.battery, status.battery < LOW_BELOW)
@@ -64,7 +81,7 @@ def kept_battery(status: PeripheralStatus, ended: float) -> LastBattery | None:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When each reading of 0 begins to count, in seconds since the epoch."""
+    """Yield the time from which each reported charge of 0 counts, in seconds since the epoch."""
     for controller in controllers(world):
         reading = _reading(world, controller.device)
         if controller.device and reading and reading.percentage == 0:

@@ -1,7 +1,8 @@
-"""Which bonded devices must not connect: those with a foreign bond, and the untrusted ones.
+"""Decides which bonded devices are blocked: devices with a foreign bond, and untrusted devices.
 
-bluetoothd's property Trusted is not enough, because a bonded input device connects without it
-(BlueZ profiles/input/server.c). Blocked also ends the present connection.
+Clearing bluetoothd's property Trusted is not enough, because a bonded input device can connect
+without it (BlueZ profiles/input/server.c). The property Blocked refuses new connections, and also
+ends the current connection.
 """
 
 from __future__ import annotations
@@ -18,14 +19,21 @@ from .trust import is_untrusted
 
 
 def awaits_restart(world: World, controller: Controller) -> bool:
-    """Whether a device is trusted again, and of the kind that only a restart unblocks."""
+    """Return whether a blocked device is trusted again, but needs a restart of bluetoothd to work.
+
+    This applies only to LE input devices (HID over GATT); `act.bluez.blocking` explains why.
+    """
     device = controller.device
     is_blocked = device is not None and device.blocked and HID_OVER_GATT in device.uuids
     return is_blocked and not is_untrusted(world, controller.address)
 
 
 def unwanted(world: World, adapter: Address) -> Iterator[Device]:
-    """The devices of a radio that have to be blocked."""
+    """Yield the devices of a radio that must be blocked.
+
+    These are the devices with a foreign bond, and the devices whose `spec.trusted` is false.
+    Devices that are already blocked are included.
+    """
     yield from foreign_bonds(world, adapter)
     for controller in controllers(world):
         device = controller.device if controller.adapter == adapter else None

@@ -1,4 +1,4 @@
-"""The condition Connected: why a device is not connected, and what the user can do."""
+"""Builds a Peripheral's condition Connected: why a device is not connected, and what to do."""
 
 from __future__ import annotations
 
@@ -45,22 +45,26 @@ _LASTING = frozenset(
     }
 )
 
+# With these reasons, the running operator has not seen how the last connection ended.
 _NO_EVIDENCE = (Reason.NEVER_CONNECTED, Reason.BLUETOOTH_UNAVAILABLE)
+# The reasons for a disconnection that an empty battery can have caused.
 _LEFT_BY_ITSELF = (
     Reason.ASLEEP,
     Reason.LINK_LOST,
     Reason.DISCONNECTED_BY_DEVICE,
     Reason.UNSPECIFIED,
 )
-# In percent. It is the lowest value that Sony's gamepads report (drivers/hid/hid-playstation.c).
+# A battery with at most this charge, in percent, is probably empty. This is the lowest value that
+# Sony's gamepads report (drivers/hid/hid-playstation.c).
 _EMPTY = 5
 _RADIO_PROBLEMS = (Reason.ADAPTER_REMOVED, Reason.ADAPTER_POWERED_OFF)
 
 
 def last_disconnection(world: World, controller: Controller) -> tuple[Reason, float]:
-    """Why the device is disconnected, and since when, in seconds since the epoch.
+    """Return why a controller is disconnected, and since when, in seconds since the epoch.
 
-    If it has not connected since the operator started, its Peripheral has the answer.
+    If the controller has not connected since the operator started, the answer is taken from the
+    condition Connected of its Peripheral.
     """
     link = world.bluez.links.get((controller.adapter, controller.address))
     if link is not None and link.reason not in _NO_EVIDENCE:
@@ -75,8 +79,13 @@ def last_disconnection(world: World, controller: Controller) -> tuple[Reason, fl
 
 
 def connected_condition(world: World, controller: Controller) -> Condition:
-    """The condition Connected of a device, with the reasons of `bluezclient.Reason`."""
-    # The wake press depends on Asleep, even if bluetoothd starts late after a reboot.
+    """Return the condition Connected of a controller's Peripheral.
+
+    The reason is a `bluezclient.Reason`, or OnUsbCable. The status is Unknown while bluetoothd is
+    unavailable, unless the controller is known to be asleep.
+    """
+    # Keep the reason Asleep even if bluetoothd starts late after a reboot, because the wake press
+    # depends on it.
     if not world.bluez.available and last_disconnection(world, controller)[0] is not Reason.ASLEEP:
         reason = Reason.BLUETOOTH_UNAVAILABLE
         message = world.bluetoothd_problem
@@ -101,7 +110,7 @@ def connected_condition(world: World, controller: Controller) -> Condition:
 
 
 def on_cable(world: World) -> str:
-    """Why a device that is plugged into the node gives no input, and what to do."""
+    """Return the message that tells a user to unplug a device from the node's USB port, and why."""
     return (
         f"The device is on a USB cable of node {world.node}, and pods get no input over USB. Unplug"
         " it, or plug it into a charger instead. Then press a button."
@@ -109,7 +118,7 @@ def on_cable(world: World) -> str:
 
 
 def _empty_battery(world: World, controller: Controller, reason: Reason) -> str:
-    """Return the message for a device that left with an almost empty battery, or an empty text."""
+    """Return the message for a device that disconnected with an almost empty battery, or ""."""
     last = last_battery(world, controller)
     if reason not in _LEFT_BY_ITSELF or last is None or not last.low or last.percentage > _EMPTY:
         return ""
@@ -120,6 +129,7 @@ def _empty_battery(world: World, controller: Controller, reason: Reason) -> str:
 
 
 def _switched_off(world: World, controller: Controller) -> str:
+    """Return the message for a device that was disconnected as idle or on request, or ""."""
     done = why_off(world, controller)
     device = controller.device
     if done is None or device is None:

@@ -1,7 +1,9 @@
-"""Which controllers the operator connects: those that wait for it, and those without an input node.
+"""Decides which controllers the operator connects or reconnects.
 
-Most controllers connect by themselves, and are never called: if both sides connect at once, the
-connection fails (bluez #1765).
+Most controllers connect by themselves, and the operator does not connect to them: if both sides
+connect at once, the connection fails (bluez #1765). There are two exceptions. The operator connects
+a claimed device that waits for its host to do so. It also reconnects an input device that is
+connected but has no input node.
 """
 
 from __future__ import annotations
@@ -17,12 +19,18 @@ from .switching_off import is_paused
 from .trust import is_untrusted
 from .unpairing import is_being_unpaired
 
-REPORT_AFTER = 10.0  # seconds without an input node
+# The seconds that a connected device may be without an input node before the operator reports that,
+# and before it first reconnects the device.
+REPORT_AFTER = 10.0
 RECONNECT_AFTER = 15.0
 
 
 def connections(world: World) -> Iterator[Call | Reconnect]:
-    """A call occupies the radio for seconds, so only claimed devices get one, outside windows."""
+    """Yield the actions that connect waiting devices, and reconnect devices without an input node.
+
+    A connection attempt occupies the radio for seconds. So the operator connects a waiting device
+    only if a pod needs it, and only while no pairing window is open.
+    """
     for controller in controllers(world):
         adapter = controller.adapter
         address = controller.address
@@ -41,27 +49,36 @@ def connections(world: World) -> Iterator[Call | Reconnect]:
 
 
 def _is_awaited(world: World, adapter: Address, device: Device) -> bool:
-    """Whether a pod needs a device that waits for the host. A speaker may or may not wait."""
+    """Return whether a pod needs a device that waits for the host to connect it.
+
+    A speaker may or may not wait for the host. It counts if the media bus of its radio is claimed,
+    unless it declares that it reconnects by itself.
+    """
     if "audioSink" in classify.profile_flags(device.uuids) and adapter in world.claimed_buses:
         return device.reconnect_mode != "device"
     return device.reconnect_mode == "host" and bool(world.claims_on(device.address))
 
 
 def lacks_input_node(world: World, address: Address) -> bool:
-    """Whether a device has been connected for too long without any input node."""
+    """Return whether a connected device has had no input node for `REPORT_AFTER` seconds."""
     missing = world.missing_nodes.get(address)
     return missing is not None and missing.since + REPORT_AFTER <= world.now
 
 
 def _reconnect_at(missing: MissingInputNode) -> float:
-    """The wait doubles, up to an hour, because some devices never get a node.
+    """Return when to reconnect a device that has no input node, in seconds since the epoch.
 
-    The first one does not count: it can be the last moment of a connection that had its nodes.
+    The delay doubles with each consecutive connection without an input node, up to about an hour,
+    because some devices never get one. The first such connection is not counted: it may have been
+    only the last moment of a connection that did have input nodes.
     """
     return missing.since + RECONNECT_AFTER * (1 << min(max(missing.earlier - 1, 0), 8))
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When a missing input node is reported and when it is acted on, in seconds since the epoch."""
+    """Yield the times at which to report each missing input node, and to reconnect its device.
+
+    The times are in seconds since the epoch.
+    """
     for missing in world.missing_nodes.values():
         yield from (missing.since + REPORT_AFTER, _reconnect_at(missing))

@@ -1,4 +1,4 @@
-"""The type `Controller`, the list of controllers that this operator serves, and their links."""
+"""Defines `Controller`, lists the controllers of this node, and tells whether one is connected."""
 
 from __future__ import annotations
 
@@ -17,30 +17,35 @@ from ..keys.ownership import owned_bonds
 class Controller:
     """One bonded device of a radio that this operator serves, connected or not."""
 
+    # The address of the radio with which the device is paired.
     adapter: Address
+    # The address of the device.
     address: Address
+    # The device as bluetoothd shows it; None while bluetoothd does not show it.
     device: Device | None
+    # The bond in the device's Secret; None if no such Secret is known.
     stored: StoredBond | None
 
     @property
     def bonded(self) -> bool | None:
-        """Whether bluetoothd has its keys; None while bluetoothd does not show the device."""
+        """Whether bluetoothd has the device's keys; None while it does not show the device."""
         return None if self.device is None else self.device.bonded
 
 
 @derived
 def controllers(world: World) -> tuple[Controller, ...]:
-    """The bonded devices that this operator serves, by address.
+    """Return the bonded devices that this operator serves, sorted by address.
 
-    While bluetoothd is unavailable or the radio is unplugged, the stored bonds are used instead, so
-    that no controller disappears.
+    While bluetoothd is unavailable or a radio is unplugged, the bonds in the Secrets are used
+    instead, so that no controller disappears from the list.
     """
     return tuple(_controllers(world))
 
 
 def _controllers(world: World) -> Iterator[Controller]:
     served = world.owned_adapters()
-    # A device that was reset has two objects; see `bluezclient.State.device`.
+    # bluetoothd has two objects for an LE device that was reset and paired again. Prefer the
+    # connected object, and then the newer object, as `bluezclient.State.device` does.
     bonded = [device for device in reversed(list(world.bluez.devices.values())) if device.bonded]
     bonded.sort(key=lambda device: not device.connected)
     here = (item for item in owned_bonds(world).items() if item[1] is None or item[1] in served)
@@ -57,15 +62,17 @@ def _controllers(world: World) -> Iterator[Controller]:
 
 
 def is_connected(world: World, controller: Controller) -> bool:
-    """Whether the controller's link is up."""
+    """Return whether the controller is connected to a radio that this operator serves."""
     device = controller.device
     return controller.adapter in world.radios() and device is not None and device.connected
 
 
 def last_connected_at(world: World, controller: Controller) -> str:
-    """When a disconnected controller was last connected; empty if that is not known.
+    """Return when a disconnected controller was last connected, as an RFC 3339 time.
 
-    The time of the condition Connected would not do: it changes when bluetoothd restarts.
+    The result is empty if the controller is connected, or if the time is not known. The transition
+    time of the condition Connected cannot be used for this, because it changes when bluetoothd
+    restarts.
     """
     peripheral = world.objects.peripherals.get(controller.address)
     if peripheral is None or is_connected(world, controller):

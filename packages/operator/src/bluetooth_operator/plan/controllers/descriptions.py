@@ -1,4 +1,4 @@
-"""What a controller says about itself: its name, type and services, and its input kind."""
+"""Describes a controller: its name, type and services, its input kind and its input classes."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .snapshots import snapshots_of
 
 
 def description_of(controller: Controller) -> DeviceDescription:
-    """The name, type and services of the controller, from bluetoothd or from its stored bond."""
+    """Return the name, type and services of a controller, from bluetoothd or its stored bond."""
     if controller.device is not None:
         return DeviceDescription.from_device(controller.device)
     if controller.stored is not None:
@@ -26,7 +26,7 @@ def input_kind_of(world: World, address: Address) -> str:
 
 
 def classes_of(world: World, controller: Controller) -> tuple[str, ...]:
-    """The input classes of the controller."""
+    """Return the input classes of a controller, such as "joystick", from its input nodes."""
     return input_classes(snapshots_of(world, controller), input_kind_of(world, controller.address))
 
 
@@ -36,6 +36,7 @@ def _input_kinds(world: World) -> dict[Address, str]:
 
 
 def _input_kind(world: World, controller: Controller) -> str:
+    """Return the `spec.inputKind` of a controller if it is set, or else the detected kind."""
     peripheral = world.objects.peripherals.get(controller.address)
     stated = peripheral.spec.input_kind if peripheral else ""
     return stated or detected_kind(snapshots_of(world, controller), description_of(controller))

@@ -1,7 +1,8 @@
-"""Who would lose a game or the sound if bluetoothd were restarted, or a radio switched off.
+"""Finds the devices in use, which a restart of bluetoothd or a reset of a radio would interrupt.
 
-Many gamepads switch off when the node disconnects them, and their claims may not tolerate that.
-So whatever disconnects all devices waits until there are no players.
+Many gamepads switch off when the node disconnects them, and their claims may not tolerate a
+disconnection. So an operation that disconnects all devices, such as a restart of bluetoothd to load
+a key, waits until no device is in use.
 """
 
 from __future__ import annotations
@@ -18,12 +19,16 @@ MAX_LISTED = 8  # devices in one message
 
 @derived
 def devices_in_use(world: World) -> tuple[Controller, ...]:
-    """The connected devices of this node that a pod uses."""
+    """Return the connected devices of this node that a pod uses.
+
+    A device is in use if it is in a prepared claim, or if it is a speaker and the media bus of its
+    radio is in a prepared claim. A device with a stale link does not count as connected.
+    """
     return tuple(controller for controller in controllers(world) if _is_in_use(world, controller))
 
 
 def devices_in_use_on(world: World, radio: Address) -> tuple[Controller, ...]:
-    """Those of one radio."""
+    """Return the devices that are connected to one radio and that a pod uses."""
     return tuple(controller for controller in devices_in_use(world) if controller.adapter == radio)
 
 
@@ -37,7 +42,11 @@ def _is_in_use(world: World, controller: Controller) -> bool:
 
 
 def waiting_for(world: World, these: Sequence[Controller]) -> str:
-    """Two sentences that follow what has to be done: what that waits for, and how to force it."""
+    """Return two sentences that name the devices that delay an operation, and say how to force it.
+
+    The caller appends them to a sentence about the operation, such as a restart of bluetoothd.
+    `these` are the devices in use.
+    """
     listed = ", ".join(controller.address.dashes for controller in these[:MAX_LISTED])
     more = f" and {len(these) - MAX_LISTED} more" if len(these) > MAX_LISTED else ""
     return (

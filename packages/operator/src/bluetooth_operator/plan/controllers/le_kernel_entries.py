@@ -1,8 +1,12 @@
-"""What the kernel has to know about each LE input device, and does not learn from bluetoothd.
+"""Derives the kernel settings of each LE input device that bluetoothd does not set itself.
 
-bluetoothd adds its devices while the radio is off. The kernel keeps them but reports a failure, so
+The kernel has a list of the LE devices that it connects when they advertise. bluetoothd adds its
+devices to that list while the radio is off. The kernel keeps them but reports a failure, so
 bluetoothd neither sets their flags nor removes them when they are blocked (BlueZ 5.87,
-src/adapter.c, add_device_complete). And it has one connection interval for all devices.
+src/adapter.c, add_device_complete). For example, the kernel would go on connecting a remote that a
+user has blocked. In addition, bluetoothd has only one connection interval for all devices.
+
+`act.bluez.le_commands` sends these settings to the kernel.
 """
 
 from __future__ import annotations
@@ -24,49 +28,66 @@ from .switching_off import is_paused
 from .trust import is_untrusted
 from .unpairing import is_being_unpaired
 
-_LARGEST = 0xFFFF  # of a connection parameter
+# The largest value of a connection parameter.
+_LARGEST = 0xFFFF
 
 
 @dataclass(frozen=True, slots=True)
 class LeDevice:
-    """One device on the radio `radio`, such as hci0. The kernel is told again after each change.
+    """The desired kernel settings for one LE input device.
 
-    `resolved`: the radio gets its identity key, without which it drops its private addresses.
-    `device_privacy`: it may use its identity address although it has such a key.
-    `is_stuck`: the kernel has to end its attempt to connect the device.
-    `is_paused`: the kernel must not connect it although it advertises.
-    `is_le_only`: otherwise bluetoothd may prefer BR/EDR, and not want LE connections.
-    `needs_unfiltered_scan`: if its radio cannot resolve private addresses, the kernel has to.
-    `timing`: None leaves that of its connections as it is.
+    The operator sends the settings to the kernel again whenever any field changes.
     """
 
+    # The kernel's name for the radio, such as hci0.
     radio: str
+    # The address of the device.
     address: Address
+    # Whether the type of that address is random instead of public.
     is_random: bool
+    # Whether the device has to be removed from the kernel's list of devices to connect.
     is_blocked: bool = False
+    # Whether the radio gets the device's identity key. Without that key, the radio drops the
+    # advertisements from the device's private addresses.
     resolved: bool = True
+    # Whether the device may use its identity address even though it has an identity key.
     device_privacy: bool = True
+    # The connection parameters for the device; None leaves them as they are.
     timing: Timing | None = None
+    # Whether the kernel has to cancel its current attempt to connect the device.
     is_stuck: bool = False
+    # Whether the kernel must not connect the device, even if it advertises.
     is_paused: bool = False
+    # Whether the device supports only LE. For any other device, bluetoothd may prefer BR/EDR and
+    # not want LE connections.
     is_le_only: bool = True
+    # Whether the kernel has to scan for all devices and resolve this device's private addresses
+    # itself, in case the radio cannot resolve them.
     needs_unfiltered_scan: bool = False
-    # These three only make the kernel be told again. Only a radio that is on shows that bluetoothd
-    # has sent all its own commands for the device.
+    # The last three fields are not sent to the kernel. They exist so that a change of their values
+    # makes the operator send the settings again. The first counts how often the device has
+    # connected again after it had refused its key.
     returns_after_refusal: int = 0
+    # Whether the radio is on. Only then is it certain that bluetoothd has sent all its own commands
+    # for the device.
     is_powered: bool = True
+    # A number that rises when the kernel may have stopped scanning on this radio.
     failures: int = 0
 
 
 def le_devices(world: World) -> Iterator[LeDevice]:
-    """Those of the radios that this operator serves."""
+    """Yield the desired kernel settings for each bonded LE input device on this node's radios.
+
+    Devices that belong to the computer's own bluetoothd are left out.
+    """
     paused = {each.address for each in controllers(world) if is_paused(world, each)}
     for device in world.bluez.devices.values():
         radio = world.radios().get(device.adapter_address)
         is_input = device.bonded and HID_OVER_GATT in device.uuids
         if radio is not None and is_input and device.key not in host_bonds(world):
-            # An untrusted one could return between its disconnection and its block. A pause,
-            # unlike the removal, can be undone if the user trusts it again before the block.
+            # An untrusted device is paused too, because it could connect again between its
+            # disconnection and its block. Unlike a removal from the kernel, a pause can be undone
+            # if the user trusts the device again before it is blocked.
             pauses = device.address in paused or is_untrusted(world, device.address)
             returns = world.le_faults.returns_after_refusal.get(device.key, 0)
             yield LeDevice(
@@ -88,9 +109,9 @@ def le_devices(world: World) -> Iterator[LeDevice]:
 
 
 def _own_timing(info: bytes) -> Timing | None:
-    """Return the connection parameters in the file `info` of a bond, if it contains valid ones.
+    """Return the connection parameters in a bond's file `info`, or None if it has no valid ones.
 
-    A key that is missing counts as 0, as in BlueZ's src/adapter.c, get_conn_param.
+    A missing entry counts as 0, as in BlueZ's src/adapter.c, get_conn_param.
     """
     try:
         group = keyfile.parse(info)["ConnectionParameters"]
@@ -102,13 +123,15 @@ def _own_timing(info: bytes) -> Timing | None:
 
 
 def _timing(world: World, device: Device, *, was_removed: bool) -> Timing | None:
-    """Return the connection parameters to give the kernel, or None if it has the right ones.
+    """Return the connection parameters to give the kernel for a device, or None to change nothing.
 
-    A device that has chosen its own keeps them. The kernel frees them when the device is removed
-    from it (net/bluetooth/mgmt.c, remove_device), and bluetoothd loads them only when it starts.
+    A device that has chosen its own parameters keeps them. They are sent again only if the device
+    `was_removed` from the kernel, because the kernel then frees them (net/bluetooth/mgmt.c,
+    remove_device), and bluetoothd loads them only when it starts.
 
-    Of the other devices only gamepads get a short interval: the kernel lets no device ask for a
-    longer one in the link layer (net/bluetooth/hci_event.c, hci_le_remote_conn_param_req_evt).
+    Of the other devices, only gamepads get a short interval, because the kernel does not let a
+    device ask for a longer interval in the link layer (net/bluetooth/hci_event.c,
+    hci_le_remote_conn_param_req_evt).
     """
     info = world.files_of(device.key).get("info", b"")
     if b"[ConnectionParameters]" in info:
@@ -119,8 +142,9 @@ def _timing(world: World, device: Device, *, was_removed: bool) -> Timing | None
 def _may_use_private_address(world: World, device: Device) -> bool:
     """Return whether a device has an identity key, and is not a gamepad.
 
-    A bond does not show whether the device uses that key. Gamepads are left out because the
-    known ones keep one address, and a constant scan would take air time from their games.
+    Such a device may advertise with a private address, but its bond does not show whether it does.
+    Gamepads are left out because all known gamepads keep one address, and a constant scan would
+    take air time from their connections.
     """
     info = world.files_of(device.key).get("info", b"")
     return b"[IdentityResolvingKey]" in info and not _is_gamepad(world, device)

@@ -1,7 +1,9 @@
-"""Repairs failed LE connections, with the gentlest step that works. `observe.le_faults` has them.
+"""Repairs failed LE connections with the least disruptive step that works.
 
-`le_devices` has the step that disturbs nobody: the kernel ends a stuck attempt, and waits for each
-device again. Only if that has not helped, the radio is switched off and on.
+`observe.le_faults` detects the failures. The first step disturbs no connected device, and is
+planned in `le_kernel_entries`: the kernel cancels a stuck connection attempt, and waits for each
+device again. Only if that has not helped does this module switch the radio off and on. This module
+also disconnects stale links, which bluetoothd shows as connected although they carry no input.
 """
 
 from __future__ import annotations
@@ -18,7 +20,12 @@ from .in_use import devices_in_use_on
 
 
 def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
-    """End the links that carry nothing, and reset the deaf radios that nobody uses."""
+    """Yield the actions that disconnect stale LE links, and that reset stalled radios.
+
+    A radio is stalled if an LE connection attempt on it does not end. It is reset only while none
+    of its devices is in use and no pairing runs. Devices that belong to the computer's own
+    bluetoothd are never disconnected.
+    """
     faults = world.le_faults
     of_host = host_bonds(world)
     stale_links = sorted(faults.stale_links - of_host.keys())
@@ -30,7 +37,11 @@ def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
 
 
 def has_failed(world: World, controller: Controller) -> bool:
-    """Whether a press would not connect the device, because a connection has failed."""
+    """Return whether a failed LE connection keeps a button press from connecting this controller.
+
+    This is the case if the controller's link is stale, or if the controller is disconnected and a
+    connection attempt on its radio is stuck.
+    """
     device = controller.device
     faults = world.le_faults
     if device is None or HID_OVER_GATT not in device.uuids:
@@ -40,6 +51,6 @@ def has_failed(world: World, controller: Controller) -> bool:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When to look at the kernel's links again, in seconds since the epoch."""
+    """Yield the time at which to check the kernel's LE links again, in seconds since the epoch."""
     if world.le_faults.next_check_at is not None:
         yield world.le_faults.next_check_at

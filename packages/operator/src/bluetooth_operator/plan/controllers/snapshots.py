@@ -1,4 +1,7 @@
-"""The descriptions of a device's input nodes, which its Secret keeps beside the key."""
+"""Collects a controller's snapshots, each of which describes the capabilities of one input node.
+
+The Secret of a device stores its snapshots beside its key.
+"""
 
 from __future__ import annotations
 
@@ -13,10 +16,12 @@ from .controller import Controller
 
 
 def snapshots_of(world: World, controller: Controller) -> tuple[Snapshot, ...]:
-    """The controller's input nodes: those stored with its bond, then those that were added.
+    """Return the snapshots of a controller's input nodes, from its Secret and from the relay.
 
-    Those that the controller no longer has are left out, as after a firmware update. The relay adds
-    the rest positions of the axes to a snapshot when it has found them.
+    The snapshots that are stored with the bond come first, followed by any others that the relay
+    reports. An input node that the controller no longer has, for example after a firmware update,
+    is left out. If both sources have a snapshot, the relay's version is used, because the relay
+    adds the rest positions of the axes when it has found them.
     """
     nodes = [
         node
@@ -30,7 +35,10 @@ def snapshots_of(world: World, controller: Controller) -> tuple[Snapshot, ...]:
 
 
 def _numbered(snapshots: Iterable[Snapshot]) -> dict[tuple[str, int], Snapshot]:
-    """Snapshots by fingerprint and number, because a device can have identical input nodes."""
+    """Return the snapshots keyed by their fingerprint and their index among equal fingerprints.
+
+    The index is needed because a device can have several identical input nodes.
+    """
     count: Counter[str] = Counter()
     numbered = {}
     for snapshot in snapshots:

@@ -1,6 +1,8 @@
-"""Which devices the operator disconnects: those that nobody uses, and those that a user names.
+"""Decides which devices the operator disconnects: idle devices, and devices that a user names.
 
-Most gamepads switch off when their host ends the connection. The relay says when one is idle.
+Most gamepads switch off when their host ends the connection. The relay reports when a device is
+idle. A user requests a disconnection with the annotation `bluetooth.liken.sh/disconnect` on the
+Peripheral.
 """
 
 from __future__ import annotations
@@ -18,13 +20,17 @@ from .controller import Controller, controllers, is_connected
 from .descriptions import description_of
 from .snapshots import snapshots_of
 
-# Seconds in which the node does not connect the device again. Some look for their host for a while
-# before they switch off.
+# For this many seconds after such a disconnection, the node does not connect the device again. Some
+# devices look for their host for a while before they switch off.
 PAUSE = 60.0
 
 
 def switching_off(world: World) -> Iterator[SwitchOff]:
-    """A request is answered even if its connection has ended already."""
+    """Yield an action to disconnect each controller that is idle, or that a user has asked for.
+
+    A user's request yields an action even if the connection has already ended. The action then only
+    removes the annotation with the request.
+    """
     for controller in controllers(world):
         key = controller.adapter, controller.address
         if _request(world, controller) is not None:
@@ -34,14 +40,22 @@ def switching_off(world: World) -> Iterator[SwitchOff]:
 
 
 def _request(world: World, controller: Controller) -> str | None:
-    """A user's annotation. While it cannot be removed, it would end every new connection."""
+    """Return the value of the annotation by which a user requests a disconnection, or None.
+
+    The annotation is ignored while the cached objects may be outdated. The operator might be unable
+    to remove it then, and it would end every new connection.
+    """
     peripheral = world.objects.peripherals.get(controller.address)
     annotations = (peripheral.metadata.annotations if peripheral else None) or {}
     return None if world.is_stale else annotations.get(names.DISCONNECT_ANNOTATION)
 
 
 def _is_requested(world: World, controller: Controller) -> bool:
-    """Whether it is about the present connection. It can name one by the time of its condition."""
+    """Return whether a user has asked to end the current connection of a controller.
+
+    If the value of the annotation is a time, the request applies only to the connection whose
+    condition Connected has that transition time. Any other value applies to any connection.
+    """
     request = _request(world, controller)
     if request is None or not is_connected(world, controller):
         return False
@@ -51,7 +65,12 @@ def _is_requested(world: World, controller: Controller) -> bool:
 
 
 def idle_timeout(world: World, controller: Controller) -> int:
-    """After how many seconds without use a connected device is disconnected; 0 for never."""
+    """Return after how many seconds without use a controller is disconnected, or 0 for never.
+
+    The Peripheral's `spec.idleTimeoutSeconds` takes precedence over the default, which applies only
+    to gamepads. The result is 0 if the controller is not connected, is shared with the node, or has
+    no valid Peripheral.
+    """
     peripheral = world.objects.peripherals.get(controller.address)
     if peripheral is None or peripheral.problem or peripheral.spec.shared_with_node:
         return 0
@@ -64,7 +83,10 @@ def idle_timeout(world: World, controller: Controller) -> int:
 
 
 def _is_gamepad(world: World, controller: Controller) -> bool:
-    """Not by the class joystick, which udev also gives to some keyboards and mice."""
+    """Return whether a controller is a gamepad, by the type it announces or else by its controls.
+
+    The input class joystick is not used, because udev also gives it to some keyboards and mice.
+    """
     description = description_of(controller)
     kind = classify.kind(description.class_of_device, description.appearance)
     if kind not in ("", "hid", "peripheral"):
@@ -73,12 +95,21 @@ def _is_gamepad(world: World, controller: Controller) -> bool:
 
 
 def is_idle(world: World, controller: Controller) -> bool:
-    """The relay's word may be about an earlier connection, so this one has to be old enough."""
+    """Return whether a connected controller has been unused for its whole idle timeout.
+
+    The relay's report that it is idle may refer to an earlier connection. So the current connection
+    must also be at least as old as the timeout.
+    """
     due = _earliest(world, controller)
     return due is not None and due <= world.now
 
 
 def _earliest(world: World, controller: Controller) -> float | None:
+    """Return the earliest time at which a controller may be disconnected for being idle.
+
+    The time is in seconds since the epoch. It is None if the relay does not report the controller
+    as idle, or if the controller has no idle timeout.
+    """
     link = world.bluez.links.get((controller.adapter, controller.address))
     if link is None or not world.relay_state(controller.address).idle:
         return None
@@ -87,7 +118,10 @@ def _earliest(world: World, controller: Controller) -> float | None:
 
 
 def is_paused(world: World, controller: Controller) -> bool:
-    """Whether the node must not connect the device now. That begins before the disconnection."""
+    """Return whether the node must not connect a controller because it is being switched off.
+
+    The pause begins as soon as the disconnection is due, and ends `PAUSE` seconds after it.
+    """
     done = world.switched_off.get(controller.address)
     if done is not None and done.at <= world.now < done.at + PAUSE:
         return True
@@ -95,7 +129,10 @@ def is_paused(world: World, controller: Controller) -> bool:
 
 
 def why_off(world: World, controller: Controller) -> SwitchedOff | None:
-    """What the operator has done, if that has ended the last connection of the device."""
+    """Return when and why the operator disconnected a controller as idle or on a user's request.
+
+    The result is None if the controller's last connection ended in any other way.
+    """
     done = world.switched_off.get(controller.address)
     link = world.bluez.links.get((controller.adapter, controller.address))
     if done is None or link is None or link.reason is not Reason.DISCONNECTED_BY_REQUEST:
@@ -104,6 +141,9 @@ def why_off(world: World, controller: Controller) -> SwitchedOff | None:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When each pause ends and each connection is old enough, in seconds since the epoch."""
+    """Yield the times at which a pause after a disconnection ends, or an idle timeout is reached.
+
+    The times are in seconds since the epoch.
+    """
     yield from (done.at + PAUSE for done in world.switched_off.values())
     yield from filter(None, (_earliest(world, controller) for controller in controllers(world)))

@@ -8,9 +8,10 @@ from ...world import World
 
 
 def is_untrusted(world: World, address: Address) -> bool:
-    """Whether a user has set `spec.trusted` of a device to false.
+    """Return whether a user has blocked a device by setting its `spec.trusted` to false.
 
-    A restore can create the Secret before the Peripheral.
+    If the device has no Peripheral, the block that is recorded in its Secret counts, because a
+    restore from a backup can create the Secret before the Peripheral.
     """
     peripheral = world.objects.peripherals.get(address)
     stored = world.objects.bonds.get(address)

@@ -1,4 +1,4 @@
-"""How a deleted Peripheral is unpaired: one step at a time, derived from how far it has come."""
+"""Unpairs the device of a deleted Peripheral, deriving each next step from the observed state."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ from .controller import Controller
 
 
 def is_being_unpaired(world: World, address: Address) -> bool:
-    """Whether a user has deleted the Peripheral of a device."""
+    """Return whether a user has deleted the Peripheral of a device in order to unpair it.
+
+    A deletion counts only after the operator has checked whether it is part of an uninstall.
+    """
     peripheral = world.objects.peripherals.get(address)
     return (
         peripheral is not None
@@ -24,13 +27,17 @@ def is_being_unpaired(world: World, address: Address) -> bool:
 
 
 def unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
-    """The next step, if there is one to take now.
+    """Yield the next action that unpairs the device of a deleted Peripheral, if one is possible.
 
-    Trust is removed first, because a trusted LE device is connected again at once, and a HIDP
-    device comes straight back. Then the link is closed, so that the taint evicts the pods that use
-    the device. When their claims are released the bond is removed, and last the Secret.
-    A key that the user may not have meant is held first, and then stays blocked in bluetoothd.
-    Nothing is done before it is certain that a user has deleted the Peripheral: see `uninstall`.
+    The device is made untrusted first, because a trusted LE device is connected again at once, and
+    a HIDP device comes straight back. Then the device is disconnected, so that the taint evicts the
+    pods that use it. When their claims are released, the bond is removed from bluetoothd. The
+    Secret and the finalizer are removed last.
+
+    If the user may not have meant the key that bluetoothd has, the unpairing waits until that key
+    is held in a Secret of its own. The device then stays blocked in bluetoothd, and keeps that bond
+    there. Nothing is done until it is certain that a user has deleted the Peripheral; see
+    `plan.uninstall`.
     """
     device = controller.device
     adapter = controller.adapter

@@ -1,7 +1,8 @@
-"""Decides which controllers get a wake press: those that return after at least ten seconds asleep.
+"""Decides which controllers get a wake press when they return after at least ten seconds asleep.
 
-The relay sends the key press when the controller has returned (uinputrelay, `wakepress.py`). A
-remote that lost its connection while awake returns within seconds and needs no wake press.
+A wake press is one key press that the relay sends when the controller has returned, for programs
+that have turned off their screen (`uinputrelay.engine._wakepress`). A remote that lost its
+connection while it was awake returns within seconds, and needs no wake press.
 """
 
 from __future__ import annotations
@@ -16,17 +17,23 @@ from .connected_condition import last_disconnection
 from .controller import Controller, controllers, is_connected
 
 SHORTEST_SLEEP = 10.0  # seconds
-# The devices that type data, from the Assigned Numbers. 2.6: the appearances card reader and
-# barcode scanner among HID devices, and the categories barcode scanner, sensor and weight scale.
+# Readers are devices that type data as key presses. The values are from the Bluetooth Assigned
+# Numbers. Section 2.6 defines the appearances card reader and barcode scanner among HID devices,
+# and the categories barcode scanner, sensor and weight scale.
 _READERS = (0x03C6, 0x03C8)
 _READER_CATEGORIES = (0x02C0, 0x0540, 0x0C80)
-# 2.8: a mask and a value for the classes of device. Of the peripherals: sensing device, card reader
-# and handheld scanner. Of the imaging devices: scanner.
+# Section 2.8 defines the classes of device, each given here as a mask and a value: the peripherals
+# sensing device, card reader and handheld scanner, and the imaging device scanner.
 _READER_CLASSES = ((0x1F3C, 0x0510), (0x1F3C, 0x0518), (0x1F3C, 0x0520), (0x1F40, 0x0640))
 
 
 def gets_wake_press(device: DeviceDescription, all_parameters: Iterable[Parameters]) -> bool:
-    """Not a device that types data, because the press would become a part of it."""
+    """Return whether the relay may send an extra key press when this device returns from sleep.
+
+    The result is False if the parameters of any claim switch the wake press off. It is also False
+    for a device that types data, such as a barcode scanner, because the press would become part of
+    that data.
+    """
     appearance = device.appearance or 0
     class_of_device = device.class_of_device or 0
     is_reader = (
@@ -38,7 +45,11 @@ def gets_wake_press(device: DeviceDescription, all_parameters: Iterable[Paramete
 
 
 def is_awake(world: World, controller: Controller) -> bool | None:
-    """True while connected, False when it has slept for long enough, None if neither is certain."""
+    """Return whether a controller is awake, or None if that is not certain.
+
+    The result is True while the controller is connected, and False once it has been asleep for
+    `SHORTEST_SLEEP` seconds.
+    """
     if is_connected(world, controller):
         return True
     reason, since = last_disconnection(world, controller)
@@ -47,7 +58,10 @@ def is_awake(world: World, controller: Controller) -> bool | None:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When each sleep is long enough, in seconds since the epoch."""
+    """Yield the time at which each sleeping controller has slept long enough for a wake press.
+
+    The times are in seconds since the epoch.
+    """
     for controller in controllers(world):
         reason, since = last_disconnection(world, controller)
         if reason is Reason.ASLEEP:

@@ -18,29 +18,38 @@ from ..storage.radio_readiness import RadioState, radio_states
 
 
 def approved_device(world: World, request: PairingRequest) -> Address | None:
-    """The device that may be paired now for a request; None if there is none.
+    """Return the address of the device that may be paired now for a request, or None.
 
-    The approval is recorded in the condition Pairing first, and the device's Secret is read.
+    This is the request's `spec.device`, once the approval is recorded in the condition Pairing and
+    the device's Secret has been read. The result is None if another request approved the device
+    first, if the device belongs to another namespace or is being unpaired, if the cached objects
+    may be outdated, or if bluetoothd is about to be restarted.
     """
     device = request.device
     adapter = request.adapter
     if device is None or adapter is None or not is_first_to_approve(world, request):
         return None
-    # Bonds that wait for the end of a game keep no other device from being paired.
+    # Stored bonds whose loading waits for devices in use do not keep another device from being
+    # paired.
     is_restarted = awaits_privacy(world) or radio_states(world).get(adapter) is RadioState.LOADING
     if world.is_stale or device in world.objects.unread or is_restarted:
         return None
     if any(records(world)):
-        return None  # with a bond and without the record, a radio would stop following the others
+        # The Adapter's annotation has to record the followed privacy mode first. With a bond and
+        # without that annotation, a radio would stop following the mode of the other radios.
+        return None
     peripheral = world.objects.peripherals.get(device)
     if peripheral is not None and peripheral.metadata.deleting:
-        # Its new bond would be removed too.
+        # The unpairing that is in progress would remove the new bond too.
         return None
     return None if refusal(world, request) else device
 
 
 def refusal(world: World, request: PairingRequest) -> tuple[Reason, str] | None:
-    """Why the device that a request names must not be paired for it; None if it may be."""
+    """Return a reason and a message if a request names a device that belongs to another namespace.
+
+    The result is None if the request's namespace may pair the device, or if it names no device.
+    """
     namespace = request.metadata.namespace
     device = request.device
     if device is None or _owners(world, device) <= {namespace}:
@@ -53,7 +62,11 @@ def refusal(world: World, request: PairingRequest) -> tuple[Reason, str] | None:
 
 
 def _owners(world: World, device: Address) -> set[str]:
-    """The namespaces that paired the device; if none is known, those that use it now."""
+    """Return the namespaces that own a device.
+
+    These are the namespaces that paired it or, if none is known, the namespaces whose prepared
+    claims contain it.
+    """
     stored = world.objects.bonds.get(device)
     owners = {
         request.metadata.namespace

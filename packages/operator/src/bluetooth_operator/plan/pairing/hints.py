@@ -1,4 +1,8 @@
-"""The likely causes of a pairing that does not succeed. They are the same at each of its stages."""
+"""Builds the hints about why a pairing does not succeed, for the message of a PairingRequest.
+
+The likely causes are the same at each stage of a pairing. Each hint begins with a space, so that it
+can be appended to a message.
+"""
 
 from __future__ import annotations
 
@@ -11,11 +15,15 @@ from ...kinds.pairing_request import PairingRequest, PairingRequestStatus
 from ...settings.keys import MAIN, Key
 from ...world import World
 
-SILENT_AFTER = 30.0  # seconds
+# The seconds after which a window that has not found the device gets the hint about a busy radio.
+SILENT_AFTER = 30.0
 
 
 def busy_radio(world: World, request: PairingRequest) -> str:
-    """Two sentences if other devices are connected to the radio; else an empty text."""
+    """Return a hint to switch off the other devices that are connected to the request's radio.
+
+    The result is empty if no other device is connected.
+    """
     devices = world.bluez.devices_of(request.adapter) if request.adapter else ()
     count = sum(device.connected and device.address != request.device for device in devices)
     if not count:
@@ -28,7 +36,7 @@ def busy_radio(world: World, request: PairingRequest) -> str:
 
 
 def without_le(world: World, request: PairingRequest) -> str:
-    """Return sentences about a radio that cannot see LE devices, or an empty text."""
+    """Return a hint that the request's radio cannot see LE devices, or "" if it can see them."""
     unseen = "so it cannot see Xbox controllers, most remotes and many keyboards"
     if request.adapter in world.radio_faults.without_le:
         return (
@@ -44,9 +52,12 @@ def without_le(world: World, request: PairingRequest) -> str:
 
 
 def silence(world: World, request: PairingRequest, status: PairingRequestStatus) -> str:
-    """Return the text of `busy_radio` if the radio has not found the device for a while.
+    """Return a hint to switch off other connected devices, if a search finds nothing for too long.
 
-    Before an approval that is any input device: a busy radio may still hear beacons.
+    The hint is the text of `busy_radio`. It is given if the approved device has not been seen
+    `SILENT_AFTER` seconds after the window opened; otherwise the result is empty. Before an
+    approval, any device of a known kind counts as found. Other devices do not count, because a busy
+    radio may still receive beacons.
     """
     if request.device is None:
         is_found = any(seen.kind for seen in status.seen)
@@ -57,16 +68,23 @@ def silence(world: World, request: PairingRequest, status: PairingRequestStatus)
 
 
 def _silent_at(world: World, request: PairingRequest, status: PairingRequestStatus) -> float:
+    """Return when a search that has found nothing gets a hint, in seconds since the epoch."""
     window = request.spec.window_seconds
     opened_at = world.now if status.closes_at is None else status.closes_at - window
     return opened_at + min(SILENT_AFTER, window)
 
 
 def next_address(world: World, request: PairingRequest, status: PairingRequestStatus) -> str:
-    """Sentences about another address that the approved device may have now; or an empty text."""
+    """Return a hint that the approved device may have changed its address, or "" without evidence.
+
+    Some devices have another address each time they enter pairing mode. The hint names a seen
+    address that has no Peripheral and differs by one from the approved address. If the device has
+    changed its address several times, the hint names the latest address.
+    """
     if request.device is None:
         return ""
-    # In the order in which they were first seen. Only those after the device can be its next ones.
+    # The addresses are in the order in which they were first seen. Only an address that was seen
+    # after the approved address can be a new address of that device.
     listed = [address for seen in status.seen if (address := parse_address(seen.address))]
     later = listed[listed.index(request.device) + 1 :] if request.device in listed else listed
     latest = request.device
@@ -82,14 +100,17 @@ def next_address(world: World, request: PairingRequest, status: PairingRequestSt
 
 
 def _is_next_to(address: Address, other: Address) -> bool:
-    """Whether two addresses differ by one: as numbers, or in one of their bytes."""
+    """Return whether two addresses differ by one, either as numbers or in exactly one byte."""
     first, second = (bytes.fromhex(each.dashes.replace("-", "")) for each in (address, other))
     steps = [(one - two) % 256 for one, two in zip(first, second, strict=True) if one != two]
     return steps in ([1], [255]) or abs(int.from_bytes(first) - int.from_bytes(second)) == 1
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When each open window has been silent for long enough, in seconds since the epoch."""
+    """Yield the time at which each open request on a busy radio may get the hint of `silence`.
+
+    A radio is busy if other devices are connected to it. The times are in seconds since the epoch.
+    """
     for request in world.objects.requests:
         if request.status.phase == "Open" and busy_radio(world, request):
             yield _silent_at(world, request, request.status)

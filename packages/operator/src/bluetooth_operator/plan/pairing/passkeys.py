@@ -1,7 +1,7 @@
-"""What a PairingRequest says while its device needs a passkey or a PIN.
+"""Builds the status of a PairingRequest whose device needs a passkey or a PIN.
 
-The Bluetooth link gives the user about 30 seconds (Core Specification, LMP response timeout and
-vol. 3 part H 3.4). The texts therefore say the one thing that has to be done now.
+The Bluetooth link gives the user about 30 seconds to answer (Core Specification, LMP response
+timeout and vol. 3 part H 3.4). Each message therefore says only what the user has to do now.
 """
 
 from __future__ import annotations
@@ -31,14 +31,15 @@ _STEPS = {
 
 
 def passkey(prompt: Prompt | None) -> Passkey | None:
-    """The digits to show to the user now; None if there are none."""
+    """Return the passkey or PIN of a prompt for `status.passkey`, or None if it shows none."""
     if prompt is None or not prompt.code:
         return None
-    # bluetoothd reports 0 also for the keyboards that do not report the typed digits.
+    # bluetoothd also reports 0 typed digits for keyboards that do not report them, so 0 counts as
+    # unknown.
     return Passkey(prompt.code, prompt.entered or None)
 
 
 def required_step(prompt: Prompt) -> tuple[Reason, str]:
-    """What the user has to do now."""
+    """Return the reason and the message that tell the user how to answer a pairing prompt."""
     reason, message = _STEPS[prompt.kind]
     return reason, message.format(code=prompt.code, device=prompt.address)

@@ -1,7 +1,7 @@
-"""The phases of a PairingRequest: Pending, Open, then Paired, Expired or Failed.
+"""Moves a PairingRequest through its phases: Pending, Open, and then Paired, Expired or Failed.
 
-The phase is stored in the object only. If the operator restarts, the window of an Open request is
-opened again until `windowClosesAt`.
+The phase is stored only in the object's status. If the operator restarts, it opens the window of an
+Open request again, until `windowClosesAt`.
 """
 
 from __future__ import annotations
@@ -59,7 +59,9 @@ RETRIED = (
     Reason.PAIRING_FAILED,
     Reason.BOND_NOT_SAVED,
 )
+# The reasons with which the condition Open of a request in the phase Open is True.
 LISTENING = (*RETRIED, *PROGRESS)
+# These three groups of reasons decide which hints `_causes` adds to the message.
 _NOT_FOUND = (
     Reason.WINDOW_OPEN,
     Reason.DEVICE_NOT_SEEN,
@@ -82,24 +84,30 @@ _REFUSED = (
 
 @dataclass(frozen=True, slots=True)
 class _Outcome:
-    """The next status of a request. `pairing` is the status of the condition Pairing."""
+    """The next state of a PairingRequest, from which `_write` builds its status."""
 
     phase: Phase
     reason: Reason
     message: str
+    # The status of the condition Pairing, which records that a device is approved.
     pairing: bool = False
+    # The other fields of the status, such as the seen devices and the times.
     status: PairingRequestStatus = field(default_factory=PairingRequestStatus)
 
 
 def pairing_requests(world: World) -> Iterator[Action]:
-    """The next step of every request that this operator serves."""
+    """Yield the next status write or deletion for each PairingRequest of this node's radios."""
     for request in world.objects.requests:
         if _is_served(world, request):
             yield from step(world, request)
 
 
 def step(world: World, request: PairingRequest) -> Iterator[Action]:
-    """The next step of one request."""
+    """Yield the next action for one PairingRequest, if there is any.
+
+    An unfinished request gets a status write if its status has changed. A finished request is
+    deleted when its time to live has passed.
+    """
     if request.metadata.deleting:
         return
     if request.finished:
@@ -109,19 +117,27 @@ def step(world: World, request: PairingRequest) -> Iterator[Action]:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When each window closes, in seconds since the epoch."""
+    """Yield the time at which each unfinished request expires, in seconds since the epoch."""
     due = (expires_at(request) for request in world.objects.requests if not request.finished)
     return (instant for instant in due if instant is not None)
 
 
 def _is_served(world: World, request: PairingRequest) -> bool:
-    """Whether this operator serves the radio. The leader answers for one without an Adapter."""
+    """Return whether this operator serves the radio that a request names.
+
+    If that radio is unplugged and has no Adapter, the leader answers the request instead.
+    """
     is_known = request.adapter in world.objects.adapters or request.adapter in world.radios()
     return is_known and request.adapter in world.owned_adapters()
 
 
 def is_revoked(world: World, request: PairingRequest) -> bool:
-    """Whether a user unpairs a device that the request may have paired on a node that is gone."""
+    """Return whether a user is unpairing the device of an open request whose node is gone.
+
+    The request has approved the device, so the node may have paired it before its operator stopped
+    answering. Such a request has to fail. Only the leader knows which nodes are gone; for any other
+    operator the result is False.
+    """
     device = parse_address(request.status.peripheral) or request.device
     return (
         request.adapter in world.abandoned_adapters()
@@ -133,6 +149,7 @@ def is_revoked(world: World, request: PairingRequest) -> bool:
 
 
 def _next(world: World, request: PairingRequest) -> _Outcome:
+    """Return the next phase, reason and message of an unfinished request."""
     status = replace(request.status, passkey=passkey(world.window_of(request).prompt))
     if is_revoked(world, request):
         message = f"{request.device} was unpaired while its node did not answer. {_PAIR_AGAIN}"
@@ -155,7 +172,7 @@ def _next(world: World, request: PairingRequest) -> _Outcome:
 
 
 def _obstacle(world: World, request: PairingRequest) -> tuple[Reason, str] | None:
-    """Why the window cannot be open now."""
+    """Return why the window of a request cannot be open now, as a reason and a message, or None."""
     if request.problem:
         return Reason.INVALID_SPEC, f"{request.problem}. Create another PairingRequest."
     if request.adapter is not None and request.adapter in world.abandoned_adapters():
@@ -164,7 +181,8 @@ def _obstacle(world: World, request: PairingRequest) -> tuple[Reason, str] | Non
         return Reason.ADAPTER_UNKNOWN, _unknown(world, request)
     problem = radio_problem(world, request.adapter)
     if problem is None and awaits_privacy(world) and (waiting := waiting_restart(world)):
-        return Reason.DEVICES_IN_USE, waiting  # the change would make a new LE bond useless
+        # The pending change of the privacy setting would make a new LE bond useless.
+        return Reason.DEVICES_IN_USE, waiting
     if problem is None and request.status.closes_at is None and has_to_wait(world, request):
         message = (
             f"Namespace {request.metadata.namespace} has {MAX_OPEN} open PairingRequests on node"
@@ -175,6 +193,7 @@ def _obstacle(world: World, request: PairingRequest) -> tuple[Reason, str] | Non
 
 
 def _unknown(world: World, request: PairingRequest) -> str:
+    """Return the message for a request that names an unknown Adapter, with the known Adapters."""
     addresses = sorted(world.objects.adapters)
     known = ", ".join(address.dashes for address in addresses[:MAX_LISTED])
     known += f" and {len(addresses) - MAX_LISTED} more" if len(addresses) > MAX_LISTED else ""
@@ -187,9 +206,12 @@ def _unknown(world: World, request: PairingRequest) -> str:
 def _paired(
     world: World, request: PairingRequest, device: Address, status: PairingRequestStatus
 ) -> _Outcome:
-    """The device is bonded: the request ends as soon as the bond is saved.
+    """Return the next state of a request whose device has been paired.
 
-    Other requests for the device end first. So they need no clock to recognise the pairing.
+    The request stays Open until the bond is saved, and then becomes Paired. It fails if the bond
+    still cannot be saved when the window expires. It also stays Open until the other requests that
+    approved the same device have ended. They can thus recognise the pairing by this open request,
+    without comparing times.
     """
     if problem := saving_problem(world, request.adapter or Address.ZERO, device):
         message = f"{device} is paired, but its bond cannot be saved: {problem}."
@@ -204,9 +226,9 @@ def _paired(
 
 
 def _is_saved(world: World, request: PairingRequest, device: Address) -> bool:
-    """Whether a Secret has the keys that were made for the request, and a Peripheral exists.
+    """Return whether the bond that was made for a request is in a Secret, and has a Peripheral.
 
-    Until then the bond belongs to the operator only because the request names it.
+    Until then, the bond belongs to the operator only because the request names the device.
     """
     stored = world.objects.bonds.get(device)
     made_for = stored.request if stored else ""
@@ -214,6 +236,11 @@ def _is_saved(world: World, request: PairingRequest, device: Address) -> bool:
 
 
 def _ended(world: World, request: PairingRequest, status: PairingRequestStatus) -> _Outcome | None:
+    """Return the final state of a request that has not paired a device itself, or None to go on.
+
+    The request ends if its device belongs to another namespace or was paired for another request,
+    if the pairing has failed and is not retried, or if the window has expired.
+    """
     refused = refusal(world, request)
     if refused is not None:
         return _finish(world, status, "Failed", *refused)
@@ -234,12 +261,16 @@ def _ended(world: World, request: PairingRequest, status: PairingRequestStatus) 
 
 
 def _failed(request: PairingRequest, failure: PairingFailure, advice: str) -> str:
+    """Return the message for a failed pairing, followed by `advice`."""
     old_bond = f" {_OLD_BOND}" if failure.bond_removed else ""
     return f"Pairing {request.device} failed: {failure.message}. {advice}{old_bond}"
 
 
 def _paired_for_another(world: World, request: PairingRequest) -> PairingRequest | None:
-    """The open request of the same namespace for which the device was paired and saved."""
+    """Return another open request that paired the same device and saved its bond, or None.
+
+    Only requests of the same namespace and radio are considered.
+    """
     for other in _approving_too(world, request):
         device = paired_device(world, other)
         if device is not None and _is_saved(world, other, device):
@@ -248,7 +279,10 @@ def _paired_for_another(world: World, request: PairingRequest) -> PairingRequest
 
 
 def _approving_too(world: World, request: PairingRequest) -> list[PairingRequest]:
-    """The other open requests of the same namespace and radio that have approved the device."""
+    """Return the other open requests of the same namespace and radio that approved the same device.
+
+    The list is empty until the approval of `request` itself is recorded in its condition Pairing.
+    """
     return [
         other
         for other in open_requests(world).values()
@@ -264,6 +298,7 @@ def _approving_too(world: World, request: PairingRequest) -> list[PairingRequest
 def _finish(
     world: World, status: PairingRequestStatus, phase: Phase, reason: Reason, message: str
 ) -> _Outcome:
+    """Return the outcome that ends a request now, in the given phase."""
     status = replace(status, finished_at=rfc3339(world.now), passkey=None)
     return _Outcome(phase, reason, message, status=status)
 
@@ -285,6 +320,7 @@ def _why_expired(request: PairingRequest, status: PairingRequestStatus) -> tuple
 
 
 def _wait(world: World, request: PairingRequest, status: PairingRequestStatus) -> _Outcome:
+    """Return the state of an open request that waits for an approval, a device or its pairing."""
     device = request.device
     problem = world.window_of(request).problem
     if problem:
@@ -302,7 +338,7 @@ def _wait(world: World, request: PairingRequest, status: PairingRequestStatus) -
 
 
 def _progress(world: World, request: PairingRequest, device: Address) -> tuple[Reason, str]:
-    """How far the pairing of the approved device has come."""
+    """Return the reason and the message that say how far the pairing of the approved device is."""
     window = world.window_of(request)
     if window.prompt is not None:
         return required_step(window.prompt)
@@ -323,7 +359,7 @@ def _progress(world: World, request: PairingRequest, device: Address) -> tuple[R
 
 
 def _causes(world: World, request: PairingRequest, outcome: _Outcome) -> str:
-    """The likely causes of a request that makes no progress, as further sentences."""
+    """Return hints on why a request makes no progress, to append to its message; "" without any."""
     if outcome.reason in _NOT_FOUND:
         radio = hints.without_le(world, request)
         radio += hints.silence(world, request, outcome.status)
@@ -337,6 +373,7 @@ def _causes(world: World, request: PairingRequest, outcome: _Outcome) -> str:
 
 
 def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator[WriteStatus]:
+    """Yield a write of the status that follows from `outcome`, unless it is unchanged."""
     metadata = request.metadata
     causes = _causes(world, request, outcome)
     outcome = replace(outcome, message=outcome.message + causes)

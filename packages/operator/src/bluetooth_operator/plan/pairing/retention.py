@@ -1,4 +1,4 @@
-"""When a finished PairingRequest is deleted."""
+"""Decides when a finished PairingRequest is deleted."""
 
 from __future__ import annotations
 
@@ -14,10 +14,12 @@ _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 
 def _would_return(request: PairingRequest) -> bool:
-    """Whether a tool may create the request again, whose new window could then replace a bond.
+    """Return whether a deployment tool might create a request again if the operator deleted it.
 
-    Any tool may apply a manifest again. One that has the address is kept unless it sets its own
-    time.
+    Such a request is kept, because the window of the new request could replace a bond. This applies
+    to a request that a GitOps tool manages. Any other tool may apply a manifest again too. So it
+    also applies if the manifest sets `spec.device`, unless `spec.ttlSecondsAfterFinished` differs
+    from its default.
     """
     metadata = request.metadata
     spec = request.spec
@@ -27,6 +29,7 @@ def _would_return(request: PairingRequest) -> bool:
 
 
 def _delete_at(request: PairingRequest) -> float | None:
+    """Return when to delete a finished request, in seconds since the epoch, or None to keep it."""
     if _would_return(request):
         return None
     finished_at = seconds(request.status.finished_at)
@@ -34,7 +37,10 @@ def _delete_at(request: PairingRequest) -> float | None:
 
 
 def delete(world: World, request: PairingRequest) -> Iterator[Delete]:
-    """Delete a finished request whose time has come."""
+    """Yield the deletion of a finished request once its `spec.ttlSecondsAfterFinished` has passed.
+
+    A request that a deployment tool might create again is not deleted.
+    """
     due = _delete_at(request)
     metadata = request.metadata
     if due is not None and due <= world.now:
@@ -42,6 +48,6 @@ def delete(world: World, request: PairingRequest) -> Iterator[Delete]:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When each finished request is deleted, in seconds since the epoch."""
+    """Yield the time at which to delete each finished request, in seconds since the epoch."""
     due = (_delete_at(request) for request in world.objects.requests if request.finished)
     return (instant for instant in due if instant is not None)

@@ -1,4 +1,4 @@
-"""Which devices a PairingRequest lists in `status.seen`, and what a user has to know about them."""
+"""Builds a PairingRequest's `status.seen`, and warns about devices that are in use elsewhere."""
 
 from __future__ import annotations
 
@@ -12,28 +12,31 @@ from ...world import World
 
 MAX_SEEN = 16
 MAX_NAME = 248  # the longest name in the Bluetooth Core specification, vol. 3 part C 3.2.2
-# The word for a signal -> the least dBm. It is strong in the same room.
+# The lowest signal strength in dBm for each word. The signal of a device in the same room is
+# strong.
 SIGNALS = {"strong": -60, "medium": -75, "weak": -128}
 UNKNOWN_RSSI = 127  # Core specification, vol. 4 part E 7.7.65.2
 
 
 def seen_devices(world: World, request: PairingRequest) -> tuple[ListedDevice, ...]:
-    """The devices in the order in which they were seen, also before a restart of the operator.
+    """Return the devices for a request's `status.seen`, in the order in which they were first seen.
 
-    If there are too many, devices of an unknown kind, such as beacons, are left out first, and then
-    those that are not seen now or have the weakest signal.
+    Devices that the status already lists are kept, so the list survives a restart of the operator.
+    If there are more than `MAX_SEEN`, devices of an unknown kind, such as beacons, are left out
+    first. Next are the devices that are not seen now or have the weakest signal.
     """
     listed = {seen.address: seen for seen in request.status.seen}
     in_range = world.window_of(request).seen
     for seen in in_range:
         address = seen.address.colons
         known = listed.get(address, ListedDevice(first_seen=rfc3339(seen.first_seen)))
-        # The strongest one, because each change is another write to the API server.
+        # Report the strongest signal so far, because each change is another write to the API
+        # server.
         signals = (known.signal, _signal(seen.rssi))
         best = next((signal for signal in SIGNALS if signal in signals), "")
         name = seen.name[:MAX_NAME]
         listed[address] = ListedDevice(address, name, known.first_seen, seen.kind, best)
-    # The window has the most relevant ones first.
+    # The window lists the most relevant devices first.
     relevant = dict.fromkeys([*(seen.address.colons for seen in in_range), *listed])
     kept = sorted(relevant, key=lambda address: not listed[address].kind)[:MAX_SEEN]
     return tuple(
@@ -44,14 +47,17 @@ def seen_devices(world: World, request: PairingRequest) -> tuple[ListedDevice, .
 
 
 def _signal(rssi: int | None) -> str:
-    """The word for a signal strength in dBm, or an empty text if it is not known."""
+    """Return "strong", "medium" or "weak" for a signal strength in dBm, or "" if unknown."""
     if rssi is None or rssi == UNKNOWN_RSSI:
         return ""
     return next((signal for signal, least in SIGNALS.items() if rssi >= least), "")
 
 
 def _used_on(world: World, request: PairingRequest, text: str) -> str:
-    """The node of another radio to which the device is connected, if it is claimed there."""
+    """Return the node on which a device is connected and claimed through another radio, or "".
+
+    `text` is the address of the device. Another radio is any radio except the request's.
+    """
     address = parse_address(text)
     known = None if address is None else world.objects.peripherals.get(address)
     if known is None or known.adapter == request.adapter:
@@ -60,7 +66,11 @@ def _used_on(world: World, request: PairingRequest, text: str) -> str:
 
 
 def warning(world: World, request: PairingRequest, addresses: Iterable[str]) -> str:
-    """Sentences about the first of these devices whose pairing would end a game; or none."""
+    """Return a warning that pairing one of these devices would take it away from a pod, or "".
+
+    The warning names the first device that is connected to another radio and claimed there. It
+    begins with a space, so that it can be appended to a message.
+    """
     for address in addresses:
         if node := _used_on(world, request, address):
             return (

@@ -1,8 +1,8 @@
-"""When a pairing window opens and when it expires.
+"""Decides when the pairing window of a PairingRequest opens, and when it expires.
 
-For a request, the window is open from the moment its status says so until `windowClosesAt`. A
-device that was approved just before that still has SHORTEST_PAIRING seconds, and a pairing that has
-begun may finish. The requests for one radio share one window.
+The window is open from the moment at which the request's phase is Open until `windowClosesAt`. A
+device that was approved just before that time still gets `SHORTEST_PAIRING` seconds, and a pairing
+that has begun may finish. All requests for one radio share one window.
 """
 
 from __future__ import annotations
@@ -19,25 +19,28 @@ from ..keys.ownership import paired_device
 from .approval import approved_device
 
 SHORTEST_PAIRING = 30.0  # seconds
-MAX_OPEN = 4  # requests of one namespace that are open on a node at the same time
+# The maximum number of requests of one namespace that are open on a node at the same time.
+MAX_OPEN = 4
 
 
 @dataclass(frozen=True, slots=True)
 class DesiredWindow:
-    """One request's part in the window of a radio, and the device to pair for it, if any.
+    """One PairingRequest's need for an open pairing window on a radio, and the device to pair."""
 
-    `confirm` is the number with which the user has answered, see `PairingRequestSpec`.
-    """
-
+    # The UID of the PairingRequest.
     uid: str
+    # The namespace of the PairingRequest.
     namespace: str
+    # The address of the radio.
     adapter: Address
+    # The device that may be paired now; None if the radio only has to search.
     device: Address | None = None
+    # The number or PIN with which the user has answered a prompt; see `PairingRequestSpec`.
     confirm: str = ""
 
 
 def desired_windows(world: World) -> Iterator[DesiredWindow]:
-    """The requests whose windows have to be open now."""
+    """Yield a `DesiredWindow` for each PairingRequest whose pairing window has to be open now."""
     radios = world.radios()
     for request in world.objects.requests:
         adapter = request.adapter
@@ -55,9 +58,10 @@ def desired_windows(world: World) -> Iterator[DesiredWindow]:
 
 
 def _is_done(world: World, request: PairingRequest) -> bool:
-    """Whether the device is paired, so that discovery would only disturb it.
+    """Return whether a request's device is paired, so that its window is no longer needed.
 
-    After a restart no window knows that. Another pairing would then remove the bond.
+    Further discovery would only disturb the device. After a restart of the operator no window
+    remembers the pairing. A new window would pair the device again, which would remove its bond.
     """
     is_recorded = request.status.peripheral and world.window_of(request).approved is None
     is_lost = request.metadata.uid not in world.windows
@@ -65,9 +69,10 @@ def _is_done(world: World, request: PairingRequest) -> bool:
 
 
 def expires_at(request: PairingRequest) -> float | None:
-    """When a request expires, in seconds since the epoch; None before its window opened.
+    """Return when a request expires, in seconds since the epoch, or None before its window opens.
 
-    This is later than `windowClosesAt` if the device was approved just before that.
+    This is `windowClosesAt`, or later if the device was approved less than `SHORTEST_PAIRING`
+    seconds before that time.
     """
     closes_at = request.status.closes_at
     approved_at = seconds(request.status.since("Pairing"))
@@ -77,12 +82,13 @@ def expires_at(request: PairingRequest) -> float | None:
 
 
 def has_expired(world: World, request: PairingRequest) -> bool:
-    """Whether the window's time is up, and no device is being paired or was paired in it."""
+    """Return whether a request's time is up, and no device is being paired or was paired for it."""
     expiry = expires_at(request)
     if expiry is None:
         return False
     if expiry > world.now:
-        # If the time of day was set back since then, the window would stay open for as long.
+        # An expiry that is further away than a whole window means that the clock was set back. The
+        # request then expires, because its window would otherwise stay open for that much longer.
         return expiry - world.now > request.spec.window_seconds + SHORTEST_PAIRING
     if request.status.peripheral and not _is_unplugged(world, request):
         return False
@@ -90,20 +96,26 @@ def has_expired(world: World, request: PairingRequest) -> bool:
 
 
 def has_to_wait(world: World, request: PairingRequest) -> bool:
-    """Whether MAX_OPEN other requests of the same namespace come first."""
+    """Return whether a request must wait because its namespace is at the limit of open requests.
+
+    It waits if `MAX_OPEN` other requests of the namespace on this node are open or ahead of it.
+    """
     namespace = request.metadata.namespace
     unfinished = [
         other
         for other in world.objects.requests
         if other.metadata.namespace == namespace and _is_counted(world, other)
     ]
-    # Open ones first, then the oldest.
+    # Open requests come first, and then the oldest requests.
     first = sorted(unfinished, key=lambda other: other.status.phase != "Open")[:MAX_OPEN]
     return request not in first
 
 
 def _is_counted(world: World, request: PairingRequest) -> bool:
-    """Whether a request has a window on this node, or gets one as soon as it need not wait."""
+    """Return whether a request counts towards `MAX_OPEN`.
+
+    It counts if it is open on this node, or would open here as soon as the limit allows that.
+    """
     if request.finished or request.metadata.deleting:
         return False
     if request.status.phase == "Open":

@@ -1,4 +1,4 @@
-"""The Adapter object of each radio: writes its status and applies its spec to the radio."""
+"""Reconciles the Adapter of each radio: creates it, writes its status, and applies its spec."""
 
 from __future__ import annotations
 
@@ -32,9 +32,12 @@ from ..storage.key_conditions import key_conditions, left_alone
 from ..storage.radio_readiness import RadioState, is_starting, loading_problem, radio_states
 from . import faults, restart_pending
 
-MAX_LISTED = 8  # devices in one message
-MAX_FAULTS = 4  # of the ConfigMap, in one message
-READ_BLOCKS_EVERY = 5.0  # seconds; bluetoothd sends no signal when rfkill no longer blocks a radio
+# The maximum number of addresses in one message.
+MAX_LISTED = 8
+# The maximum number of faults of bluetoothd's ConfigMap in one message.
+MAX_FAULTS = 4
+# The polling interval in seconds. bluetoothd sends no signal when rfkill no longer blocks a radio.
+READ_BLOCKS_EVERY = 5.0
 _TRACE = condition(
     "TraceUnavailable",
     True,
@@ -45,7 +48,10 @@ _TRACE = condition(
 
 
 def adapters(world: World) -> Iterator[Action]:
-    """Create missing Adapters, and update the Adapters of this node's radios."""
+    """Yield the actions that create and update the Adapters of this node, and configure its radios.
+
+    A radio is switched off if its address belongs to a radio that another node serves.
+    """
     radios = world.radios()
     for address in sorted(world.owned_adapters()):
         adapter = world.objects.adapters.get(address)
@@ -60,19 +66,28 @@ def adapters(world: World) -> Iterator[Action]:
         if radio is not None:
             yield from _radio(world, adapter, radio)
     for radio in world.bluez.adapters.values():
-        # A device that knows the address could connect to it instead of the radio that is served.
+        # Another node serves a radio with this address. A device could connect to this radio
+        # instead of that radio.
         if radio.address in world.radios_in_use() and radio.powered:
             yield SetPowered(radio.address, False)
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """When to read again whether rfkill blocks a radio, or which radios the kernel has."""
+    """Yield the time of the next poll while rfkill blocks a radio or bluetoothd is unavailable.
+
+    The poll reads whether the radio is still blocked, or which radios the kernel lists. The time is
+    in seconds since the epoch.
+    """
     if {RadioState.RFKILLED, RadioState.NO_BLUETOOTHD} & set(radio_states(world).values()):
         yield world.now + READ_BLOCKS_EVERY
 
 
 def operator_gone(node: str) -> tuple[Reason, str]:
-    """The reason and the message for objects of a radio whose operator is gone."""
+    """Return the reason and the message for the objects of a radio that no running operator serves.
+
+    `node` is the node on which the radio was last seen. It is empty if the objects were restored
+    from a backup and no node has had the radio since.
+    """
     if not node:
         message = "No node has this radio. It was restored from a backup. Plug it into a node."
         return Reason.ADAPTER_REMOVED, message
@@ -83,7 +98,11 @@ def operator_gone(node: str) -> tuple[Reason, str]:
 
 
 def finalizer(adapter: Adapter, radio: bluezclient.Adapter | None) -> Iterator[Action]:
-    """Keep a deleted Adapter while its radio is present: the operator would adopt it again."""
+    """Yield the action that adds or removes the finalizer of an Adapter, if one is needed.
+
+    `radio` is None if the radio is not present. A deleted Adapter keeps its finalizer while its
+    radio is present, because the operator would otherwise create the Adapter again.
+    """
     metadata = adapter.metadata
     present = metadata.has_finalizer(names.ADAPTER_FINALIZER)
     if metadata.deleting and present and radio is None:
@@ -95,6 +114,7 @@ def finalizer(adapter: Adapter, radio: bluezclient.Adapter | None) -> Iterator[A
 def _status(
     world: World, adapter: Adapter, radio: bluezclient.Adapter | None
 ) -> Iterator[WriteStatus]:
+    """Yield a write of the status of one of this node's Adapters, if the status has changed."""
     status = AdapterStatus(
         address=adapter.address.colons,
         node=world.node,
@@ -106,7 +126,10 @@ def _status(
 def write(
     world: World, adapter: Adapter, status: AdapterStatus, conditions: Iterable[Condition]
 ) -> Iterator[WriteStatus]:
-    """Write a status with these conditions, unless the Adapter has it."""
+    """Yield a write of this status and these conditions, unless the Adapter already has them.
+
+    The write includes the events about the change.
+    """
     metadata = adapter.metadata
     known = adapter.status.conditions
     status = replace(
@@ -122,6 +145,7 @@ def write(
 def _conditions(
     world: World, adapter: Adapter, radio: bluezclient.Adapter | None
 ) -> Iterator[Condition]:
+    """Yield the conditions of an Adapter: Ready, and one more for each problem that exists."""
     yield _ready(world, adapter)
     if adapter.metadata.deleting and radio is not None:
         yield condition(
@@ -143,12 +167,13 @@ def _conditions(
         world.kernel_radio_addresses is not None
         and adapter.address not in world.kernel_radio_addresses
     ):
-        # Its reason lets another node serve the radio: see `AdapterStatus.is_free`.
+        # The reason AdapterRemoved lets another node serve the radio; see `AdapterStatus.is_free`.
         yield condition("Unplugged", True, Reason.ADAPTER_REMOVED, _removed(world, adapter.address))
     yield from key_conditions(world, adapter.address)
 
 
 def _ignored(problems: Sequence[str]) -> Condition:
+    """Return the condition SettingsIgnored, which lists faults in bluetoothd's ConfigMap."""
     message = (
         "Correct the ConfigMap bluetoothd, and restart the operator. bluetooth-operator doctor"
         f" lists all its faults. {' '.join(problems[:MAX_FAULTS])}"
@@ -157,6 +182,7 @@ def _ignored(problems: Sequence[str]) -> Condition:
 
 
 def _on_other_nodes(world: World, adapter: Adapter) -> Iterator[str]:
+    """Yield a message if radios on other nodes have the same address as this Adapter's radio."""
     if nodes := ", ".join(node for node in adapter.also_on if node != world.node):
         yield (
             f"The radios of these nodes have the same address as this one: {nodes}. They are"
@@ -165,7 +191,11 @@ def _on_other_nodes(world: World, adapter: Adapter) -> Iterator[str]:
 
 
 def _on_this_node(world: World, radio: bluezclient.Adapter) -> Iterator[str]:
-    """bluetoothd never shows such a radio, even if the first one leaves (read_info_complete)."""
+    """Yield a message if other radios on this node have the same address as `radio`.
+
+    bluetoothd never shows such a duplicate, even after the first radio is unplugged
+    (read_info_complete).
+    """
     used = radio.path.rpartition("/")[2]
     same = {name for name, address in world.kernel_radios.items() if address == radio.address}
     if twins := " and ".join(sorted(same - {used})):
@@ -187,7 +217,10 @@ def _ready(world: World, adapter: Adapter) -> Condition:
 
 
 def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
-    """Why a radio of this node cannot be used now, and what to do; None if it can."""
+    """Return why a radio of this node cannot be used now, or None if it can be used.
+
+    The result is a reason, and a message that tells the user what to do.
+    """
     if problem := faults.not_responding(world, address):
         return problem
     radio = world.radios().get(address)
@@ -219,6 +252,7 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
 
 
 def _off(world: World, address: Address) -> tuple[Reason, str]:
+    """Return the reason and the message for a radio that is switched off."""
     message = "The radio is off. The operator is switching it on."
     if failure := world.failures.get(SetPowered(address, True).target):
         message = (
@@ -230,8 +264,10 @@ def _off(world: World, address: Address) -> tuple[Reason, str]:
 
 
 def _removed(world: World, address: Address) -> str:
-    # A radio that is not set up has no address, so it is not known whether it is this one. The
-    # reason stays AdapterRemoved, which lets another node serve this radio if it was moved there.
+    """Return the message for a radio that is unplugged, or that the kernel could not set up."""
+    # A radio that the kernel could not set up has no address, so it may or may not be this radio.
+    # The reason stays AdapterRemoved, which lets another node serve this radio if it was moved
+    # there.
     if failed := faults.not_set_up(world):
         return f"Radio {address.dashes} is unplugged or does not work. {failed}"
     message = f"Radio {address.dashes} is not plugged into node {world.node}. Plug it in."
@@ -244,17 +280,25 @@ def _removed(world: World, address: Address) -> str:
 
 
 def _radio(world: World, adapter: Adapter, radio: bluezclient.Adapter) -> Iterator[Action]:
+    """Yield the calls to bluetoothd that bring a radio into its desired state.
+
+    They block unwanted devices, switch the radio on, make it not pairable unless a pairing runs,
+    and set its alias.
+    """
     unblocked = [device for device in unwanted(world, radio.address) if not device.blocked]
     yield from (SetBlocked(radio.address, device.address, True) for device in unblocked)
-    # bluetoothd leaves a radio off (AutoEnable=false). A device that connects before its bond is
-    # loaded is told that its key is unknown, and some then forget it.
+    # bluetoothd leaves a radio off (AutoEnable=false), and the operator switches it on only after
+    # the bonds are loaded and the unwanted devices are blocked. A device that connects before its
+    # bond is loaded is told that its key is unknown, and some devices then delete their key.
     is_due = radio_states(world)[radio.address] in (RadioState.STARTING, RadioState.OFF)
     if is_due and not unblocked:
         yield SetPowered(radio.address, True)
-    # bluetoothd makes radios pairable when an agent is registered, a window while it pairs.
+    # bluetoothd makes the radios pairable when an agent is registered. They should be pairable only
+    # while a pairing window pairs a device, and the window sets that itself.
     if radio.pairable and not any(window.approved for window in world.windows.values()):
         yield SetPairable(radio.address, False)
-    # bluetoothd's alias is the name of the host if no other was set. "" restores that.
+    # If no alias is set, bluetoothd reports the host's name as the alias. Setting the alias to ""
+    # restores that default.
     alias = readable(adapter.spec.alias) or radio.name
     if alias and alias != radio.alias:
         yield SetAdapterAlias(radio.address, readable(adapter.spec.alias))

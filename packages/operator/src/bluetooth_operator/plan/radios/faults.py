@@ -13,9 +13,10 @@ from ..actions import TakeDown
 
 
 def resets(world: World) -> Iterator[TakeDown]:
-    """Take down each radio that needs a reset. A later plan switches it on like any other radio.
+    """Yield an action that closes each unresponsive radio whose reset is due, unless it is blocked.
 
-    Devices that bluetoothd lists as connected do not delay this, because their links are dead.
+    A later plan switches the radio on again like any other radio. Devices that bluetoothd lists as
+    connected do not delay the reset, because their links no longer work.
     """
     for address in sorted(world.radio_faults.to_reset & world.radios().keys()):
         radio = world.radios()[address]
@@ -37,7 +38,7 @@ def not_responding(world: World, address: Address) -> tuple[Reason, str] | None:
 
 
 def not_set_up(world: World) -> str:
-    """Return sentences about the radios that the kernel could not set up; empty without any."""
+    """Return a message that names the radios that the kernel could not set up, or ""."""
     if not world.radio_faults.not_set_up:
         return ""
     radios = " and ".join(world.radio_faults.not_set_up)

@@ -1,4 +1,8 @@
-"""Why this node has no usable radio. Without an Adapter there is no condition that could say it."""
+"""Explains why this node has no usable radio.
+
+A node without a radio has no Adapter whose conditions could explain that. The operator therefore
+reports the result in its log and as an event.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +14,11 @@ from .faults import not_set_up
 
 
 def node_problem(world: World) -> tuple[Reason, str] | None:
-    """The first problem of the node's radios, and what a user can do; None if there is none."""
+    """Return the first problem of this node's radios as a reason and a message, or None.
+
+    Examples are that bluetoothd is unavailable, or that the node has no radio. The message tells
+    the user what to do.
+    """
     if not world.bluez.available:
         return Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
     if unmigrated := world.objects.unmigrated & world.unread_radios():

@@ -1,4 +1,8 @@
-"""The condition RestartPending: what has to disconnect the devices of a radio, and still waits."""
+"""Builds an Adapter's condition RestartPending.
+
+The condition says that bluetoothd has to be restarted or a radio has to be reset. Both disconnect
+devices, so they wait until these devices are no longer in use.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +22,10 @@ from ..storage.radio_readiness import to_load
 
 @derived
 def waiting_restart(world: World) -> str:
-    """Why bluetoothd has to be restarted and what that waits for; empty if no restart waits."""
+    """Return a message that says why bluetoothd must restart, and which devices in use delay that.
+
+    The result is empty if no restart is needed, or if no device is in use.
+    """
     blocked = any(awaits_restart(world, controller) for controller in controllers(world))
     needs = {
         "load stored keys": bool(to_load(world)),
@@ -34,7 +41,11 @@ def waiting_restart(world: World) -> str:
 
 
 def waiting_reset(world: World, radio: Address) -> str:
-    """The same for a radio that has to be switched off and on."""
+    """Return a message that says that a radio must be reset, and which devices in use delay that.
+
+    A reset switches a radio off and on after a failed LE connection has stalled it. The result is
+    empty if the radio is not stalled, or if none of its devices is in use.
+    """
     if not (radio in world.le_faults.stalled_radios and devices_in_use_on(world, radio)):
         return ""
     return (
@@ -44,6 +55,6 @@ def waiting_reset(world: World, radio: Address) -> str:
 
 
 def pending(world: World, radio: Address) -> Iterator[Condition]:
-    """The condition of a radio, if it has it."""
+    """Yield the condition RestartPending if a bluetoothd restart or a radio reset has to wait."""
     if message := waiting_restart(world) or waiting_reset(world, radio):
         yield condition("RestartPending", True, Reason.DEVICES_IN_USE, message)

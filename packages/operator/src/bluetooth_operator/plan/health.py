@@ -19,15 +19,15 @@ def health(world: World) -> Health:
     controller that is no longer paired on this node is unhealthy. A paired controller is left out
     until its Peripheral exists.
     """
-    claimed = {each.address for each in world.prepared}
+    claimed = {prepared.address for prepared in world.prepared}
     gone = False, f"The device is no longer paired with a radio of node {world.node}."
-    found = dict.fromkeys((address.dashes for address in claimed), gone)
+    by_device = dict.fromkeys((address.dashes for address in claimed), gone)
     for controller in controllers(world):
         peripheral = world.objects.peripherals.get(controller.address)
         if controller.address in claimed and peripheral is None:
-            del found[controller.address.dashes]  # not known until its Peripheral exists
+            del by_device[controller.address.dashes]  # not known until its Peripheral exists
         elif controller.address in claimed and peripheral is not None:
             ready, *_, connected = conditions_of(world, peripheral, controller)
             shown = connected if ready.holds else ready
-            found[controller.address.dashes] = ready.holds, shown.message
-    return found
+            by_device[controller.address.dashes] = ready.holds, shown.message
+    return by_device

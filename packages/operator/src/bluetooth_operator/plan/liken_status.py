@@ -51,7 +51,11 @@ def _reshapes(world: World, is_on: bool) -> Iterator[Action]:
         (ADAPTERS, world.objects.adapters),
         (PERIPHERALS, world.objects.peripherals),
     ):
-        for known in objects.values() if is_on else (o for o in objects.values() if o.liken):
+        for known in (
+            objects.values()
+            if is_on
+            else (candidate for candidate in objects.values() if candidate.liken)
+        ):
             radio = known.adapter
             status = known.status
             if (
@@ -117,8 +121,8 @@ def _of_peripheral(world: World, known: Peripheral, status: PeripheralStatus) ->
     )
     battery = None
     if status.battery is not None:
-        read = (device.battery if device else None) or world.batteries.get(known.address)
-        source, charging = (read.source or "", read.charging) if read else ("", None)
+        reported = (device.battery if device else None) or world.batteries.get(known.address)
+        source, charging = (reported.source or "", reported.charging) if reported else ("", None)
         battery = LikenBattery(status.battery, source, charging)
     reasons = (old.reason for old in status.conditions if old.type == "Connected")
     icon = (device.icon if device else None) or ""

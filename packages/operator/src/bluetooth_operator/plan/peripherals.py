@@ -127,7 +127,9 @@ def _unpair(world: World, peripheral: Peripheral, controller: Controller) -> Ite
 
 def _unpairing(world: World, controller: Controller) -> str:
     """Return the message for a device that is being unpaired, with the claims that delay this."""
-    claims = ", ".join(sorted(str(each.claim) for each in world.claims_on(controller.address)))
+    claims = ", ".join(
+        sorted(str(claimed.claim) for claimed in world.claims_on(controller.address))
+    )
     if not claims:
         return "The device is being unpaired."
     if world.taints_kept:
@@ -200,7 +202,9 @@ def _facts(world: World, peripheral: Peripheral, controller: Controller) -> Peri
         input_kind=input_kind_of(world, controller.address),
         claims=claims,
         pods=_pods(world, claims, known),
-        player=next(filter(None, (each.player for each in prepared)), None),
+        player=next(
+            filter(None, (prepared_controller.player for prepared_controller in prepared)), None
+        ),
         last_connected_at=last_connected_at(world, controller),
         secret=secret_name(controller.address) if controller.stored else "",
         paired_at=paired_at or known.paired_at,
@@ -269,7 +273,7 @@ def _ready(
         return condition("Ready", False, Reason.DEVICES_IN_USE, waiting)
     if controller.device is not None and controller.device.blocked:
         return condition("Ready", False, Reason.NOT_TRUSTED, "The device is being unblocked.")
-    missing = next((needs for needs in needed if not needs.holds), None)
+    missing = next((required for required in needed if not required.holds), None)
     if missing is not None and missing.reason != Reason.NOT_AN_INPUT_DEVICE:
         return condition("Ready", False, missing.reason, missing.message)
     if peripheral.problem:

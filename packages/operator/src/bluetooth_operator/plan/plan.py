@@ -124,7 +124,9 @@ def _plan(world: World) -> Plan:
         relay=relay.desired_state(world),
         storage=ledger_and_receipts.storage(world) if world.bluez.available else None,
         receipts=ledger_and_receipts.receipts(world),
-        next_deadline=min((at for at in deadlines if at > world.now), default=None),
+        next_deadline=min(
+            (deadline for deadline in deadlines if deadline > world.now), default=None
+        ),
         problem=node_problem.node_problem(world),
         le_devices=frozenset(le_kernel_entries.le_devices(world)),
         health=health(world),

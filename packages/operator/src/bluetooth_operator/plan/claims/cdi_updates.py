@@ -37,21 +37,21 @@ def reason_to_evict(world: World, address: Address) -> str:
     cannot be read, and that liken's Go operator has prepared the claim.
     """
     mirrors = world.mirrors(address)
-    on_it = world.claims_on(address)
+    prepared_claims = world.claims_on(address)
     end = "the pod is evicted" if world.taints_kept else "delete its pod"
     if file := world.foreign_files.get(address.dashes):
         return f"The Go operator has given the device to a claim in {file}, so {end}."
-    if world.corrupt_files and not on_it:
+    if world.corrupt_files and not prepared_claims:
         # The claim in the unreadable file may contain any controller that is in no other claim. No
         # claim is prepared while that file exists.
         return (
             f"{world.corrupt_files[0]} on node {world.node} cannot be read. If its claim has this"
             f" device, {end}. No other claim is prepared until that pod is gone."
         )
-    moved = [claimed for claimed in on_it if claimed.moved(mirrors)]
+    moved = [claimed for claimed in prepared_claims if claimed.moved(mirrors)]
     if not moved:
         return ""
-    claims = ", ".join(sorted(str(each.claim) for each in moved))
+    claims = ", ".join(sorted(str(prepared.claim) for prepared in moved))
     if problem := next((claimed.problem for claimed in moved if claimed.problem), ""):
         why = f"The record of a claim cannot be read: {problem}."
         fate = "are evicted"

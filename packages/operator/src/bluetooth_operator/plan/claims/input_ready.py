@@ -57,8 +57,8 @@ def input_ready(world: World, controller: Controller) -> Condition:
         return condition("InputReady", False, Reason.NO_EVENTS, message)
     paths = [node.path for node in world.mirrors(controller.address) if node.path]
     relayed = world.relay_state(controller.address)
-    unread = [node.error for node in world.mirrors(controller.address) if node.error]
-    if paths and not unread:
+    mirror_errors = [node.error for node in world.mirrors(controller.address) if node.error]
+    if paths and not mirror_errors:
         error = f"{relayed.error}." if relayed.error else ""
         sentences = (
             f"Pods receive {', '.join(paths)}.",
@@ -125,7 +125,9 @@ def sends_nothing(mirrors: Sequence[NodeState]) -> bool:
     A device with an empty HID descriptor has such mirrors.
     """
     kinds = (EV_KEY, EV_REL, EV_ABS, EV_SW)
-    return bool(mirrors) and not any(n.snapshot.codes(kind) for n in mirrors for kind in kinds)
+    return bool(mirrors) and not any(
+        mirror.snapshot.codes(kind) for mirror in mirrors for kind in kinds
+    )
 
 
 def _differences(mirrors: Sequence[NodeState]) -> str:

@@ -19,7 +19,9 @@ from ..controllers.wake_press import gets_wake_press, is_awake
 
 def desired_state(world: World) -> DesiredState:
     """Return the relay's desired state, including controllers that are asleep or not claimed."""
-    relayed = (each for each in controllers(world) if each.address in relayed_devices(world))
+    relayed = (
+        candidate for candidate in controllers(world) if candidate.address in relayed_devices(world)
+    )
     peripherals = tuple(_peripheral(world, controller) for controller in relayed)
     return DesiredState(
         peripherals,
@@ -37,7 +39,9 @@ def relayed_devices(world: World) -> frozenset[Address]:
     """
     known = {state.address for state in (world.relay.peripherals if world.relay else ())}
     addresses = (controller.address for controller in controllers(world))
-    return frozenset(sorted(addresses, key=lambda each: each.colons not in known)[:MAX_PERIPHERALS])
+    return frozenset(
+        sorted(addresses, key=lambda address: address.colons not in known)[:MAX_PERIPHERALS]
+    )
 
 
 def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:

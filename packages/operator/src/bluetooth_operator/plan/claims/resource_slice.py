@@ -57,7 +57,7 @@ def devices(world: World) -> tuple[Device, ...]:
         known &= {*world.radios(), *(controller.adapter for controller in controllers(world))}
     suffix = names.MEDIA_SUFFIX
     awaited_buses = _addresses(
-        n.removesuffix(suffix) for n in world.requested_devices if n.endswith(suffix)
+        name.removesuffix(suffix) for name in world.requested_devices if name.endswith(suffix)
     )
     radios = sorted(known | world.claimed_buses | awaited_buses)
     buses = [_media_bus(world, adapter) for adapter in radios]

@@ -41,7 +41,7 @@ def evicted_at(world: World, allocation: Allocation, taint: Taint) -> float:
     if not limits:
         return -math.inf
     published = world.published_taints.get(allocation.device, ())
-    added = next((it.time_added for it in published if it.key == taint.key), None)
+    added = next((stored.time_added for stored in published if stored.key == taint.key), None)
     return (seconds(added or "") or world.now) + min(limit or 0 for limit in limits)
 
 
@@ -51,8 +51,10 @@ def _limits(allocation: Allocation, taint: Taint) -> list[int | None]:
     None stands for a toleration without a time limit. A toleration protects against eviction only
     if it names the effect NoExecute.
     """
-    matching = (it for it in allocation.tolerations if it.tolerates(taint))
-    return [it.toleration_seconds for it in matching if it.effect == "NoExecute"]
+    matching = (toleration for toleration in allocation.tolerations if toleration.tolerates(taint))
+    return [
+        toleration.toleration_seconds for toleration in matching if toleration.effect == "NoExecute"
+    ]
 
 
 def has_expired(world: World, device: str) -> bool:
@@ -62,10 +64,10 @@ def has_expired(world: World, device: str) -> bool:
     the answer stays True until the device connects again, even if the claim is gone.
     """
     published = world.published_taints.get(device, ())
-    if any((it.key, it.value) == (EXPIRED.key, EXPIRED.value) for it in published):
+    if any((taint.key, taint.value) == (EXPIRED.key, EXPIRED.value) for taint in published):
         return True
-    ends = (at for name, at in _ends(world) if name == device)
-    return any(at <= world.now for at in ends)
+    ends = (end for name, end in _ends(world) if name == device)
+    return any(end <= world.now for end in ends)
 
 
 def deadlines(world: World) -> Iterator[float]:
@@ -74,9 +76,9 @@ def deadlines(world: World) -> Iterator[float]:
     For each of them, also yield the time `LEAD` seconds earlier, at which the claim is marked as
     Evicting. The times are in seconds since the epoch.
     """
-    for name, at in _ends(world):
-        if any(it.key == DISCONNECTED.key for it in world.published_taints.get(name, ())):
-            yield from (at - LEAD, at)
+    for name, end in _ends(world):
+        if any(taint.key == DISCONNECTED.key for taint in world.published_taints.get(name, ())):
+            yield from (end - LEAD, end)
 
 
 def _ends(world: World) -> Iterator[tuple[str, float]]:
@@ -89,6 +91,6 @@ def _ends(world: World) -> Iterator[tuple[str, float]]:
         for allocation in claim.allocations:
             # This includes a toleration that names no effect. The scheduler honours such a
             # toleration, but it does not prevent the eviction.
-            at = evicted_at(world, allocation, DISCONNECTED)
-            if at < math.inf and allocation.tolerates(DISCONNECTED):
-                yield allocation.device, at
+            end = evicted_at(world, allocation, DISCONNECTED)
+            if end < math.inf and allocation.tolerates(DISCONNECTED):
+                yield allocation.device, end

@@ -130,11 +130,15 @@ def _empty_battery(world: World, controller: Controller, reason: Reason) -> str:
 
 def _switched_off(world: World, controller: Controller) -> str:
     """Return the message for a device that was disconnected as idle or on request, or ""."""
-    done = why_off(world, controller)
+    switched_off = why_off(world, controller)
     device = controller.device
-    if done is None or device is None:
+    if switched_off is None or device is None:
         return ""
-    cause = f"after {done.idle_seconds} s without use" if done.idle_seconds else "on request"
+    cause = (
+        f"after {switched_off.idle_seconds} s without use"
+        if switched_off.idle_seconds
+        else "on request"
+    )
     needs_node = device.reconnect_mode == "host" or device.class_of_device is None
     press = "In a minute, press" if needs_node and is_paused(world, controller) else "Press"
     return f"The operator has disconnected the device {cause}. {press} a button to connect it."

@@ -51,7 +51,9 @@ def _controllers(world: World) -> Iterator[Controller]:
     here = (item for item in owned_bonds(world).items() if item[1] is None or item[1] in served)
     for address, radio in sorted(here):
         devices = (device for device in bonded if device.address == address)
-        device = next((dev for dev in devices if radio in (None, dev.adapter_address)), None)
+        device = next(
+            (candidate for candidate in devices if radio in (None, candidate.adapter_address)), None
+        )
         adapter = radio or (device.adapter_address if device else None)
         stored = world.objects.bonds.get(address)
         if adapter is None or adapter not in served:

@@ -80,7 +80,9 @@ def le_devices(world: World) -> Iterator[LeDevice]:
 
     Devices that belong to the computer's own bluetoothd are left out.
     """
-    paused = {each.address for each in controllers(world) if is_paused(world, each)}
+    paused = {
+        controller.address for controller in controllers(world) if is_paused(world, controller)
+    }
     for device in world.bluez.devices.values():
         radio = world.radios().get(device.adapter_address)
         is_input = device.bonded and HID_OVER_GATT in device.uuids

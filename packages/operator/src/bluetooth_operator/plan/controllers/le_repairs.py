@@ -27,10 +27,10 @@ def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
     bluetoothd are never disconnected.
     """
     faults = world.le_faults
-    of_host = host_bonds(world)
-    stale_links = sorted(faults.stale_links - of_host.keys())
+    host_devices = host_bonds(world)
+    stale_links = sorted(faults.stale_links - host_devices.keys())
     yield from (Disconnect(*key) for key in stale_links if key[0] in world.radios())
-    used_by_host = {radio for (radio, _), device in of_host.items() if device.connected}
+    used_by_host = {radio for (radio, _), device in host_devices.items() if device.connected}
     for radio in sorted((faults.stalled_radios - used_by_host) & world.radios().keys()):
         if not (devices_in_use_on(world, radio) or is_pairing(world)):
             yield Reset(radio)

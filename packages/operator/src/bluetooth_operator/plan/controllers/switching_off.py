@@ -60,7 +60,9 @@ def _is_requested(world: World, controller: Controller) -> bool:
     if request is None or not is_connected(world, controller):
         return False
     conditions = world.objects.peripherals[controller.address].status.conditions
-    times = [each.last_transition_time for each in conditions if each.type == "Connected"]
+    times = [
+        condition.last_transition_time for condition in conditions if condition.type == "Connected"
+    ]
     return seconds(request) is None or request in times
 
 
@@ -122,8 +124,8 @@ def is_paused(world: World, controller: Controller) -> bool:
 
     The pause begins as soon as the disconnection is due, and ends `PAUSE` seconds after it.
     """
-    done = world.switched_off.get(controller.address)
-    if done is not None and done.at <= world.now < done.at + PAUSE:
+    switched_off = world.switched_off.get(controller.address)
+    if switched_off is not None and switched_off.at <= world.now < switched_off.at + PAUSE:
         return True
     return _is_requested(world, controller) or is_idle(world, controller)
 
@@ -133,11 +135,11 @@ def why_off(world: World, controller: Controller) -> SwitchedOff | None:
 
     The result is None if the controller's last connection ended in any other way.
     """
-    done = world.switched_off.get(controller.address)
+    switched_off = world.switched_off.get(controller.address)
     link = world.bluez.links.get((controller.adapter, controller.address))
-    if done is None or link is None or link.reason is not Reason.DISCONNECTED_BY_REQUEST:
+    if switched_off is None or link is None or link.reason is not Reason.DISCONNECTED_BY_REQUEST:
         return None
-    return done if abs(link.since - done.at) < PAUSE else None
+    return switched_off if abs(link.since - switched_off.at) < PAUSE else None
 
 
 def deadlines(world: World) -> Iterator[float]:
@@ -145,5 +147,5 @@ def deadlines(world: World) -> Iterator[float]:
 
     The times are in seconds since the epoch.
     """
-    yield from (done.at + PAUSE for done in world.switched_off.values())
+    yield from (switched_off.at + PAUSE for switched_off in world.switched_off.values())
     yield from filter(None, (_earliest(world, controller) for controller in controllers(world)))

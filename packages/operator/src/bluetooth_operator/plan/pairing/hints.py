@@ -101,8 +101,12 @@ def next_address(world: World, request: PairingRequest, status: PairingRequestSt
 
 def _is_next_to(address: Address, other: Address) -> bool:
     """Return whether two addresses differ by one, either as numbers or in exactly one byte."""
-    first, second = (bytes.fromhex(each.dashes.replace("-", "")) for each in (address, other))
-    steps = [(one - two) % 256 for one, two in zip(first, second, strict=True) if one != two]
+    first, second = (bytes.fromhex(operand.dashes.replace("-", "")) for operand in (address, other))
+    steps = [
+        (first_byte - second_byte) % 256
+        for first_byte, second_byte in zip(first, second, strict=True)
+        if first_byte != second_byte
+    ]
     return steps in ([1], [255]) or abs(int.from_bytes(first) - int.from_bytes(second)) == 1
 
 

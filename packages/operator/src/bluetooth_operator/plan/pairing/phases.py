@@ -119,7 +119,7 @@ def step(world: World, request: PairingRequest) -> Iterator[Action]:
 def deadlines(world: World) -> Iterator[float]:
     """Yield the time at which each unfinished request expires, in seconds since the epoch."""
     due = (expires_at(request) for request in world.objects.requests if not request.finished)
-    return (instant for instant in due if instant is not None)
+    return (deadline for deadline in due if deadline is not None)
 
 
 def _is_served(world: World, request: PairingRequest) -> bool:
@@ -361,15 +361,15 @@ def _progress(world: World, request: PairingRequest, device: Address) -> tuple[R
 def _causes(world: World, request: PairingRequest, outcome: _Outcome) -> str:
     """Return hints on why a request makes no progress, to append to its message; "" without any."""
     if outcome.reason in _NOT_FOUND:
-        radio = hints.without_le(world, request)
-        radio += hints.silence(world, request, outcome.status)
+        radio_hints = hints.without_le(world, request)
+        radio_hints += hints.silence(world, request, outcome.status)
     elif outcome.reason in _NOT_REACHED:
-        radio = hints.busy_radio(world, request)
+        radio_hints = hints.busy_radio(world, request)
     elif outcome.reason in (*_REFUSED, Reason.WINDOW_CLOSED):
-        radio = ""
+        radio_hints = ""
     else:
         return ""
-    return hints.next_address(world, request, outcome.status) + radio
+    return hints.next_address(world, request, outcome.status) + radio_hints
 
 
 def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator[WriteStatus]:

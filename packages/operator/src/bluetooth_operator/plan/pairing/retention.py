@@ -50,4 +50,4 @@ def delete(world: World, request: PairingRequest) -> Iterator[Delete]:
 def deadlines(world: World) -> Iterator[float]:
     """Yield the time at which to delete each finished request, in seconds since the epoch."""
     due = (_delete_at(request) for request in world.objects.requests if request.finished)
-    return (instant for instant in due if instant is not None)
+    return (deadline for deadline in due if deadline is not None)

@@ -198,10 +198,11 @@ def _on_this_node(world: World, radio: bluezclient.Adapter) -> Iterator[str]:
     """
     used = radio.path.rpartition("/")[2]
     same = {name for name, address in world.kernel_radios.items() if address == radio.address}
-    if twins := " and ".join(sorted(same - {used})):
+    if duplicates := " and ".join(sorted(same - {used})):
         yield (
-            f"On node {world.node}, {twins} cannot be used, because {used} has the same address."
-            f" Unplug {twins}. If you unplug {used} instead, plug {twins} in again."
+            f"On node {world.node}, {duplicates} cannot be used, because {used} has the same"
+            f" address. Unplug {duplicates}. If you unplug {used} instead, plug {duplicates} in"
+            " again."
         )
 
 

@@ -21,7 +21,7 @@ from ..kinds.reasons import Reason
 
 _NEVER = bluezclient.Reason.NEVER_CONNECTED
 # The reasons for a disconnection in normal use, such as a controller that falls asleep.
-_NAPS = {reason for reason in bluezclient.Reason if is_benign(reason)} - {_NEVER}
+_NORMAL_DISCONNECTIONS = {reason for reason in bluezclient.Reason if is_benign(reason)} - {_NEVER}
 # The reasons of a PairingRequest that makes progress.
 PROGRESS = (
     Reason.WINDOW_OPEN,
@@ -138,7 +138,7 @@ def _is_notable(old: Condition | None, new: Condition) -> bool:
     if new.type != "Connected":
         return True
     if new.holds:
-        return old is None or old.reason not in _NAPS
+        return old is None or old.reason not in _NORMAL_DISCONNECTIONS
     if new.reason == Reason.ON_USB_CABLE:
         return True
-    return old is not None and old.holds and new.reason not in _NAPS
+    return old is not None and old.holds and new.reason not in _NORMAL_DISCONNECTIONS

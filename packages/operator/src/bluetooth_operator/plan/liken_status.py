@@ -61,7 +61,7 @@ def _reshapes(world: World, is_on: bool) -> Iterator[Action]:
             if (
                 radio is None
                 or not status.address
-                or _members(world, known, status, is_on) == known.liken
+                or _liken_fields(world, known, status, is_on) == known.liken
             ):
                 continue
             write = _shaped(world, WriteStatus(resource, known.metadata, status), is_on)
@@ -81,17 +81,17 @@ def _shaped(world: World, action: Action, is_on: bool) -> Action:
             return replace(action, action=_shaped(world, inner, is_on))
         case WriteStatus(_, metadata, AdapterStatus() as status):
             adapter = world.objects.adapters[Address(metadata.name)]
-            return replace(action, liken=_members(world, adapter, status, is_on))
+            return replace(action, liken=_liken_fields(world, adapter, status, is_on))
         case WriteStatus(_, metadata, PeripheralStatus() as status):
             known = world.objects.peripherals[Address(metadata.name)]
             was_object = known.liken is not None and known.liken.battery is not None
             changes = known.status.battery is not None and was_object != is_on
-            liken = _members(world, known, status, is_on)
+            liken = _liken_fields(world, known, status, is_on)
             return replace(action, liken=liken, reshapes_battery=changes)
     return action
 
 
-def _members(
+def _liken_fields(
     world: World, known: Adapter | Peripheral, status: AdapterStatus | PeripheralStatus, is_on: bool
 ) -> LikenAdapter | LikenPeripheral | None:
     """Return the Go operator's status fields for an object, or None if the setting is off."""

@@ -76,7 +76,7 @@ def _served(world: World, controller: Controller) -> Iterator[Action]:
     elif peripheral is None or peripheral.adapter != controller.adapter:
         yield from _adopt(world, controller, peripheral)
     else:
-        yield from _keep(world, peripheral, controller)
+        yield from _update(world, peripheral, controller)
 
 
 def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) -> Iterator[Adopt]:
@@ -107,13 +107,13 @@ def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) 
     )
 
 
-def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
+def _update(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
     """Yield the actions that update a Peripheral's metadata and status, and apply its spec."""
     if not peripheral.metadata.is_adopted(names.PERIPHERAL_FINALIZER):
         yield from _adopt(world, controller, peripheral)
     if not is_starting(world, controller.adapter):
         conditions = conditions_of(world, peripheral, controller)
-        yield from write(world, peripheral, _facts(world, peripheral, controller), conditions)
+        yield from write(world, peripheral, _base_status(world, peripheral, controller), conditions)
     if not peripheral.problem:
         yield from _spec(world, peripheral, controller)
 
@@ -121,7 +121,7 @@ def _keep(world: World, peripheral: Peripheral, controller: Controller) -> Itera
 def _unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
     """Yield the status update of a deleted Peripheral, and the next step of its unpairing."""
     conditions = conditions_of(world, peripheral, controller)
-    yield from write(world, peripheral, _facts(world, peripheral, controller), conditions)
+    yield from write(world, peripheral, _base_status(world, peripheral, controller), conditions)
     yield from unpair(world, peripheral, controller)
 
 
@@ -182,7 +182,7 @@ def write(
         yield WriteStatus(PERIPHERALS, peripheral.metadata, status, events)
 
 
-def _facts(world: World, peripheral: Peripheral, controller: Controller) -> PeripheralStatus:
+def _base_status(world: World, peripheral: Peripheral, controller: Controller) -> PeripheralStatus:
     """Return the desired status of a controller's Peripheral, without the conditions."""
     device = controller.device
     known = peripheral.status

@@ -26,7 +26,7 @@ MAX_DIFFERENCES = 8
 
 def input_ready(world: World, controller: Controller) -> Condition:
     """Return a controller's condition InputReady: whether pods can receive its events."""
-    if _is_no_input_device(world, controller):
+    if _is_not_an_input_device(world, controller):
         message = "The device is paired. It has no keys or buttons that a pod could claim."
         return condition("InputReady", False, Reason.NOT_AN_INPUT_DEVICE, message)
     if controller.address not in relayed_devices(world):
@@ -90,7 +90,7 @@ def relay_error(world: World, address: Address) -> str:
     return first and f"The relay on node {world.node} reports an error: {first}."
 
 
-def _is_no_input_device(world: World, controller: Controller) -> bool:
+def _is_not_an_input_device(world: World, controller: Controller) -> bool:
     """Return whether a device is known not to be an input device, such as a sensor or a speaker.
 
     The answer is True only after the bond is stored, because an advertisement lists only some

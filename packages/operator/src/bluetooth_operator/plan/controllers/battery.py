@@ -30,7 +30,7 @@ def battery(world: World, device: Device | None) -> int | None:
     reading = _reading(world, device)
     if device is None or reading is None:
         return None
-    is_waking = reading.percentage == 0 and world.now < _awake_at(world, device)
+    is_waking = reading.percentage == 0 and world.now < _zero_counts_at(world, device)
     return None if is_waking else reading.percentage
 
 
@@ -41,7 +41,7 @@ def _reading(world: World, device: Device | None) -> Battery | None:
     return device.battery or world.batteries.get(device.address)
 
 
-def _awake_at(world: World, device: Device) -> float:
+def _zero_counts_at(world: World, device: Device) -> float:
     """Return the time from which a reported charge of 0 counts, in seconds since the epoch."""
     link = world.bluez.link(device)
     return link.since + WAKING if link else 0
@@ -85,4 +85,4 @@ def deadlines(world: World) -> Iterator[float]:
     for controller in controllers(world):
         reading = _reading(world, controller.device)
         if controller.device and reading and reading.percentage == 0:
-            yield _awake_at(world, controller.device)
+            yield _zero_counts_at(world, controller.device)

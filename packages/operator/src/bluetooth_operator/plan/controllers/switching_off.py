@@ -102,11 +102,11 @@ def is_idle(world: World, controller: Controller) -> bool:
     The relay's report that it is idle may refer to an earlier connection. So the current connection
     must also be at least as old as the timeout.
     """
-    due = _earliest(world, controller)
+    due = _idle_deadline(world, controller)
     return due is not None and due <= world.now
 
 
-def _earliest(world: World, controller: Controller) -> float | None:
+def _idle_deadline(world: World, controller: Controller) -> float | None:
     """Return the earliest time at which a controller may be disconnected for being idle.
 
     The time is in seconds since the epoch. It is None if the relay does not report the controller
@@ -148,4 +148,6 @@ def deadlines(world: World) -> Iterator[float]:
     The times are in seconds since the epoch.
     """
     yield from (switched_off.at + PAUSE for switched_off in world.switched_off.values())
-    yield from filter(None, (_earliest(world, controller) for controller in controllers(world)))
+    yield from filter(
+        None, (_idle_deadline(world, controller) for controller in controllers(world))
+    )

@@ -63,11 +63,11 @@ def silence(world: World, request: PairingRequest, status: PairingRequestStatus)
         is_found = any(seen.kind for seen in status.seen)
     else:
         is_found = any(seen.address == request.device.colons for seen in status.seen)
-    is_due = world.now >= _silent_at(world, request, status)
+    is_due = world.now >= _hint_due_at(world, request, status)
     return busy_radio(world, request) if is_due and not is_found else ""
 
 
-def _silent_at(world: World, request: PairingRequest, status: PairingRequestStatus) -> float:
+def _hint_due_at(world: World, request: PairingRequest, status: PairingRequestStatus) -> float:
     """Return when a search that has found nothing gets a hint, in seconds since the epoch."""
     window = request.spec.window_seconds
     opened_at = world.now if status.closes_at is None else status.closes_at - window
@@ -117,4 +117,4 @@ def deadlines(world: World) -> Iterator[float]:
     """
     for request in world.objects.requests:
         if request.status.phase == "Open" and busy_radio(world, request):
-            yield _silent_at(world, request, request.status)
+            yield _hint_due_at(world, request, request.status)

@@ -13,7 +13,7 @@ from ..actions import Delete
 _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 
-def _would_return(request: PairingRequest) -> bool:
+def _might_be_recreated(request: PairingRequest) -> bool:
     """Return whether a deployment tool might create a request again if the operator deleted it.
 
     Such a request is kept, because the window of the new request could replace a bond. This applies
@@ -30,7 +30,7 @@ def _would_return(request: PairingRequest) -> bool:
 
 def _delete_at(request: PairingRequest) -> float | None:
     """Return when to delete a finished request, in seconds since the epoch, or None to keep it."""
-    if _would_return(request):
+    if _might_be_recreated(request):
         return None
     finished_at = seconds(request.status.finished_at)
     return None if finished_at is None else finished_at + request.spec.ttl_seconds_after_finished

@@ -1,4 +1,4 @@
-"""The command line of `kubectl bluetooth`."""
+"""Parses the command line of `kubectl bluetooth`, and runs the command."""
 
 from __future__ import annotations
 
@@ -28,11 +28,13 @@ exit status:
   130  Ctrl-C
 """
 DISCOVERY = ("udev", "names", "joydev")
+# The options of kubectl that --help lists, each with its help text.
 SHOWN = {
     "--namespace": "the namespace of the request, the claim, the workload or the keys",
     "--context": "the cluster and user, from the kubeconfig",
 }
-# The other options of kubectl that select a cluster and a user; see `kubectl options`.
+# The other options of kubectl that select a cluster and a user; see `kubectl options`. The plugin
+# accepts them, but --help does not list them.
 HIDDEN = (
     *(
         "--kubeconfig",
@@ -48,20 +50,20 @@ HIDDEN = (
     *("--request-timeout", "--cache-dir"),
 )
 FORMATS = ("json", "yaml", "name")
-# argparse accepts the beginning of an option. These options came after release 0.3.0, and must not
-# make such a beginning ambiguous: `claim --play 2` still means `--player 2`.
+# argparse accepts an abbreviation of an option. These options were added after release 0.3.0, and
+# must not make an abbreviation ambiguous: `claim --play 2` still means `--player 2`.
 _LATER_OPTIONS = {"claim": ("--players", "--preset"), "use": ("--remove-mounts",)}
 SHORTEST, LONGEST = 15, 900  # seconds for which a radio can listen
 
 
 class _CommandParser(argparse.ArgumentParser):
-    """The parser of one command, which takes options and arguments in any order.
+    """The parser of one command, which accepts options and positional arguments in any order.
 
-    In Python 3.11, argparse gives a list of arguments only the words before the next option.
+    In Python 3.11, argparse fills a positional list only with the words before the next option.
     """
 
     def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:
-        """Parse the words with all options moved before the arguments."""
+        """Parse the command line after moving all options in front of the positional arguments."""
         options = []
         arguments = []
         words = iter(args)
@@ -81,7 +83,10 @@ class _CommandParser(argparse.ArgumentParser):
         return super().parse_known_args([*options, *separator, *arguments], namespace)
 
     def _spelled_out(self, word: str) -> str:
-        """Expand an abbreviated option if it matches exactly one option of release 0.3.0."""
+        """Expand an abbreviated option if it matches exactly one option of release 0.3.0.
+
+        Any other word is returned unchanged.
+        """
         start, sign, value = word.partition("=")
         if start in self._option_string_actions:
             return word
@@ -91,8 +96,9 @@ class _CommandParser(argparse.ArgumentParser):
         return f"{older[0]}{sign}{value}" if len(older) == 1 else word
 
     def _takes_next_word(self, word: str) -> bool:
+        """Return whether the word is an option whose value is the next word of the command line."""
         known = self._option_string_actions
-        # argparse accepts the beginning of a long option.
+        # argparse accepts an abbreviation of a long option.
         names = [word] if word in known else [name for name in known if name.startswith(word)]
         return any(known[name].nargs != 0 for name in names)
 
@@ -199,7 +205,7 @@ def _add_claim_options(command: argparse.ArgumentParser) -> None:
 
 
 def _add_preset_options(command: argparse.ArgumentParser) -> None:
-    # A request has at most eight alternatives.
+    # Each number of players is one alternative of the request, and Kubernetes allows at most eight.
     command.add_argument(
         "--players",
         type=int,
@@ -236,6 +242,7 @@ def _add_class_option(command: argparse.ArgumentParser) -> None:
 
 
 def _add_key_options(*commands: argparse.ArgumentParser) -> None:
+    """Add the arguments of `backup`, `restore` and `adopt`, whose parsers come in this order."""
     backup, restore, adopt = commands
     backup.add_argument(
         "file", metavar="FILE", nargs="?", default="", help="- for stdout; by default a new name"
@@ -296,6 +303,7 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
 
 
 def _window(text: str) -> int:
+    """Parse the duration of `pair --for` into seconds, and reject it if it is out of range."""
     if not SHORTEST <= (seconds := values.duration(text)) <= LONGEST:
         message = f"A radio can listen for {SHORTEST} to {LONGEST} seconds, not for {seconds}."
         raise argparse.ArgumentTypeError(message)
@@ -303,6 +311,7 @@ def _window(text: str) -> int:
 
 
 def _discovery(text: str) -> list[str]:
+    """Parse the comma-separated value of --discovery, and reject unknown words."""
     words = text.split(",")
     if not set(words) <= set(DISCOVERY):
         raise argparse.ArgumentTypeError(f"{text} is no list of {', '.join(DISCOVERY)}")
@@ -310,7 +319,10 @@ def _discovery(text: str) -> list[str]:
 
 
 def _color(text: str) -> str:
-    """The sign # is optional, because it starts a comment in a shell."""
+    """Parse the value of --color, and return it as #RRGGBB.
+
+    The user may leave out the sign #, because it starts a comment in a shell.
+    """
     if not re.fullmatch("#?[0-9a-fA-F]{6}", text):
         raise argparse.ArgumentTypeError(f"{text} is no colour such as ff0040")
     return f"#{text.removeprefix('#')}"
@@ -343,6 +355,7 @@ def _add_wake_press_option(command: argparse.ArgumentParser) -> None:
 
 
 def _parameters(options: argparse.Namespace) -> dict[str, object]:
+    """Return the claim parameters that the options of `kubectl bluetooth claim` request."""
     lights = {"player": int(options.player or 0), "color": options.color}
     return {
         "discovery": [word for word in DISCOVERY if word in options.discovery],
@@ -376,7 +389,11 @@ def _add_pair_options(command: argparse.ArgumentParser) -> None:
 
 
 def _add_kubectl_options(command: argparse.ArgumentParser, dest: str = "kubectl") -> None:
-    """Collect the options for kubectl in a list. Those before the command have their own."""
+    """Add kubectl's own options, such as --context, to a parser.
+
+    The parser collects them in the list `dest`, in the form `--context=home`. The options that come
+    before the name of the command are collected in a separate list.
+    """
     group = command.add_argument_group("options of kubectl", "and others; see: kubectl options")
     command.set_defaults(**{dest: []})
     short = {"--namespace": "-n", "--server": "-s"}
@@ -395,13 +412,19 @@ def _add_kubectl_options(command: argparse.ArgumentParser, dest: str = "kubectl"
 
 
 def _runnable(options: argparse.Namespace, text: str) -> str:
-    """Return a text whose commands work for this user, in the cluster that the options select."""
+    """Rewrite the kubectl commands in a text so that the user can run them as they are printed.
+
+    Each command gets the user's options that select the cluster, and sudo if the user has used it.
+    """
     place = Kubectl(*options.before, *options.kubectl).place
     return advice.runnable(text, place, advice.typed_kubectl(os.environ.get("SUDO_COMMAND", "")))
 
 
 def run(options: argparse.Namespace) -> int:
-    """Run a command and return its exit status. Only its own modules are imported."""
+    """Run the command that the parsed options name, and return its exit status.
+
+    Only the modules of that command are imported.
+    """
     kubectl = Kubectl(*options.before, *options.kubectl)
     terminal = Terminal(partial(_runnable, options))
     match options.command:
@@ -531,13 +554,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def _fail(message: str, status: int) -> int:
-    # The first line may follow the text of Terminal.wait().
+    """Print an error message to stderr, and return the given exit status."""
+    # The carriage return lets the message overwrite the text of Terminal.wait().
     print(f"\r{message}", file=sys.stderr)
     return status
 
 
 def explain(error: KubectlError) -> str:
-    """Return the message of kubectl, and what to do if the reason is known."""
+    """Return the error message of kubectl, followed by advice if the cause is a known one."""
     if "the server doesn't have a resource type" in str(error):
         return f'{error}\nThe operator is not installed. "kubectl bluetooth doctor" says more.'
     if denied := re.search(r'config file "(.+?)".*permission denied', str(error)):

@@ -7,14 +7,16 @@ import shlex
 from collections.abc import Sequence
 
 _VERBS = "annotate|apply|create|delete|describe|edit|exec|get|label|logs|patch|rollout|scale|wait"
-# A verb has to follow, because sentences such as "kubectl was not found" name the program too.
+# Matches the start of a kubectl command. A verb has to follow, because sentences such as "kubectl
+# was not found" also contain the name of the program.
 _COMMAND = re.compile(rf'(?<![^\s"])(?<!sudo )kubectl( bluetooth(?= [a-z])|(?= (?:{_VERBS})\b))')
 
 
 def typed_kubectl(sudo_command: str) -> str:
-    """Return how the user has called kubectl, given the variable SUDO_COMMAND.
+    """Return the words with which the user has started kubectl, such as "sudo kubectl".
 
-    On k3s only root can read the kubeconfig, so each kubectl of a pipe needs sudo.
+    `sudo_command` is the value of the environment variable SUDO_COMMAND. On k3s only root can read
+    the kubeconfig, so each kubectl in a pipeline needs sudo.
     """
     program = sudo_command.partition(" bluetooth")[0]
     if program.endswith("kubectl"):
@@ -24,9 +26,11 @@ def typed_kubectl(sudo_command: str) -> str:
 
 
 def runnable(text: str, place: Sequence[str] = (), program: str = "kubectl") -> str:
-    """Return a text whose commands start with `program`, and have options such as --context.
+    """Rewrite each kubectl command in a text to start with `program` and to include options.
 
-    kubectl finds a plugin only if its name comes before the options.
+    `place` lists the options that select the cluster, such as `--context=home`. They are inserted
+    after the word "bluetooth", because kubectl finds a plugin only if its name precedes the
+    options.
     """
     options = "".join(f" {shlex.quote(option)}" for option in place)
     return _COMMAND.sub(lambda found: program + found[1] + options, text)

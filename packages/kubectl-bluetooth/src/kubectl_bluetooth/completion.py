@@ -1,7 +1,8 @@
-"""Shell completion by the protocol of kubectl: it runs `kubectl_complete-bluetooth WORDS...`.
+"""Shell completion for the plugin. kubectl requests it with `kubectl_complete-bluetooth WORDS...`.
 
-The last word is the one to complete, and can be empty. The output has one completion per line, with
-a tab before its description, and ends with a directive of Cobra for the shell.
+The last word is the word to complete, and can be empty. The output lists one completion per line,
+with a tab before its description. Its last line is a directive for the shell, in the format of
+Cobra, kubectl's command line library.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from .kubectl import Kubectl, KubectlError
 from .shared.objects import ADAPTERS, PERIPHERALS
 
 NO_FILES = ":4"  # Cobra's ShellCompDirectiveNoFileComp
-# The objects whose names complete the value of an option or argument.
+# The name of an option or argument -> the kind of object whose names complete its value.
 _KINDS = {"adapter": ADAPTERS, "device": PERIPHERALS, "devices": PERIPHERALS}
 
 
@@ -28,7 +29,7 @@ def main() -> int:
 
 
 def completions(words: Sequence[str], last: str) -> Iterator[str]:
-    """Yield the completions of the last word after the other words."""
+    """Yield the shell completions for the unfinished word `last`, which follows `words`."""
     commands = next(
         action for action in parser()._actions if isinstance(action, argparse._SubParsersAction)
     )
@@ -41,6 +42,7 @@ def completions(words: Sequence[str], last: str) -> Iterator[str]:
 
 
 def _arguments(command: argparse.ArgumentParser, words: Sequence[str], last: str) -> Iterator[str]:
+    """Yield the completions of `last` within one command: option names, or possible values."""
     options = command._option_string_actions
     previous = options.get(words[-1]) if words else None
     if previous is not None and previous.nargs != 0:
@@ -57,7 +59,11 @@ def _arguments(command: argparse.ArgumentParser, words: Sequence[str], last: str
 def _values(
     action: argparse.Action, options: Mapping[str, argparse.Action], words: Sequence[str], last: str
 ) -> Iterator[str]:
-    """Yield the values of an option or argument. kubectl completes names and its own options."""
+    """Yield the possible values of an option or argument that complete the word `last`.
+
+    Fixed choices come from the parser. `kubectl __complete` supplies the names of objects and the
+    values of kubectl's own options.
+    """
     if action.choices:
         yield from (choice for choice in map(str, action.choices) if choice.startswith(last))
         return
@@ -76,7 +82,10 @@ def _values(
 
 
 def _kubectl_options(options: Mapping[str, argparse.Action], words: Sequence[str]) -> Iterator[str]:
-    """Yield the options for kubectl in these words, so that the names are of the right cluster."""
+    """Yield kubectl's own options, such as --context, and their values from the typed words.
+
+    The caller passes them to kubectl, so that the completed names come from the right cluster.
+    """
     for index, word in enumerate(words):
         if word in options and options[word].dest == "kubectl":
             has_value = options[word].nargs != 0

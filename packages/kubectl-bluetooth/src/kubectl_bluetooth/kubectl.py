@@ -1,4 +1,4 @@
-"""Calls kubectl, so that contexts, proxies and credentials are those that the user has set up."""
+"""Runs kubectl as a subprocess, so that the user's contexts, proxies and credentials apply."""
 
 from __future__ import annotations
 
@@ -16,19 +16,22 @@ from typing import IO
 
 from .shared.objects import Object as Object
 
-# The errors of kubectl, log lines of its libraries (klog), and the end of `kubectl __complete`.
+# Matches the lines on stderr that are collected instead of printed: the errors of kubectl, the log
+# lines of its libraries (klog), and the last line of `kubectl __complete`.
 _ERROR = re.compile(r"error|unable to |the |\* |[efiw]\d{4} |completion ended", re.IGNORECASE)
 _LOG_LINE = re.compile(r"^[EFIW]\d{4} .*\n?", re.MULTILINE)
 
 
 class KubectlError(Exception):
-    """kubectl failed. The message is its error output. `reason` is empty or, for example, NotFound.
+    """Raised when kubectl fails. The message is kubectl's error output.
 
-    The reasons are those of the API server (metav1.StatusReason).
+    `reason` is the reason that the API server gave (metav1.StatusReason), such as NotFound. It is
+    empty if the output names no reason.
     """
 
     def __init__(self, message: str) -> None:
-        # A dead API server is logged several times before the line for the user.
+        # kubectl logs an unreachable API server several times before it prints the message for the
+        # user.
         text = _LOG_LINE.sub("", message).strip() or message.strip()
         super().__init__(text or "kubectl has failed. Its output is above.")
         found = re.search(r"^Error from server \((\w+)\)", message, re.MULTILINE)
@@ -37,9 +40,10 @@ class KubectlError(Exception):
 
 @dataclass(frozen=True)
 class Event:
-    """A change of an object. `type` is ADDED, MODIFIED or DELETED, as in the Kubernetes API.
+    """One event of a watch: a change of a Kubernetes object.
 
-    Before the objects are listed again after an interruption, there is an event RESTARTED.
+    `type` is ADDED, MODIFIED or DELETED, as in the Kubernetes API. When a watch has ended, an event
+    of the type RESTARTED with an empty object announces that all objects will be listed again.
     """
 
     type: str
@@ -54,29 +58,33 @@ class Kubectl:
 
     @property
     def namespace(self) -> str:
-        """The namespace that the user has given as an option, or an empty text."""
+        """The namespace that the user has given as an option, or an empty string."""
         option = "--namespace="
         given = [text for text in self._options if text.startswith(option)]
         return given[-1].removeprefix(option) if given else ""
 
     @property
     def place(self) -> list[str]:
-        """The options that select the cluster, for a command that is printed. None is a secret."""
+        """The user's options that select the cluster, such as `--context=home`.
+
+        They are added to the commands that the plugin prints, so options with secrets are left out.
+        """
         names = ("--context=", "--kubeconfig=", "--cluster=")
         return [text for text in self._options if text.startswith(names)]
 
     def without_namespace(self) -> Kubectl:
-        """Return kubectl for calls that name their own namespace."""
+        """Return a copy without the option --namespace, for calls that name their own namespace."""
         return Kubectl(*(text for text in self._options if not text.startswith("--namespace=")))
 
     def with_namespace(self, name: str) -> Kubectl:
-        """Return kubectl for this namespace."""
+        """Return a copy that runs its commands in the given namespace."""
         return Kubectl(*self._options, f"--namespace={name}")
 
     def run(self, *arguments: str, stdin: str = "") -> str:
-        """Run kubectl to its end and return its output. Raises KubectlError if it fails.
+        """Run kubectl until it exits, and return its output. Raises KubectlError if it fails.
 
-        Without `stdin` it reads from the terminal, so that a credential plugin can ask the user.
+        If `stdin` is empty, kubectl reads from the terminal, so that a credential plugin can ask
+        the user.
         """
         errors: list[str] = []
         with self._start(*arguments, stdin=subprocess.PIPE if stdin else None) as process:
@@ -84,7 +92,8 @@ class Kubectl:
             assert process.stderr is not None
             reader = threading.Thread(target=_read_errors, args=(process.stderr, errors))
             reader.start()
-            # kubectl answers the first of several documents before it reads the last.
+            # Write in a thread, because kubectl prints its answer to the first of several documents
+            # before it reads the last.
             writer = threading.Thread(target=_write, args=(process.stdin, stdin))
             writer.start()
             output = process.stdout.read()
@@ -95,45 +104,54 @@ class Kubectl:
         return output
 
     def get(self, *arguments: str) -> Object:
-        """Return an object, or a list with the member `items`."""
+        """Run `kubectl get`, and return the parsed JSON: one object, or a list with `items`."""
         found: Object = json.loads(self.run("get", *arguments, "--output=json"))
         return found
 
     def items(self, *arguments: str) -> list[Object]:
-        """Return the objects of a kind."""
+        """Run `kubectl get` for a list of objects, and return the items of that list."""
         items: list[Object] = self.get(*arguments)["items"]
         return items
 
     def create(self, new: Object) -> Object:
-        """Create an object. Only the API server validates it, which saves a download."""
+        """Create an object, and return it as the API server has stored it.
+
+        kubectl's own validation is turned off, which saves the download of the schema. The API
+        server still validates the object.
+        """
         options = ("--filename=-", "--output=json", "--validate=false")
         output = self.run("create", *options, stdin=json.dumps(new))
         created: Object = json.loads(output)
         return created
 
     def patch(self, kind: str, name: str, spec: Object) -> None:
-        """Change fields of the spec of an object."""
+        """Change fields in the spec of an object with a merge patch."""
         patch = json.dumps({"spec": spec})
         self.run("patch", kind, name, "--type=merge", f"--patch={patch}")
 
     def delete(self, kind: str, name: str) -> None:
-        """Delete an object, and do not wait for its finalizers. It may be gone already."""
+        """Delete an object without waiting for its finalizers. A missing object is not an error."""
         self.run("delete", kind, name, "--wait=false", "--ignore-not-found")
 
     def watch(self, kind: str, name: str = "", *, tick: float) -> Iterator[Event | None]:
-        """Yield the objects and their changes, and None whenever `tick` seconds pass without one.
+        """Yield an event for each existing object of a kind, and then for each change, forever.
 
-        API servers end each watch after a while; it is then started again. Raises KubectlError if
-        kubectl fails before it has reported anything.
+        `name` limits the watch to one object. None is yielded whenever `tick` seconds pass without
+        an event. The API server ends each watch after a while; this method then yields RESTARTED
+        and starts a new watch. Raises KubectlError if kubectl fails before it has reported
+        anything.
         """
-        # Not by name: kubectl would lose a change between its first request and its second.
+        # Use a field selector. Given a name as an argument, kubectl would lose a change that
+        # happens between its first request and its second.
         selector = (f"--field-selector=metadata.name={name}",) if name else ()
         while True:
             yield from self._watch_once(kind, *selector, tick=tick)
             yield Event("RESTARTED", {})
 
     def _watch_once(self, *arguments: str, tick: float) -> Iterator[Event | None]:
-        # Ctrl-C in Queue.get() can leave its lock held, and the reader would then never end.
+        """Yield the events of one `kubectl get --watch`, and None after each `tick` without one."""
+        # This is a SimpleQueue, because Ctrl-C in Queue.get() can leave that queue locked, and the
+        # reader thread would then never end.
         events: queue.SimpleQueue[Event] = queue.SimpleQueue()
         options = ("--watch", "--output-watch-events", "--output=json")
         received = False
@@ -155,7 +173,11 @@ class Kubectl:
 
     @contextmanager
     def lines(self, *arguments: str) -> Iterator[queue.SimpleQueue[str]]:
-        """Run kubectl within the context. The queue gets its output, its errors, and then ""."""
+        """Run kubectl in the background, and provide a queue with the lines that it prints.
+
+        The queue receives the lines of stdout, then the lines of stderr, and finally an empty
+        string. kubectl is killed when the `with` block ends.
+        """
         lines: queue.SimpleQueue[str] = queue.SimpleQueue()
         with self._start(*arguments, stdin=subprocess.DEVNULL) as process:
 
@@ -188,6 +210,7 @@ class Kubectl:
             raise KubectlError(message) from None
 
 
+# Marks the end of kubectl's output in the queue of a watch.
 _END = Event("", {})
 
 
@@ -200,16 +223,19 @@ def _next(events: queue.SimpleQueue[Event], tick: float) -> Event | None:
 
 
 def _write(stream: IO[str] | None, text: str) -> None:
-    """A kubectl that ends early says why."""
+    """Write a text to kubectl's stdin, if that is a pipe, and close the pipe.
+
+    Write errors are ignored, because a kubectl that exits early reports the reason itself.
+    """
     if stream is not None:
         with suppress(OSError), stream:
             stream.write(text)
 
 
 def _read_errors(stream: IO[str], errors: list[str]) -> None:
-    """Collect the errors of kubectl, and print other lines at once.
+    """Read kubectl's stderr: append error lines to `errors`, and print other lines at once.
 
-    They can be from a credential plugin that asks the user to log in.
+    The other lines can come from a credential plugin that asks the user to log in.
     """
     for line in stream:
         if _ERROR.match(line):
@@ -219,9 +245,10 @@ def _read_errors(stream: IO[str], errors: list[str]) -> None:
 
 
 def _read(output: IO[str], events: queue.SimpleQueue[Event]) -> None:
-    """Put each event of a watch into the queue, and _END at the end of the output.
+    """Put each event that a kubectl watch prints into the queue, and `_END` after the last.
 
-    kubectl prints events as one line each, unlike objects.
+    kubectl prints each watch event as one line of JSON, although it spreads objects over many
+    lines.
     """
     for line in output:
         event = json.loads(line)

@@ -1,4 +1,4 @@
-"""`kubectl bluetooth invite`, `logins` and `revoke`: who may use the web page."""
+"""The commands `invite`, `logins` and `revoke`, which manage who may use the web page."""
 
 from __future__ import annotations
 
@@ -16,21 +16,25 @@ from .shared.logins import NAMESPACE
 from .shared.text import folded, readable
 from .terminal import NARROW, Terminal
 
-# The installer and the notes of the chart have the same rule for web.url.
+# The installer and the notes of the Helm chart check the setting web.url by the same rule.
 _URL = re.compile(r"(?P<origin>https?://[^\s/#?@]+)(?P<path>/[^\s#?]*)?", re.IGNORECASE)
 
 
 class Login(NamedTuple):
-    """One browser, or an invitation for one."""
+    """One browser's login to the web page, or an invitation that has not been used yet."""
 
+    # The name of the Secret that stores the login.
     id: str
+    # The name of the person who was invited.
     name: str
+    # "invited", "expired", "logged in" or "needs a later plugin".
     state: str
+    # The time at which the Secret was created.
     invited: str
 
     @classmethod
     def parse(cls, item: Object, now: datetime) -> Login:
-        """Parse a Secret."""
+        """Return the login that a Secret stores, with its state at the time `now`."""
         state = "expired" if logins.has_expired(item, now.timestamp()) else "invited"
         if not logins.is_readable(item):
             state = "needs a later plugin"
@@ -41,6 +45,7 @@ class Login(NamedTuple):
 
 
 def _in_own_namespace(kubectl: Kubectl) -> Kubectl:
+    """Return a kubectl for the web page's namespace, unless the user has given a namespace."""
     return kubectl if kubectl.namespace else kubectl.with_namespace(NAMESPACE)
 
 
@@ -52,7 +57,11 @@ def _logins(kubectl: Kubectl) -> list[Login]:
 def invite(
     kubectl: Kubectl, terminal: Terminal, name: str, url: str, link_only: bool = False
 ) -> int:
-    """Print a link and its QR code. Returns the exit status."""
+    """Create an invitation to the web page, and print its login link and a QR code of the link.
+
+    `name` is the person who is invited. If `url` is empty, the address of the page is read from the
+    cluster. `link_only` leaves out the QR code. Returns the exit status.
+    """
     terminal.wait()
     kubectl = _in_own_namespace(kubectl)
     settings = {} if url else found(kubectl, "configmap", NAMESPACE).get("data", {})
@@ -77,7 +86,8 @@ def invite(
     kubectl.create(logins.invitation(name, code))
     link = f"{parts['origin']}/login#{code}"
     if not link_only:
-        # The blocks are the light squares, whatever the colours of the terminal are.
+        # The block characters stand for the light squares of the QR code, so the colours are fixed
+        # and do not depend on the terminal's theme.
         terminal.say(_qr_code(link), "bright_white on black")
     if settings.get("EXPOSE") == "https" and not settings.get("URL"):
         terminal.say("The browser warns once, because the page has made its own certificate.")
@@ -96,7 +106,7 @@ def _qr_code(link: str) -> str:
 
 
 def list_logins(kubectl: Kubectl, terminal: Terminal) -> int:
-    """Print the logins and invitations. Returns the exit status."""
+    """Print a table of the web page's logins and invitations. Returns the exit status."""
     from .terminal.tables import device_table
 
     terminal.wait()
@@ -110,7 +120,10 @@ def list_logins(kubectl: Kubectl, terminal: Terminal) -> int:
 
 
 def revoke(kubectl: Kubectl, terminal: Terminal, name: str) -> int:
-    """End all logins and invitations with this name or ID. Returns the exit status."""
+    """Delete the web page's logins and invitations whose person or ID is `name`.
+
+    Returns the exit status. Raises Problem if nothing matches.
+    """
     terminal.wait()
     kubectl = _in_own_namespace(kubectl)
     known = _logins(kubectl)

@@ -5,12 +5,14 @@ from __future__ import annotations
 OK = 0
 FAILED = 1  # kubectl or the API server reported an error
 USAGE = 2  # the arguments are wrong; argparse uses this status too
-UNFINISHED = 3  # not paired, not unpaired, or doctor has found a problem
+# The command has not reached its goal: for example, nothing was paired or unpaired, or doctor has
+# found a problem.
+UNFINISHED = 3
 INTERRUPTED = 130  # Ctrl-C: 128 + SIGINT
 
 
 class Problem(Exception):  # noqa: N818 - the message is for the user
-    """Ends the command with a message and an exit status."""
+    """An error that ends the command with a message for the user and an exit status."""
 
     def __init__(self, message: str, status: int = FAILED) -> None:
         super().__init__(message)

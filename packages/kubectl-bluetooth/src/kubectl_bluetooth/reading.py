@@ -1,4 +1,4 @@
-"""Reads the objects that a diagnosis needs from the cluster."""
+"""Reads the pods, workloads, claims and devices that `shared.diagnosis` needs from the cluster."""
 
 from __future__ import annotations
 
@@ -20,9 +20,11 @@ _WORKLOADS = ("deployments.apps", "statefulsets.apps", "daemonsets.apps")
 
 
 def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
-    """Read all namespaces or, if that is not allowed, only `namespace`. Raises KubectlError.
+    """Read the pods, workloads, claims and Bluetooth devices of the cluster for a diagnosis.
 
-    A kind of workload that the user may not list is left out. Its pods are still examined.
+    Each kind is read from all namespaces or, if the user may not do that, only from `namespace`. A
+    kind of workload that the user may not list is left out, but its pods are still examined. Raises
+    KubectlError if anything else cannot be read.
     """
     kubectl = kubectl.without_namespace()
     with ThreadPoolExecutor() as pool:
@@ -45,7 +47,11 @@ def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
 
 
 def _objects(kubectl: Kubectl, namespace: str) -> list[Object]:
-    """Return the objects that need no selector, with one kubectl if the user has all rights."""
+    """List the pods, workloads, claims, templates, DeviceClasses and Peripherals.
+
+    One call of kubectl is enough if the user may list all of them in all namespaces. Otherwise each
+    kind is listed separately, and a forbidden kind of workload is left out.
+    """
     try:
         return kubectl.items(",".join((*_NEEDED, *_WORKLOADS)), "--all-namespaces")
     except KubectlError as error:
@@ -65,6 +71,7 @@ def _objects(kubectl: Kubectl, namespace: str) -> list[Object]:
 
 
 def _items(kubectl: Kubectl, namespace: str, *arguments: str) -> list[Object]:
+    """List objects in all namespaces or, if that is forbidden, in `namespace` if one is given."""
     try:
         return kubectl.items(*arguments, "--all-namespaces")
     except KubectlError as error:
@@ -74,10 +81,11 @@ def _items(kubectl: Kubectl, namespace: str, *arguments: str) -> list[Object]:
 
 
 def read_if_used(kubectl: Kubectl) -> Cluster:
-    """Return the cluster for a command that also works without it, such as `list` or `rename`.
+    """Read the cluster's pods, workloads and claims if possible, or return an empty Cluster.
 
-    The result is empty if the user may not read it. It is also empty if the cluster has no claims
-    and no templates, which saves listing all pods.
+    This is for commands that also work without these objects, such as `list` and `rename`. The
+    result is empty if kubectl fails, for example because the user may not read them. It is also
+    empty if the cluster contains no claims and no templates, which saves listing all pods.
     """
     try:
         names = ("get", f"{CLAIMS},{TEMPLATES}", "--all-namespaces", "--output=name")

@@ -1,4 +1,4 @@
-"""Reads the values of options as people type them. Each type has one reader for all commands."""
+"""Parses the durations and addresses in command line options, alike for all commands."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _PART = r"([0-9]{1,6}(?:\.[0-9]{1,6})?)(ms|h|m|s)"
 
 
 def duration(text: str) -> int:
-    """Return the seconds of a number such as 90, or of one of kubectl's durations such as 1m30s."""
+    """Parse a duration such as 90, 5m or 1m30s, and return it in whole seconds, rounded up."""
     written = text.strip().lower().replace("min", "m").replace(" ", "")
     if re.fullmatch("[0-9]{1,6}", written):
         return int(written)
@@ -26,7 +26,10 @@ def duration(text: str) -> int:
 
 
 def address(text: str) -> str:
-    """Return a Bluetooth address in upper case with colons. An empty text stays empty."""
+    """Parse a typed Bluetooth address, and return it in upper case with colons.
+
+    An empty string stays empty. Raises ArgumentTypeError for any other text that is not an address.
+    """
     if text and not parse_address(text):
         raise argparse.ArgumentTypeError(
             f'"{text}" is not a Bluetooth address such as A0:AB:51:33:B7:12.'

@@ -1,1 +1,1 @@
-"""`kubectl bluetooth doctor`: the command, and its checks by subject."""
+"""The command `kubectl bluetooth doctor`, with one module of checks for each subject."""

@@ -21,8 +21,9 @@ from ..shared.text import readable
 
 # These commands need a copy of the operator's repository.
 INSTALL_KINDS = "kubectl apply --server-side -f deploy/crds.yaml"
-# The script keeps components and refuses an installation that is not its own. deploy/install.yaml
-# would remove them, and with encrypted-keys the key of the bonds.
+# The install script keeps the installed components, and refuses to change an installation that it
+# has not made. Applying deploy/install.yaml would remove the components. With the component
+# encrypted-keys, it would also remove the key that encrypts the bonds.
 INSTALL = "sudo ./install"
 INSTALL_CLASS = f"kubectl apply -f deploy/samples/{DEVICE_CLASS}"
 MIGRATE = "kubectl bluetooth migrate"
@@ -32,24 +33,29 @@ OLDEST = (1, 34)  # the first Kubernetes with resource.k8s.io/v1
 KINDS = ("adapters", "pairingrequests", "peripherals")
 DAEMONSETS = ("bluetooth-operator", "uinputrelay")
 POLICIES = tuple(f"{name}.{GROUP}" for name in ("bond-secrets", "own-slices", "parameters"))
-# Only a later operator than 0.2.0 marks claims, and the plugin may be newer than the operator.
+# The admission policies about claims. They are not always required: only operators after 0.2.0 mark
+# claims, and the plugin may be newer than the operator.
 OF_CLAIMS = tuple(f"{name}.{GROUP}" for name in ("evictions", "own-claims"))
 
 
 @dataclass(frozen=True)
 class Check:
-    """`decide` derives the findings from the output of `kubectl get` with these arguments.
+    """One check of `doctor`: a `kubectl get` call, and the function that judges its output."""
 
-    If the API server does not know what was asked for, `decide` gets {}.
-    """
-
+    # The name of the check, which is shown if kubectl fails.
     topic: str
+    # Derives the findings from kubectl's output. It receives "{}" if the API server answers
+    # NotFound.
     decide: Callable[[str], Iterator[Finding]]
+    # The arguments for `kubectl get`.
     arguments: tuple[str, ...]
 
 
 def run_check(kubectl: Kubectl, check: Check) -> list[Finding]:
-    """Run one check. An error of kubectl becomes the finding "not visible here"."""
+    """Run one check of `doctor`, and return its findings.
+
+    Any error of kubectl except NotFound becomes a finding with the status "not visible here".
+    """
     try:
         answer = kubectl.run("get", *check.arguments)
     except KubectlError as error:
@@ -60,7 +66,7 @@ def run_check(kubectl: Kubectl, check: Check) -> list[Finding]:
 
 
 def who_may_read_keys(kubectl: Kubectl) -> Finding:
-    """Check that an account without rights cannot read Secrets."""
+    """Check that a service account without any rights cannot read Secrets, which store the keys."""
     try:
         review = kubectl.create(authorization.REVIEW)
     except KubectlError as error:
@@ -76,12 +82,15 @@ def _items(answer: str) -> list[Object]:
 
 
 def _version(version: Object) -> tuple[int, int]:
-    """Return a version as two numbers. Some providers add a plus sign to the second."""
+    """Return the major and minor number of a Kubernetes version. Some providers append a "+"."""
     return int(version["major"]), int(version["minor"].rstrip("+"))
 
 
 def kubernetes(answer: str) -> Iterator[Finding]:
-    """Check the output of `kubectl version`."""
+    """Check that Kubernetes is new enough, and that kubectl is within one minor version of it.
+
+    `answer` is the JSON output of `kubectl version`.
+    """
     versions = json.loads(answer)
     server = versions["serverVersion"]
     client = versions["clientVersion"]
@@ -101,10 +110,10 @@ def kubernetes(answer: str) -> Iterator[Finding]:
 
 
 def device_taints(answer: str) -> Iterator[Finding]:
-    """Check the feature gate in the metrics of the API server.
+    """Check the feature gate DRADeviceTaints. `answer` contains the metrics of the API server.
 
-    Before 1.35 the gate must be off, because Kubernetes then also evicts pods that tolerate a taint
-    (kubernetes #134434).
+    From Kubernetes 1.35 on, the gate should be on. Before 1.35 it must be off, because those
+    versions also evict pods that tolerate a taint (kubernetes #134434).
     """
     gate = re.search(r'^kubernetes_feature_enabled\{name="DRADeviceTaints".*\} (\d)', answer, re.M)
     build = re.search(r'^kubernetes_build_info\{.*minor="(\d+)', answer, re.M)
@@ -132,7 +141,10 @@ def device_taints(answer: str) -> Iterator[Finding]:
 
 
 def kinds(answer: str) -> Iterator[Finding]:
-    """Check that the API server knows the kinds of the operator."""
+    """Check that the operator's CustomResourceDefinitions are installed.
+
+    `answer` is the API server's list of the resources in the operator's API group.
+    """
     known = {resource["name"] for resource in json.loads(answer).get("resources", [])}
     if missing := ", ".join(kind for kind in KINDS if kind not in known):
         yield Finding(
@@ -143,7 +155,10 @@ def kinds(answer: str) -> Iterator[Finding]:
 
 
 def runtimes(answer: str) -> Iterator[Finding]:
-    """Check that the container runtimes of the nodes with a radio give devices to pods (CDI)."""
+    """Check that the container runtime of each node can pass devices to pods with CDI.
+
+    `answer` is the JSON list of the nodes that are labelled as having a radio.
+    """
     for node in _items(answer):
         runtime = node["status"]["nodeInfo"]["containerRuntimeVersion"]
         text = f"Node {node['metadata']['name']} has the container runtime {runtime}."
@@ -161,7 +176,7 @@ def runtimes(answer: str) -> Iterator[Finding]:
 
 
 def daemonsets(answer: str) -> Iterator[Finding]:
-    """Check the pods of the operator and of the relay."""
+    """Check that the DaemonSets of the operator and the relay are ready and up to date."""
     found = {item["metadata"]["name"]: item for item in _items(answer)}
     for name in DAEMONSETS:
         if name in found:
@@ -194,7 +209,10 @@ def _daemonset(name: str, item: Object) -> Finding:
 
 
 def predecessor(answer: str) -> Iterator[Finding]:
-    """Check that liken's Go operator does not run."""
+    """Check that liken's Go operator, which this operator replaces, is not running.
+
+    `answer` is a JSON list of DaemonSets.
+    """
     for item in filter(go_operator.is_its_daemonset, _items(answer)):
         text = f"The namespace {item['metadata']['namespace']} has liken's Go operator"
         if go_operator.is_stopped(item):
@@ -204,14 +222,19 @@ def predecessor(answer: str) -> Iterator[Finding]:
 
 
 def policies(answer: str, lacks_rbac: bool = False) -> Iterator[Finding]:
-    """Check the bindings of the operator's admission policies."""
+    """Check that each admission policy of the operator has a binding.
+
+    `answer` is the JSON list of the bindings. `lacks_rbac` says that the cluster does not enforce
+    RBAC, which gives a warning because some policies then have no effect.
+    """
     bound = {item["spec"]["policyName"] for item in _items(answer)}
     needed = (*POLICIES, *(OF_CLAIMS if bound & {*OF_CLAIMS, f"updates.{GROUP}"} else ()))
     if missing := ", ".join(policy for policy in needed if policy not in bound):
         text = f"These admission policies are missing: {missing}. {_AGAIN}"
         yield Finding("problem", text, INSTALL)
     elif lacks_rbac:
-        # They exempt an account that may update the status of an Adapter, as every account may.
+        # These policies exempt any account that may update the status of an Adapter. Without RBAC,
+        # every account may do that.
         text = "The admission policies are installed, but some have no effect without RBAC."
         yield Finding("warning", text)
     else:
@@ -228,7 +251,10 @@ def device_classes(answer: str) -> Iterator[Finding]:
 
 
 def adapters(answer: str, served: Collection[str] | None = None) -> Iterator[Finding]:
-    """Check the radios. `served` are the nodes on which an operator runs, if they are known."""
+    """Check that at least one Adapter exists, and report the conditions of each Adapter.
+
+    `served` lists the nodes on which an operator is running, or is None if that is unknown.
+    """
     items = _items(answer)
     if not items:
         text = "There is no radio. The events of the nodes say why:"
@@ -240,18 +266,29 @@ def adapters(answer: str, served: Collection[str] | None = None) -> Iterator[Fin
 def peripherals(
     answer: str, served: Collection[str] | None = None, left: Collection[str] = ()
 ) -> Iterator[Finding]:
-    """Check the paired devices, except those whose keys were `left` in another namespace."""
+    """Check the conditions of each Peripheral, and report whether the paired device is ready.
+
+    `served` lists the nodes on which an operator is running, or is None if that is unknown. `left`
+    names the devices whose keys were left in another namespace. They are skipped, because another
+    check reports them.
+    """
     for item in _items(answer):
         if item["metadata"]["name"] not in left:
             yield from _conditions("peripheral", item, served)
 
 
-# The conditions that should be True. An Adapter has others only while there is a problem.
+# The conditions for which True is good. An Adapter carries other conditions only while there is a
+# problem.
 _GOOD = ("Ready", "Connected", "Bonded", "BondStored", "InputReady")
 
 
 def _conditions(kind: str, item: Object, served: Collection[str] | None) -> Iterator[Finding]:
-    """Report Ready if it is not True, and the conditions that only exist if there is a problem."""
+    """Yield the findings for one Adapter or Peripheral: its problems, or else that it is ready.
+
+    It is a problem if Ready is not True, if a condition outside `_GOOD` is True, or if the object
+    belongs to liken's Go operator. An object is not reported as ready if its node is missing from
+    `served`, the nodes on which an operator is running.
+    """
     name = item["metadata"]["name"]
     if go_operator.has_its_finalizer(item) or go_operator.owners(item):
         yield Finding("problem", f"{kind} {name} belongs to liken's Go operator.", MIGRATE)
@@ -271,7 +308,7 @@ def _conditions(kind: str, item: Object, served: Collection[str] | None) -> Iter
         text = f"{kind} {name}: No operator has reported its state."
         yield Finding("problem", text, f"kubectl describe {kind} {name}")
     elif not wrong and node and served is not None and node not in served:
-        # A status stays as it is when its operator stops.
+        # The status may be out of date, because it stays unchanged when the operator stops.
         yield Finding("not visible here", f"{kind} {name}: No operator runs on its node {node}.")
     elif not wrong:
         yield Finding("ok", f"{kind} {name} is ready.")
@@ -284,7 +321,12 @@ _RADIO = f"--selector=app.kubernetes.io/part-of={GROUP}"
 def checks(
     served: Collection[str] | None, left: Collection[str] = (), lacks_rbac: bool = False
 ) -> tuple[Check, ...]:
-    """Return all checks. `adapters`, `peripherals` and `policies` explain the arguments."""
+    """Return the checks of `doctor` for the cluster, the installation, the radios and the devices.
+
+    `served` lists the nodes on which an operator is running, or is None if that is unknown. `left`
+    names the devices whose keys were left in another namespace. `lacks_rbac` says that the cluster
+    does not enforce RBAC.
+    """
     of_policies = partial(policies, lacks_rbac=lacks_rbac)
     return (
         Check("Feature gates", device_taints, ("--raw=/metrics",)),

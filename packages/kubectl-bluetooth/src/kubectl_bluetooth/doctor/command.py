@@ -1,7 +1,8 @@
-"""`kubectl bluetooth doctor`: find out from outside the cluster why something does not work.
+"""`kubectl bluetooth doctor`: finds out from outside the cluster why something does not work.
 
-Each check reads one answer of the API server. What cannot be read is reported as not visible, and
-never as correct. The checks of each node run there: `bluetooth-operator doctor`.
+Most checks read objects from the API server. What cannot be read is reported as "not visible here",
+and never as correct. The checks of each node run on that node, as `bluetooth-operator doctor` in
+the operator's pod.
 """
 
 from __future__ import annotations
@@ -26,9 +27,14 @@ _STYLES = {"ok": "green", "problem": "bold red", "warning": "yellow", "not visib
 
 
 def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
-    """Run all checks and print the findings. Returns the exit status."""
+    """Run all checks of `kubectl bluetooth doctor`, and print the findings.
+
+    `output` is "json", "yaml", or empty for text. Returns the exit status, which is `UNFINISHED` if
+    any finding is a problem.
+    """
     terminal.wait()
-    # Not one of CHECKS: without a connection all of them would report the same error.
+    # This check runs first and lets a KubectlError end the command. Without a connection, all other
+    # checks would report the same error.
     findings = list(kubernetes(kubectl.run("version", "--output=json")))
     pods = running_operators(kubectl)
     served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
@@ -55,6 +61,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
 
 
 def _workloads(kubectl: Kubectl) -> list[Finding]:
+    """Read the cluster, and return the findings about the workloads that use controllers."""
     try:
         return of_workloads(reading.read(kubectl, kubectl.namespace))
     except KubectlError as error:

@@ -1,4 +1,4 @@
-"""The check of `doctor` for keys that no operator uses."""
+"""The check of `doctor` for bond Secrets that are in another namespace than the operator."""
 
 from __future__ import annotations
 
@@ -12,7 +12,11 @@ _PLACES = r'--output=jsonpath={range .items[*]}{.metadata.namespace} {.metadata.
 
 
 def left_keys(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
-    """The devices whose keys were left in another namespace, and how to fetch them."""
+    """Find the devices whose keys are stored only in another namespace than the operator's.
+
+    Returns the names of their Peripherals, and one finding for each such namespace, with a command
+    that copies the keys to the operator.
+    """
     try:
         left = elsewhere(kubectl)
     except KubectlError as error:
@@ -29,7 +33,11 @@ def left_keys(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
 
 
 def elsewhere(kubectl: Kubectl) -> dict[str, list[str]]:
-    """The devices whose keys are only in another namespace than the operator's, by namespace."""
+    """Return, by namespace, the devices whose bond Secrets exist only outside the operator's.
+
+    Each device is given as the name of its Peripheral. The result is empty if the operator is not
+    installed.
+    """
     own = {item["metadata"]["namespace"] for item in kubectl.items(*stored.OPERATORS)}
     listed = kubectl.run("get", "secrets", "--all-namespaces", stored.OF_OUR_TYPE, _PLACES)
     bonds = [(place, name) for place, name in _pairs(listed) if stored.role(name) == "bond"]
@@ -42,6 +50,7 @@ def elsewhere(kubectl: Kubectl) -> dict[str, list[str]]:
 
 
 def _pairs(listed: str) -> Iterator[tuple[str, str]]:
+    """Yield the namespace and the name from each line of kubectl's output."""
     for line in listed.splitlines():
         place, _, name = line.partition(" ")
         yield place, name

@@ -1,6 +1,6 @@
 """Finds the device files that a pod with a writable mount of /dev/input has left on a node.
 
-Only the relay's pod has the node's /dev, so the check and the repair run there.
+Only the relay's pod mounts the node's /dev, so the check and the suggested repair run in that pod.
 """
 
 from __future__ import annotations
@@ -16,7 +16,10 @@ _RELAYS = ("--selector=app.kubernetes.io/name=uinputrelay", "--field-selector=st
 
 
 def findings(kubectl: Kubectl) -> list[Finding]:
-    """Return a finding for each node that has such files, or that cannot be examined."""
+    """Return a finding for each node on which a pod has left device files in /dev/input.
+
+    A node that cannot be examined gets a finding too.
+    """
     try:
         pods = kubectl.items("pods", "--all-namespaces", *_RELAYS)
     except KubectlError as error:
@@ -26,6 +29,7 @@ def findings(kubectl: Kubectl) -> list[Finding]:
 
 
 def _on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
+    """Check through one relay pod whether leftover device files exist on its node."""
     node = pod["spec"]["nodeName"]
     metadata = pod["metadata"]
     place = (metadata["name"], f"--namespace={metadata['namespace']}", "--container=relay")

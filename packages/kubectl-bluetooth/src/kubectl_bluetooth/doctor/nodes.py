@@ -8,7 +8,8 @@ from collections.abc import Iterator
 from ..kubectl import Kubectl, KubectlError, Object
 from ..shared.finding import Finding
 
-# Status 3 means that there is a problem. kubectl would report it as an error.
+# The exit status 3 means that a check has found a problem. The shell turns it into 0, because
+# kubectl would report it as an error.
 _ON_NODE = "bluetooth-operator doctor --json || [ $? = 3 ]"
 
 
@@ -23,7 +24,7 @@ def running_operators(kubectl: Kubectl) -> list[Object] | None:
 
 
 def on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
-    """Run the checks of one node in its operator's pod."""
+    """Run `bluetooth-operator doctor` in one operator pod, and return the findings for its node."""
     name = pod["metadata"]["name"]
     namespace = pod["metadata"]["namespace"]
     node = pod["spec"]["nodeName"]
@@ -36,9 +37,10 @@ def on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
 
 
 def node_findings(node: str, answer: str) -> Iterator[Finding]:
-    """Return the findings of `bluetooth-operator doctor`, without those that refer to this command.
+    """Yield the findings in the JSON output of `bluetooth-operator doctor`, prefixed with the node.
 
-    The checks of this command have seen what they are about.
+    Findings that only advise running `kubectl bluetooth doctor` are left out, because that command
+    is already running and checks their subject itself.
     """
     for found in json.loads(answer)["findings"]:
         if found["command"] != "kubectl bluetooth doctor":

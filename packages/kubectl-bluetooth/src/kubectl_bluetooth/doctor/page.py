@@ -1,4 +1,4 @@
-"""What doctor says about the web page. Without the page that is nothing."""
+"""The checks of `doctor` for the web page. They report nothing if the page is not installed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ _POLICIES = tuple(f"{name}.{GROUP}" for name in ("web", "web-fields", "logins"))
 
 
 def findings(kubectl: Kubectl) -> list[Finding]:
-    """Return the findings. `kubectl` has no namespace."""
+    """Check the web page's pod, radios, address, admission policies and rights to restart.
+
+    The result is empty if the page is not installed. `kubectl` must not carry a namespace option.
+    """
     own = kubectl.with_namespace(NAMESPACE)
     try:
         pages = own.items("deployments", f"--field-selector=metadata.name={NAMESPACE}")
@@ -43,16 +46,19 @@ def findings(kubectl: Kubectl) -> list[Finding]:
 
 
 def _words(text: str) -> set[str]:
+    """Split a setting into its words, which are separated by commas or spaces."""
     return set(text.replace(",", " ").split())
 
 
 def _pod(deployment: Object) -> Iterator[Finding]:
+    """Yield a problem if the web page's Deployment has no available pod."""
     if not deployment["status"].get("availableReplicas"):
         text = "The web page is not ready. Its log or the events of its pod say why:"
         yield Finding("problem", text, f"kubectl logs deployment/{NAMESPACE} {_IN}")
 
 
 def _radios(settings: Object, known: set[str]) -> Iterator[Finding]:
+    """Yield a problem if the web page's setting RADIOS allows none of the `known` radios."""
     listed = _words(settings.get("RADIOS", ""))
     if not listed & {"*", "all", *known}:
         text = f"The web page has no radio, because web.radios names none that exists. {_SET}"
@@ -60,6 +66,7 @@ def _radios(settings: Object, known: set[str]) -> Iterator[Finding]:
 
 
 def _reach(kubectl: Kubectl, url: str) -> Iterator[Finding]:
+    """Yield findings if the web page lacks an address, TLS, or the TLS Secret of its Ingress."""
     if not url:
         text = f"The web page has no address for a phone. web.expose gives it one. {_SET}"
         yield Finding("warning", text, "sudo ./install --set web.expose=https")
@@ -76,6 +83,7 @@ def _reach(kubectl: Kubectl, url: str) -> Iterator[Finding]:
 
 
 def _guards(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
+    """Yield problems if the page's admission policies are missing or differ from its settings."""
     bindings = (it["spec"] for it in kubectl.items("validatingadmissionpolicybindings"))
     bound = {it["policyName"] for it in bindings if "Deny" in it["validationActions"]}
     policies = {it["metadata"]["name"]: it for it in kubectl.items("validatingadmissionpolicies")}
@@ -85,7 +93,7 @@ def _guards(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
         return
     variables = {it["name"]: it["expression"] for it in policies[_POLICIES[0]]["spec"]["variables"]}
     for name, key in (("radios", "RADIOS"), ("allowed", "ALLOW"), ("household", "HOUSEHOLD")):
-        value = re.match("'(.*?)'", variables.get(name, ""))  # 0.2.0 has none
+        value = re.match("'(.*?)'", variables.get(name, ""))  # the policy of 0.2.0 lacks them
         if value and _words(value[1]) != _words(settings.get(key, "")):
             text = (
                 f"{key} of the ConfigMap {NAMESPACE} differs from the admission policy, which has"
@@ -95,6 +103,11 @@ def _guards(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
 
 
 def _grants(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
+    """Yield findings about the RoleBindings that let the web page restart workloads.
+
+    It is a problem if they exist without the admission policy that limits them. If restarts are
+    allowed, each workload that `use` has changed and that lacks a RoleBinding gets a warning.
+    """
     bindings = (it["metadata"] for it in kubectl.items("rolebindings", "--all-namespaces"))
     granted = {
         (it["namespace"], it["name"]) for it in bindings if it["name"].startswith(grant.PREFIX)

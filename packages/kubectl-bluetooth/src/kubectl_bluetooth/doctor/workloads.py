@@ -1,4 +1,4 @@
-"""What doctor says about the programs that use controllers, and about their DeviceClasses."""
+"""The checks of `doctor` for the workloads that use controllers, and for their DeviceClasses."""
 
 from __future__ import annotations
 
@@ -24,7 +24,11 @@ _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the cont
 
 
 def findings(cluster: Cluster) -> list[Finding]:
-    """Return the diagnosis of each program, and warnings about what works only for now."""
+    """Return the diagnosis of each workload that uses controllers, and warnings about risky setups.
+
+    The warnings are about workloads and DeviceClasses that work now, but can fail later or grant
+    more than is needed.
+    """
     found = [finding for item in cluster.classes.values() for finding in _of_class(item)]
     for program in programs(cluster):
         if diagnosis := diagnose(cluster, program):
@@ -34,6 +38,7 @@ def findings(cluster: Cluster) -> list[Finding]:
 
 
 def _of_class(item: Object) -> Iterator[Finding]:
+    """Yield a warning if a DeviceClass of this driver sets an extendedResourceName."""
     if "extendedResourceName" in item["spec"] and GROUP in json.dumps(item["spec"]):
         name = item["metadata"]["name"]
         removal = '{"spec":{"extendedResourceName":null}}'
@@ -42,6 +47,11 @@ def _of_class(item: Object) -> Iterator[Finding]:
 
 
 def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield warnings about the risky settings of a program that uses controllers.
+
+    These are a controller that is requested in `resources.limits`, a rolling update, a mount that
+    hides the claim's udev entries, and a privileged container.
+    """
     workload = program.workload
     next_pod = program.next_pod
     for pod in program.pods:

@@ -1,4 +1,5 @@
-"""What the plugin and the web page share, so that both say the same about an object.
+"""Code that the kubectl plugin and the web page share, so that both describe an object alike.
 
-These modules import only each other and Python's own. They are no API for other programs.
+These modules import only each other and the standard library. They are not an API for other
+programs.
 """

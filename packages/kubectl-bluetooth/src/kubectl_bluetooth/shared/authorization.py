@@ -1,10 +1,14 @@
-"""Recognises a cluster in which every pod may read Secrets, as on MicroK8s without RBAC."""
+"""The access review that detects a cluster in which every pod may read Secrets, and its messages.
+
+MicroK8s without RBAC is such a cluster.
+"""
 
 from __future__ import annotations
 
 from .objects import Object
 
-# The account does not exist, so it has only the rights that every pod has.
+# Asks whether a service account may read Secrets. The account does not exist, so it has only the
+# rights that every pod has.
 REVIEW: Object = {
     "apiVersion": "authorization.k8s.io/v1",
     "kind": "SubjectAccessReview",

@@ -1,7 +1,9 @@
-"""The Secret of one browser's login, which the plugin creates and the page uses.
+"""The format of the Secret that stores one browser's login to the web page.
 
-Its key `invitation` has the hash of the code in the link. The page replaces it with `session`, the
-hash of the cookie. Both are random and have at least 128 bits, so a plain SHA-256 is enough.
+The plugin creates the Secret with the key `invitation`, which contains the hash of the code in the
+login link. When a browser uses the link, the page replaces that key with `session`, the hash of the
+browser's cookie. The code and the cookie are random and at least 128 bits long, so a plain SHA-256
+is enough.
 """
 
 from __future__ import annotations
@@ -17,22 +19,25 @@ NAMESPACE = "bluetooth-web"
 TYPE = f"{GROUP}/login"
 INVITATION = "invitation"
 SESSION = "session"
-CERTIFICATE = "bluetooth-web-certificate"  # the Secret in which the page keeps its own
-VALID_FOR = 600  # seconds
+# The Secret in which the page stores the TLS certificate that it has made itself.
+CERTIFICATE = "bluetooth-web-certificate"
+# How long an invitation can be used, in seconds.
+VALID_FOR = 600
 _NAME = f"{GROUP}/name"
-# A Secret without the marker is from 0.2.0, and has the same format.
+# The annotation with the version of the format. A Secret without it is from release 0.2.0, and has
+# the same format.
 _MARKER = f"{GROUP}/format"
 _FORMAT = "2"
 
 
 def stored(value: str) -> str:
-    """Return a code or a cookie as the Secret's data has it."""
+    """Return the hash of an invitation code or a cookie, base64-encoded for a Secret's `data`."""
     digest = hashlib.sha256(value.encode(errors="replace")).hexdigest()
     return base64.b64encode(digest.encode()).decode()
 
 
 def invitation(name: str, code: str) -> Object:
-    """Return the Secret that invites this person."""
+    """Return a new Secret that lets the person `name` log in to the web page with `code`."""
     return {
         "apiVersion": "v1",
         "kind": "Secret",
@@ -43,16 +48,23 @@ def invitation(name: str, code: str) -> Object:
 
 
 def owner(secret: Object) -> str:
-    """Return the name of the person who was invited."""
+    """Return the name of the person to whom a login Secret belongs."""
     return readable(secret["metadata"].get("annotations", {}).get(_NAME, ""))
 
 
 def is_readable(secret: Object) -> bool:
-    """A later format may restrict a login in a way that this release would ignore."""
+    """Return whether a login Secret is in the format that this release understands.
+
+    A later format may restrict a login in a way that this release would ignore.
+    """
     return bool(secret["metadata"].get("annotations", {}).get(_MARKER, _FORMAT) == _FORMAT)
 
 
 def has_expired(secret: Object, now: float) -> bool:
-    """By the API server's time, because the clock of the inviting laptop can be wrong."""
+    """Return whether the invitation in a login Secret is too old to be used.
+
+    Its age counts from the creation time that the API server has recorded, because the clock of the
+    computer that created the invitation can be wrong. `now` is in seconds since the epoch.
+    """
     created = datetime.fromisoformat(secret["metadata"]["creationTimestamp"])
     return now > created.timestamp() + VALID_FOR

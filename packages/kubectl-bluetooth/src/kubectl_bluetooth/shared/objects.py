@@ -1,6 +1,7 @@
-"""Reads the operator's objects for the plugin and the page.
+"""Parses Adapters, Peripherals and PairingRequests for the kubectl plugin and the web page.
 
-The objects can be older or newer than these programs, so every field can be missing.
+The operator that wrote an object can be older or newer than these programs, so every field can be
+missing.
 """
 
 from __future__ import annotations
@@ -21,23 +22,26 @@ PERIPHERALS = f"peripherals.{GROUP}"
 REQUESTS = f"pairingrequests.{GROUP}"
 OPEN = "Open"
 PAIRED = "Paired"
-# The annotation that asks the operator to disconnect a device. It removes it when it is done.
+# The annotation that asks the operator to disconnect a device. The operator removes the annotation
+# when it is done.
 DISCONNECT = f"{GROUP}/disconnect"
 NO_NAME = "Unnamed device"
 
 
 @dataclass(frozen=True)
 class Condition:
-    """One condition of an object. `status` is True, False, Unknown, or empty if it is missing."""
+    """One entry of `status.conditions` of a Kubernetes object."""
 
+    # "True", "False" or "Unknown". Empty if the object lacks the condition.
     status: str = ""
     reason: str = ""
     message: str = ""
+    # The condition's lastTransitionTime.
     since: str = field(default="", compare=False)
 
     @classmethod
     def of(cls, item: Object, type_: str) -> Self:
-        """Return the condition of this type."""
+        """Return an object's condition of this type, or an empty Condition if it is missing."""
         for found in item.get("status", {}).get("conditions", []):
             if found["type"] == type_:
                 names = ("status", "reason", "message", "lastTransitionTime")
@@ -47,16 +51,17 @@ class Condition:
 
 @dataclass(frozen=True)
 class Adapter:
-    """A radio of the cluster. `label` is its alias, or the name of its node."""
+    """A parsed Adapter object, which represents one Bluetooth radio of the cluster."""
 
     name: str
     node: str
     ready: Condition
+    # The name to show: the alias, or else the name of the node, or else the name of the object.
     label: str = ""
 
     @classmethod
     def parse(cls, item: Object) -> Self:
-        """Parse an Adapter."""
+        """Parse an Adapter object as the API server returns it."""
         name = item["metadata"]["name"]
         node = item.get("status", {}).get("node", "")
         label = readable(item.get("spec", {}).get("alias") or node or name)
@@ -64,47 +69,53 @@ class Adapter:
 
     @property
     def advice(self) -> str:
-        """What is wrong with the radio, or an empty text."""
+        """The operator's message about why the radio is not ready, or an empty string if it is."""
         return "" if self.ready.status == "True" else self.ready.message
 
 
 @dataclass(frozen=True)
 class Peripheral:
-    """A paired device. `claims` and `pods` use it, each as namespace/name.
-
-    `is_answered`: the operator has seen the present spec. `is_shared`: the node uses it too.
-    `own_name` is the name that the device reports, and `label` its alias or else that name.
-    """
+    """A parsed Peripheral object, which represents one paired Bluetooth device."""
 
     name: str
     address: str
+    # The name to show: the alias, or else the name that the device reports, or else `NO_NAME`.
     label: str
     ready: Condition
     connected: Condition
     bonded: bool = False
+    # The current charge in percent.
     battery: int | None = None
+    # The classes of input that the device provides, such as "joystick" and "key".
     inputs: tuple[str, ...] = ()
+    # The ResourceClaims that use the device, each as namespace/name.
     claims: tuple[str, ...] = ()
     alias: str = ""
+    # The address of the radio that the device is paired with.
     radio: str = ""
     node: str = ""
+    # The pods that use the device, each as namespace/name.
     pods: tuple[str, ...] = ()
     is_blocked: bool = False
     is_deleted: bool = False
+    # Whether the operator has written a status for the current spec.
     is_answered: bool = False
+    # Whether the node itself uses the device too.
     is_shared: bool = False
     charge: Charge | None = None
     last_connected_at: str = ""
     input_kind: str = ""
+    # The device's player number in the pod that uses it, if the claim numbers its controllers.
     player: int | None = None
+    # The name that the device reports.
     own_name: str = ""
 
     @classmethod
     def parse(cls, item: Object) -> Self:
-        """Parse a Peripheral."""
+        """Parse a Peripheral object as the API server returns it."""
         name = item["metadata"]["name"]
         status = item.get("status", {})
-        # The status can have the shape of liken's Go operator.
+        # The status can also be in the format of liken's Go operator.
         reported = status.get("deviceName") or status.get("name")
         battery = status.get("battery")
         percentage = battery.get("percentage") if isinstance(battery, dict) else battery
@@ -138,14 +149,20 @@ class Peripheral:
 
     @property
     def is_gamepad(self) -> bool:
-        """Whether games should get the device. An operator of 0.3.0 reports only its classes."""
+        """Whether the device is a gamepad, which games should get.
+
+        An operator of release 0.3.0 reports no `inputKind`, so the input class "joystick" decides
+        then.
+        """
         return self.input_kind == "gamepad" if self.input_kind else "joystick" in self.inputs
 
     @property
     def shown(self) -> Condition:
-        """Why no pod can claim the device, or else the state of its connection.
+        """The condition that is shown to the user as the state of the device.
 
-        A user's own change counts before the operator has reported it.
+        It is Ready if no pod can claim the device, or if a device without input is disconnected.
+        Otherwise it is Connected. If a user has unpaired or blocked the device, the result says so
+        even before the operator has reported it.
         """
         wished = "Unpairing" if self.is_deleted else "NotTrusted" if self.is_blocked else ""
         if wished and self.ready.reason != wished:
@@ -157,47 +174,52 @@ class Peripheral:
 
     @property
     def has_input(self) -> bool:
-        """False for a device such as a sensor or a speaker."""
+        """Whether this is an input device, as opposed to a sensor or a speaker, for example."""
         return self.ready.reason != "NotAnInputDevice"
 
     @property
     def state(self) -> str:
-        """One to three words, such as "asleep" or "key refused"."""
+        """The state of the device in a few words, such as "asleep" or "key refused"."""
         return words_for(self.shown.reason).state
 
     @property
     def advice(self) -> str:
-        """What is wrong and what to do, or an empty text."""
+        """A message about what is wrong with the device and what to do; empty if all is well."""
         words = words_for(self.shown.reason)
         return "" if words.is_normal else words.sentence or self.shown.message
 
     @property
     def users(self) -> tuple[str, ...]:
-        """The workloads that use the device. Up to 0.2.0 the operator names only their claims."""
+        """The workloads that use the device, each as namespace/name.
+
+        Operators up to 0.2.0 report no pods. Without pods, the entries are "claim namespace/name".
+        """
         workloads = tuple(dict.fromkeys(map(workload_of, self.pods)))
         return workloads or tuple(f"claim {claim}" for claim in self.claims)
 
 
 def _is_answered(item: Object) -> bool:
+    """Return whether the operator has written a status for the object's current generation."""
     status = item.get("status", {})
     generation = item["metadata"].get("generation", 0)
     return bool(status) and status.get("observedGeneration", generation) >= generation
 
 
 def address_of(name: str) -> str:
-    """Return the address in the name of an object: a0-ab-51-33-b7-12 is A0:AB:51:33:B7:12."""
+    """Convert an object's name to its Bluetooth address: a0-ab-51-33-b7-12 to A0:AB:51:33:B7:12."""
     return name.upper().replace("-", ":")
 
 
 def name_of(address: str) -> str:
-    """Return the name of the object for an address in any spelling."""
+    """Convert a Bluetooth address to its object's name: A0:AB:51:33:B7:12 to a0-ab-51-33-b7-12."""
     return address.lower().replace(":", "-")
 
 
 def parse_address(text: str) -> str:
-    """Return an address that a user has typed in upper case with colons; empty for other texts.
+    """Parse a Bluetooth address that a user has typed, and return it in upper case with colons.
 
-    It may have colons, dashes, underscores as in BlueZ's logs, or no separators.
+    The text may contain colons, dashes, underscores as in BlueZ's logs, or no separators. The
+    result is empty if the text is not an address.
     """
     pattern = r"(?:dev_)?([0-9a-f]{2}([-:_]?[0-9a-f]{2}){5})"
     if not (found := re.fullmatch(pattern, text.strip(), re.IGNORECASE)):
@@ -206,54 +228,59 @@ def parse_address(text: str) -> str:
 
 
 def is_address(text: str) -> bool:
-    """Whether a stored name is an address, with colons or dashes."""
+    """Return whether a text is a Bluetooth address that is written with colons or dashes."""
     return re.fullmatch(r"([0-9a-f]{2}-){5}[0-9a-f]{2}", name_of(text)) is not None
 
 
 @dataclass(frozen=True)
 class SeenDevice:
-    """A device in pairing mode that the radio has found. A pod on node `used_on` is using it."""
+    """A device in pairing mode that the radio has found for a PairingRequest."""
 
     address: str
     name: str = ""
+    # The type that the device reports, such as "gamepad".
     kind: str = ""
+    # The best signal strength so far: "weak", "medium" or "strong".
     signal: str = ""
+    # The node on which a pod is using the device through another radio, if there is one.
     used_on: str = ""
 
 
 @dataclass(frozen=True)
 class Request:
-    """The state of a PairingRequest.
-
-    `digits` is the passkey or PIN of the pairing; `entered` counts those that were typed on the
-    device, if the device reports it. `is_answered`: the operator has seen the present spec.
-    """
+    """A parsed PairingRequest object, which shows the progress of one pairing."""
 
     name: str
     phase: str = ""
     reason: str = ""
     message: str = ""
+    # The address of the device that the user has approved.
     device: str = ""
     seen: tuple[SeenDevice, ...] = ()
+    # The passkey or PIN of the pairing.
     digits: str = ""
+    # How many digits the user has typed on the device, if the device reports that.
     entered: int | None = None
     peripheral: str = ""
+    # Whether the operator has written a status for the current spec.
     is_answered: bool = False
     adapter: str = ""
+    # The time at which the radio stops listening for this request.
     closes_at: str = ""
+    # The likely reason why the request is stuck, and the remedy.
     likely_cause: str = ""
 
     @classmethod
     def parse(cls, item: Object) -> Self:
-        """Parse a PairingRequest."""
+        """Parse a PairingRequest object as the API server returns it."""
         status = item.get("status", {})
         passkey = status.get("passkey") or {}
-        if not isinstance(passkey, dict):  # format 1 has only the digits
+        if not isinstance(passkey, dict):  # format 1 stores only the digits
             passkey = {"digits": str(passkey)}
         return cls(
             name=item["metadata"]["name"],
             phase=status.get("phase", ""),
-            # All its conditions have the same reason.
+            # All conditions of a request have the same reason.
             reason=Condition.of(item, "Complete").reason,
             message=readable(status.get("message", "")),
             device=item.get("spec", {}).get("device", ""),
@@ -274,7 +301,11 @@ class Request:
 
     @property
     def sentence(self) -> str:
-        """The message for a user who has written no request."""
+        """The status message for a user who pairs with the plugin or the page and writes no YAML.
+
+        It is the operator's message, unless the request has ended with a reason for which
+        `words_for` returns a sentence.
+        """
         return (self.finished and words_for(self.reason).sentence) or self.message
 
 

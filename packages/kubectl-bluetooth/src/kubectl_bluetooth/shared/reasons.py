@@ -1,4 +1,4 @@
-"""The words for each reason of the operator's conditions, for people who write no YAML."""
+"""Translates the reasons in the operator's conditions into plain words for the user."""
 
 from __future__ import annotations
 
@@ -7,10 +7,13 @@ from typing import NamedTuple
 
 
 class Words(NamedTuple):
-    """`sentence` replaces the operator's message. `is_normal`: the user need not do anything."""
+    """The plain words that are shown to the user for one reason of a condition."""
 
+    # A short name for the state, such as "key refused".
     state: str = ""
+    # If it is not empty, this sentence is shown instead of the operator's message.
     sentence: str = ""
+    # Whether the state needs no action from the user.
     is_normal: bool = False
 
 
@@ -18,7 +21,7 @@ _DISCONNECTED = Words("disconnected", is_normal=True)
 _WORDS = {
     "Connected": Words(is_normal=True),
     "Asleep": Words(is_normal=True),
-    # It may have been switched off, or wait for a key.
+    # The device may have been switched off, or may be waiting for a key press.
     "DisconnectedByDevice": _DISCONNECTED,
     **dict.fromkeys(
         ("DisconnectedByRequest", "DisconnectedByHost", "HostSuspended", "Unspecified"),
@@ -36,7 +39,11 @@ _WORDS = {
 
 
 def words_for(reason: str) -> Words:
-    """Return the words for a reason. Without others, the state of LinkLost is "link lost"."""
+    """Return the plain words that are shown to the user for the reason of a condition.
+
+    If the table names no state for the reason, the state is the reason in lower-case words:
+    LinkLost becomes "link lost".
+    """
     known = _WORDS.get(reason, Words())
     plain = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", reason).lower()
     return known._replace(state=known.state or plain or "unknown")

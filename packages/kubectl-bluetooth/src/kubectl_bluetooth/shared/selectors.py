@@ -1,6 +1,9 @@
-"""Evaluates the usual selectors of claims and classes, to explain what the scheduler has decided.
+"""Evaluates the common CEL selectors of claims and DeviceClasses, to explain scheduler decisions.
 
-Their part of CEL is like Python, except for the operators. `draplugin explain` knows all of CEL.
+The subset of CEL that these selectors use has the syntax of Python, except for operators such as
+`&&`. This module replaces those operators, parses the result with `ast`, and evaluates the tree.
+Anything that it does not understand evaluates to None, which means "unknown". `draplugin explain`
+understands all of CEL.
 """
 
 from __future__ import annotations
@@ -18,7 +21,10 @@ _IN_PYTHON = {"&&": " and ", "||": " or ", "!": " not ", ".?": "."}
 
 
 def may_match(expression: str, attributes: Mapping[str, Any]) -> bool:
-    """Whether a selector takes a device of this driver; true if that is not understood."""
+    """Return whether a CEL selector may match a device of this driver with these attributes.
+
+    The result is also true if this module cannot evaluate the selector.
+    """
     device = {"driver": GROUP, "attributes": {GROUP: attributes}}
     return (
         _value(_parsed(expression), {"device": device, "true": True, "false": False}) is not False
@@ -27,6 +33,7 @@ def may_match(expression: str, attributes: Mapping[str, Any]) -> bool:
 
 @cache
 def _parsed(expression: str) -> ast.expr:
+    """Parse a CEL expression as Python. If that fails, return a node that evaluates to None."""
     text = _TOKEN.sub(
         lambda it: "" if it[0][0] == "/" else _IN_PYTHON.get(it[0], it[0]), expression
     )
@@ -36,10 +43,14 @@ def _parsed(expression: str) -> ast.expr:
         return ast.Constant(None)
 
 
-_MISSING = object()  # an attribute that the device lacks; None is what is not understood
+# The value of an attribute that the device lacks. In contrast, None means that the value is
+# unknown.
+_MISSING = object()
 
 
 def _value(node: ast.expr, names: Mapping[str, Any]) -> Any:
+    """Evaluate a parsed CEL expression with the variables in `names`. None means unknown."""
+
     def of(inner: ast.expr) -> Any:
         return _value(inner, names)
 
@@ -66,6 +77,7 @@ def _operands(node: ast.expr) -> list[ast.expr]:
 
 
 def _operation(node: ast.expr, values: list[Any]) -> bool | None:
+    """Apply a logical operator or a comparison to its evaluated operands. None means unknown."""
     is_known = None not in values
     match node:
         case ast.BoolOp(operator):

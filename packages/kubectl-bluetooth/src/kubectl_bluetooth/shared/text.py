@@ -1,11 +1,15 @@
-"""How names and messages are shown. The operator has the same rule for the attribute `name`."""
+"""Cleans names and messages for display, and normalises names for comparison.
+
+The operator cleans the device attribute `name` by the same rule as `readable`.
+"""
 
 from __future__ import annotations
 
 import re
 import unicodedata
 
-# They reorder the text after them (Unicode, UAX 9). Joiners stay: emoji and Persian need them.
+# Bidirectional controls, which reorder the text after them (Unicode, UAX 9), and lone surrogates.
+# Zero-width joiners are kept, because emoji and Persian need them.
 _REMOVED = re.compile("[\u202a-\u202e\u2066-\u2069\ud800-\udfff]")
 _SPACES = re.compile("[\x00-\x20\x7f-\x9f\u2028\u2029]+")
 # Phones replace straight quotation marks with typographic ones while the user types.
@@ -16,10 +20,10 @@ _QUOTES = str.maketrans(
 
 
 def folded(name: str) -> str:
-    """Return a name without the differences of case, spacing and quotation marks, to compare it."""
+    """Normalise a name so that comparisons ignore case, spacing and the style of quotes."""
     return " ".join(unicodedata.normalize("NFKC", name.translate(_QUOTES)).casefold().split())
 
 
 def readable(text: str) -> str:
-    """Return a text as it was typed, but on one line and without control characters."""
+    """Return a text on one line and without control characters, but otherwise unchanged."""
     return _SPACES.sub(" ", _REMOVED.sub("", text)).strip()

@@ -1,30 +1,42 @@
-"""What plugin and page know of a workload: its name, and the marks of `kubectl bluetooth use`."""
+"""Finds the workload name of a pod, and defines the marks that `kubectl bluetooth use` sets."""
 
 from __future__ import annotations
 
 import re
 from typing import Any
 
-# On a template: the kind and the name of its workload.
+# The label on a ResourceClaimTemplate that stores the kind and the name of its workload.
 LABEL = "bluetooth.liken.sh/workload"
-# The annotation of a pod for deploy/components/claim-by-annotation, and the name of its claim.
+# The annotation in which a pod names a ResourceClaimTemplate. The admission policy in
+# deploy/components/claim-by-annotation then adds a claim from that template to the pod.
 CLAIM_ANNOTATION = "bluetooth.liken.sh/claim"
+# The name of the entry that `use` or that policy adds to a pod's resourceClaims.
 OWN_CLAIM = "bluetooth"
-# The page acts as this account to restart a workload, and the policy limits it to that.
+# The web page impersonates this service account to restart a workload.
 RESTARTER = "system:serviceaccount:bluetooth-web:bluetooth-web-restarts"
+# The admission policy that allows this account no other change than a restart.
 RESTART_POLICY = "web-restarts.bluetooth.liken.sh"
-# Generated parts of names have no vowels (k8s.io/apimachinery, pkg/util/rand). A Deployment adds
-# the hash of its template, and every controller except the StatefulSet's adds five characters.
+# The generated end of a pod's name, which contains no vowels (k8s.io/apimachinery, pkg/util/rand).
+# A Deployment adds the hash of its pod template, and every kind of workload except a StatefulSet
+# adds five random characters.
 _GENERATED = re.compile("(?:-[b-df-hj-np-tv-xz24-9]{6,10})?-[b-df-hj-np-tv-xz24-9]{5}$")
 
 
 def workload_of(pod: str) -> str:
-    """Return games/retroarch for games/retroarch-5d9f7c8b64-x7k2p, and other names as they are."""
+    """Remove the generated suffix from the name of a pod, which leaves the name of its workload.
+
+    For example, games/retroarch-5d9f7c8b64-x7k2p becomes games/retroarch. A name without such a
+    suffix is returned unchanged.
+    """
     return _GENERATED.sub("", pod)
 
 
 def template_of(workload: dict[str, Any]) -> str:
-    """Return the name of the template that `use` has given it, or an empty text."""
+    """Return the name of the ResourceClaimTemplate that gives a workload's pods their controllers.
+
+    The name is read from the annotation or the claim that `kubectl bluetooth use` adds to the pods.
+    The result is empty if there is neither.
+    """
     pod = workload["spec"]["template"]
     claims = {
         it["name"]: it.get("resourceClaimTemplateName")

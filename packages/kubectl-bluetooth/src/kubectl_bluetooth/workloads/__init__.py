@@ -1,1 +1,1 @@
-"""`kubectl bluetooth use` and `claim --preset`, which give controllers to a workload."""
+"""The commands `use` and `claim --preset`, which give controllers to a workload."""

@@ -1,6 +1,7 @@
 """Removes the mounts through which a workload reached input devices before it had a claim.
 
-An annotation of the workload keeps them, so that `use --undo` can put them back.
+For example, a hostPath mount of /dev/input would hide the device files of the claim. The removed
+mounts are recorded in an annotation of the workload, so that `use --undo` can put them back.
 """
 
 from __future__ import annotations
@@ -20,14 +21,14 @@ from ..shared.finding import Finding
 from ..shared.objects import GROUP
 from ..shared.text import readable
 
-# A JSON list with one `_Removed` for each mount.
+# The annotation that records the removed mounts, as a JSON list with one `_Removed` for each mount.
 REMOVED = f"{GROUP}/removed-mounts"
 # Device plugins name their resources freely, such as squat.ai/input or smarter-devices/input_js0.
 _INPUT_RESOURCE = re.compile("/.*(input|joystick|gamepad)", re.IGNORECASE)
 
 
 class _Removed(NamedTuple):
-    """A mount and its volume, each with the index that it had in its list."""
+    """The record of a removed mount and its volume, each with the index that it had in its list."""
 
     container: str
     mount: Object
@@ -37,9 +38,11 @@ class _Removed(NamedTuple):
 
 
 def removable(item: Object, found: Sequence[Collision], *, force: bool) -> list[Collision]:
-    """Return the mounts to remove. Raises Problem if one cannot be removed safely and for good.
+    """Return the colliding mounts that `use` may remove from the workload `item`.
 
-    With `force`, a mount that collides only with the entries for udev may stay.
+    Raises Problem if a mount cannot be removed safely and permanently, because it may have another
+    use or a tool would undo the change. With `force`, such a mount stays without an error if it
+    hides only the claim's udev entries.
     """
     source = source_of(item)
     stuck = [collision for collision in found if source or collision.other_use]
@@ -56,7 +59,7 @@ def removable(item: Object, found: Sequence[Collision], *, force: bool) -> list[
 
 
 def removing(item: Object, removed: Sequence[Collision]) -> Object:
-    """Return the patch that removes these mounts from a workload, and records them."""
+    """Return the patch that removes mounts from a workload, and records them in an annotation."""
     if not removed:
         return {}
     spec = item["spec"]["template"]["spec"]
@@ -75,7 +78,11 @@ def removing(item: Object, removed: Sequence[Collision]) -> Object:
 
 
 def restoring(item: Object) -> Object:
-    """Return the patch that puts the recorded mounts back; an empty one if none was removed."""
+    """Return the patch that gives a workload back the mounts that `use` has removed from it.
+
+    The patch also deletes the annotation that records them. It is empty if there is no such
+    annotation.
+    """
     if REMOVED not in annotations_of(item):
         return {}
     spec = item["spec"]["template"]["spec"]
@@ -100,12 +107,15 @@ def restoring(item: Object) -> Object:
 
 
 def restored_paths(item: Object) -> list[str]:
-    """Return the paths of the mounts that `restoring` puts back."""
+    """Return the paths of the mounts that `use --undo` would give back to a workload."""
     return [record.mount["mountPath"] for record in _missing(item)]
 
 
 def notes_for_undo(item: Object) -> Iterator[str]:
-    """Yield a note for each container that gets a mount back, but is not privileged any more."""
+    """Yield a note for each unprivileged container to which `use --undo` gives a mount back.
+
+    Such a container cannot open the devices in the node's /dev/input.
+    """
     names = {record.container for record in _missing(item)}
     for container in item["spec"]["template"]["spec"]["containers"]:
         is_privileged = container.get("securityContext", {}).get("privileged")
@@ -117,7 +127,11 @@ def notes_for_undo(item: Object) -> Iterator[str]:
 
 
 def other_ways_to_input(container: Object) -> Iterator[str]:
-    """Yield a note for each other setting of a container that was meant for its input devices."""
+    """Yield a note for each setting of a container, other than a mount, that selects input devices.
+
+    These are the resources of a device plugin for input devices, and the environment variable
+    SDL_JOYSTICK_DEVICE.
+    """
     for name in container.get("resources", {}).get("limits", {}):
         if _INPUT_RESOURCE.search(name):
             yield (
@@ -129,12 +143,16 @@ def other_ways_to_input(container: Object) -> Iterator[str]:
 
 
 def _whole(entries: list[Object]) -> list[Object]:
-    """Return a list for a strategic merge patch that keeps the order of its entries."""
+    """Mark a list so that a strategic merge patch replaces the old list, which keeps this order."""
     return [*entries, {"$patch": "replace"}]
 
 
 def _missing(item: Object) -> list[_Removed]:
-    """Return the recorded mounts, except those whose path or volume name is in use again."""
+    """Return the records of a workload's removed mounts that can be put back.
+
+    A mount is left out if its container is gone, if its path is mounted again, or if a different
+    volume uses the name of its volume.
+    """
     spec = item["spec"]["template"]["spec"]
     volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
     paths = {
@@ -151,6 +169,7 @@ def _missing(item: Object) -> list[_Removed]:
 
 
 def _recorded(item: Object) -> list[_Removed]:
+    """Parse the annotation that lists a workload's removed mounts, or raise Problem."""
     try:
         entries = json.loads(annotations_of(item).get(REMOVED, "[]"))
         records = [_Removed(*(entry[name] for name in _Removed._fields)) for entry in entries]
@@ -172,7 +191,11 @@ def _is_valid(record: _Removed) -> bool:
 
 
 def still_privileged(program: Program, container: Object) -> Iterator[Finding]:
-    """Yield a warning, with the patch, if the container that has the claim is privileged."""
+    """Yield a warning if the given container, which uses the claim, is privileged.
+
+    The warning includes a command that removes the privilege, if the workload can be patched and no
+    tool would undo the patch.
+    """
     if not container.get("securityContext", {}).get("privileged"):
         return
     text = (

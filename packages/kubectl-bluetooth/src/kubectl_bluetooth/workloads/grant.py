@@ -1,4 +1,9 @@
-"""Lets the web page restart one workload, where a policy keeps it from changing anything else."""
+"""Grants or revokes the web page's right to restart one workload.
+
+A restart is a patch, and RBAC cannot limit which fields a patch changes. With the Role alone, the
+page could also replace the workload's image. So the right is granted only while an admission policy
+that allows nothing but the restart is in force.
+"""
 
 from __future__ import annotations
 
@@ -13,16 +18,21 @@ from ..shared.workloads import RESTART_POLICY, RESTARTER
 PREFIX = "bluetooth-web-restarts."
 _RBAC = "rbac.authorization.k8s.io"
 _GUARDS = ("validatingadmissionpolicies", "validatingadmissionpolicybindings")
+# One step of a plan: its description for the user, and the function that carries it out.
 Step = tuple[str, Callable[[], object]]
 
 
 def name_for(workload: Workload) -> str:
-    """Return the name of its Role and its RoleBinding."""
+    """Return the name of the Role and the RoleBinding that let the web page restart a workload."""
     return PREFIX + workload.label
 
 
 def guards(kubectl: Kubectl) -> list[Object]:
-    """Return the policy and its binding; nothing unless the user sees that they are in force."""
+    """Fetch the admission policy that limits the web page to restarts, and the policy's binding.
+
+    The result is empty if either is missing or cannot be read, or if the binding does not deny
+    requests.
+    """
     try:
         policy, binding = kubectl.items(",".join(_GUARDS), RESTART_POLICY)
     except KubectlError:
@@ -31,7 +41,11 @@ def guards(kubectl: Kubectl) -> list[Object]:
 
 
 def obstacle(kubectl: Kubectl, found: list[Object]) -> str:
-    """Return why nothing can be granted with these guards, or an empty text."""
+    """Return a message that says why the web page cannot be allowed to restart a workload.
+
+    The result is empty if nothing prevents it. `found` is the result of `guards`: the admission
+    policy for restarts and its binding.
+    """
     if not found:
         return f"The admission policy {RESTART_POLICY} is missing, or you may not read it."
     if "restart" not in found[0]["spec"]["variables"][0]["expression"]:
@@ -44,7 +58,11 @@ def obstacle(kubectl: Kubectl, found: list[Object]) -> str:
 
 
 def objects(workload: Workload, policy: Object, binding: Object) -> list[Object]:
-    """Each has one owner, so that it is deleted with either the policy or its binding."""
+    """Return the Role and the RoleBinding that let the web page restart a workload.
+
+    The admission policy owns the Role, and the policy's binding owns the RoleBinding. So Kubernetes
+    removes the right as soon as either the policy or its binding is deleted.
+    """
     name = name_for(workload)
     (*_, namespace, account) = RESTARTER.split(":")
 
@@ -67,7 +85,11 @@ def objects(workload: Workload, policy: Object, binding: Object) -> list[Object]
 
 
 def granting(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
-    """Yield the step that is due, if the page may restart and the user may grant that."""
+    """Yield the step of a plan that lets the web page restart a workload.
+
+    Nothing is yielded if the right exists already, if the page's policy is missing or allows no
+    restarts, or if the user may not grant the right.
+    """
     found = guards(kubectl)
     if obstacle(kubectl, found):
         return
@@ -79,13 +101,14 @@ def granting(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
 
 
 def revoking(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
-    """Yield the step that takes the right away, if it exists."""
+    """Yield the step of a plan that revokes the web page's right to restart a workload, if any."""
     if _existing(kubectl, workload):
         delete = partial(kubectl.delete, "rolebindings,roles", name_for(workload))
         yield f"Stop the web page from restarting {workload}", delete
 
 
 def _existing(kubectl: Kubectl, workload: Workload) -> list[Object]:
+    """Fetch the Role and RoleBinding for restarts of a workload; empty if reading is forbidden."""
     try:
         return kubectl.items(
             "roles,rolebindings", f"--field-selector=metadata.name={name_for(workload)}"

@@ -1,4 +1,4 @@
-"""The strategic merge patch that gives a Deployment or StatefulSet a template, or takes it away."""
+"""Builds the strategic merge patches that add a claim to a workload's pods, or remove it."""
 
 from __future__ import annotations
 
@@ -13,16 +13,19 @@ from ..shared.objects import GROUP
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .template import is_made_for
 
-# On the workload: its strategy before the first `use`, as JSON.
+# The annotation in which a workload stores the strategy that it had before the first `use`, as
+# JSON.
 BEFORE = f"{GROUP}/before-use"
 _RECREATE = {"type": "Recreate", "rollingUpdate": None}
 
 
 def container_of(item: Object, wanted: str, stated_before: str = "") -> Object:
-    """Return the container that gets the claim. Raises Problem if none has the name `wanted`.
+    """Choose the container of a workload that gets the claim for controllers, and return it.
 
-    Without that name, the earlier choice counts, then kubectl's default container, then the
-    container that is named after the workload, and then the first one.
+    The first of these that exists is chosen: the container `wanted`, the container that the pods'
+    annotation names or that already uses the claim, the container `stated_before` from an earlier
+    `use --container`, kubectl's default container, the container that is named after the workload,
+    and the first container. Raises Problem if `wanted` is given and does not exist.
     """
     pod = item["spec"]["template"]
     names = [container["name"] for container in pod["spec"]["containers"]]
@@ -42,7 +45,7 @@ def container_of(item: Object, wanted: str, stated_before: str = "") -> Object:
 
 
 def merged(first: Object, second: Object) -> Object:
-    """Return one patch with the changes of two, so that the workload restarts only once."""
+    """Merge two patches for a workload into one, so that the workload restarts only once."""
     result = dict(first)
     for key, change in second.items():
         if key == "containers":
@@ -63,7 +66,13 @@ def changes_claims(patch: Object) -> bool:
 
 
 def giving(item: Object, template: str, container: str, *, by_annotation: bool) -> Object:
-    """Return the patch for the workload `item`; an empty one if it has all that."""
+    """Return the patch that makes the pods of a workload claim controllers from a template.
+
+    `item` is the workload, and `container` gets the claim. With `by_annotation`, the pods name the
+    template in an annotation instead of in their spec. The patch also sets a Deployment's strategy
+    to Recreate, and records the earlier strategy. It is empty if nothing has to change. Raises
+    Problem if the pods already have a claim of the same name that `use` has not created.
+    """
     if foreign := [name for name in _templates(item) if not is_made_for(Workload.of(item), name)]:
         message = (
             f"Its pods have the claim {OWN_CLAIM} from {foreign[0]} already. Remove that first."
@@ -82,7 +91,10 @@ def giving(item: Object, template: str, container: str, *, by_annotation: bool) 
 
 
 def taking(item: Object) -> Object:
-    """Return the patch that undoes every `giving`; an empty one if there was none."""
+    """Return the patch that removes the claim which `use` added, and restores the old strategy.
+
+    The patch is empty if `use` has not changed the workload `item`.
+    """
     names = _templates(item)
     if BEFORE not in annotations_of(item) and not any(
         is_made_for(Workload.of(item), it) for it in names
@@ -96,7 +108,11 @@ def taking(item: Object) -> Object:
 
 
 def without_use(item: Object) -> Object:
-    """Return a workload for which `giving` has every change, so that it can be printed whole."""
+    """Return a reduced copy of a workload without the claim and the strategy that `use` sets.
+
+    For this copy, `giving` returns the complete patch and not only the missing parts, so that the
+    patch can be printed for a manifest.
+    """
     pod = item["spec"]["template"]["spec"]
     containers = [
         {
@@ -109,7 +125,7 @@ def without_use(item: Object) -> Object:
 
 
 def _templates(item: Object) -> list[str]:
-    """What the annotation names, and the claim with our name."""
+    """Return the template or claim names in a workload's claim annotation and `OWN_CLAIM` entry."""
     pod = item["spec"]["template"]
     own = (entry for entry in pod["spec"].get("resourceClaims", ()) if entry["name"] == OWN_CLAIM)
     names = (entry.get("resourceClaimTemplateName") or entry["resourceClaimName"] for entry in own)
@@ -117,7 +133,12 @@ def _templates(item: Object) -> list[str]:
 
 
 def _pod(item: Object, annotations: dict[str, str], template: str, container: str) -> Object:
-    """The pods get exactly these annotations of ours, and this template in this container."""
+    """Return the patch that sets the claim annotations and the claim of a workload's pods.
+
+    Afterwards the pods carry the claim and container annotations only as given in `annotations`.
+    They have a claim from `template`, which only `container` uses. Empty arguments remove the
+    annotations or the claim.
+    """
     pod = item["spec"]["template"]
     changed = {
         key: annotations.get(key)
@@ -148,5 +169,6 @@ def _claim_names(container: Object) -> list[str]:
 
 
 def _pruned(patch: Object) -> Object:
+    """Return a patch without its empty dictionaries and lists, at any depth of dictionaries."""
     members = {name: _pruned(it) if isinstance(it, dict) else it for name, it in patch.items()}
     return {name: value for name, value in members.items() if value not in ({}, [])}

@@ -1,4 +1,7 @@
-"""`kubectl bluetooth claim --preset`: the claim of `use`, for Jobs, DaemonSets and single pods."""
+"""`kubectl bluetooth claim --preset`: prints the same claim that `use` would give a workload.
+
+This is for Jobs, DaemonSets and single pods, which `use` cannot change.
+"""
 
 from __future__ import annotations
 
@@ -19,8 +22,9 @@ from .template import Requirements, devices_for, knows_order_paired
 
 @dataclass(frozen=True)
 class Options:
-    """The options of the command. `device` is empty for any controller that the preset takes."""
+    """The command line options of `kubectl bluetooth claim` with --preset or --players."""
 
+    # The address or name of a controller. Empty for any controller that suits the preset.
     device: str = ""
     preset: str = ""
     players: int = 0
@@ -32,11 +36,14 @@ class Options:
 def print_claim(
     kubectl: Kubectl, terminal: Terminal, options: Options, more: Mapping[str, object]
 ) -> int:
-    """Print the claim, with `more` parameters than the preset has. Returns the exit status."""
+    """Print a ResourceClaim or a ResourceClaimTemplate for a preset or a number of players.
+
+    `more` contains claim parameters that extend or override the preset's. Returns the exit status.
+    """
     terminal.wait()
     named = named_controllers(kubectl, [options.device] if options.device else [])
     cluster = Cluster()
-    with suppress(KubectlError):  # the claim then works with every operator
+    with suppress(KubectlError):  # without the slices, the claim suits every operator version
         cluster = Cluster(slices={key_of(item): item for item in kubectl.items(*OUR_SLICES)})
     requirements = Requirements(
         named, options.players, options.preset, by_pairing=knows_order_paired(cluster)

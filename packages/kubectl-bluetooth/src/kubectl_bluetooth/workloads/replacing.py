@@ -1,4 +1,4 @@
-"""Tells the user what a second `use` takes away, and how to keep both selections."""
+"""Tells the user which controllers a second `use` replaces, and how to keep the old and the new."""
 
 from __future__ import annotations
 
@@ -15,7 +15,11 @@ from ..shared.objects import address_of
 def comparison(
     now: Cluster, program: Program, before: Selection, after: Selection
 ) -> Iterator[str]:
-    """Yield the lines of the plan that compare two selections."""
+    """Yield lines for the user that say which controllers a workload gets before and after `use`.
+
+    If possible, they include a command that keeps both selections. Nothing is yielded if both
+    selections describe the same controllers.
+    """
     if str(before) == str(after):
         return
     yield f"Until now it gets: {before}. Afterwards it gets: {after}."
@@ -28,13 +32,14 @@ def comparison(
 def combined(
     now: Cluster, program: Program, before: Selection, after: Selection
 ) -> Selection | None:
-    """Return a selection with the controllers of both, or None if the command cannot express it."""
+    """Merge two selections of controllers, or return None if no `use` command can express that."""
     named = [*before.named]
     known = {_device(now, text) for text in named}
     named += (text for text in after.named if _device(now, text) not in known)
     any_other = after.any_other or before.any_other
     players = after.players or before.players
-    # The command takes "any remote" only without names, and "any controller" only alone.
+    # `use` accepts "any remote" only without named controllers, and "any controller" only alone. So
+    # a specific matching controller has to replace such a request.
     if any_other and (named or (any_other == "reader" and players)):
         taken = {_device(now, text) for text in named}
         candidates = (
@@ -51,7 +56,7 @@ def combined(
 
 
 def _device(now: Cluster, text: str) -> str:
-    """Return the name of the device that has this address or name, or else the text itself."""
+    """Return the slice's name for the device with this address or name, or else the text itself."""
     found = (
         controller.name
         for controller in now.controllers

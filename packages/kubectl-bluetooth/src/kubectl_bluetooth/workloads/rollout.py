@@ -1,4 +1,4 @@
-"""Waits until the new pod of a workload runs with its controllers, and says what it waits for."""
+"""Waits until a workload's new pod runs with its controllers, and reports the progress."""
 
 from __future__ import annotations
 
@@ -16,9 +16,11 @@ from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from ..terminal import Terminal
 
 INTERVAL = 2.0  # seconds
-# A program that fails right after its start is reported as running for a few seconds.
+# How long a pod must keep running to count as started. Kubernetes reports a program that fails
+# right after its start as running for a few seconds.
 MUST_RUN_FOR = 5.0  # seconds
-# Waiting cannot cure a problem in these steps. In the earlier ones, a controller may become free.
+# Waiting cannot solve a problem in these steps. In the earlier steps it can, because a controller
+# may become free.
 _FINAL = (Step.CONTAINER, Step.DEVICE_FILES, Step.RUNNING)
 
 
@@ -29,7 +31,11 @@ def follow(
     is_new: Callable[[Object], bool],
     timeout: int,
 ) -> bool:
-    """Wait for the pods that `is_new` accepts, print the result, and return whether they run."""
+    """Wait until a workload's new pods run with their controllers, and return whether they do.
+
+    `is_new` tells the new pods from the old pods. The wait also ends after `timeout` seconds, or on
+    a problem that waiting cannot solve. The progress and the result are printed.
+    """
     end = time.monotonic() + timeout
     running_since = None
     said = set()
@@ -54,7 +60,7 @@ def follow(
 
 
 def progress(now: Cluster, workload: Workload, is_new: Callable[[Object], bool]) -> Diagnosis:
-    """Return the diagnosis of a workload, as if it had only its new pods."""
+    """Return the diagnosis of a workload as if it had only the pods that `is_new` accepts."""
     program = program_of(now, workload)
     new = [pod for pod in program.pods if is_new(pod)]
     describe = f"kubectl describe {workload.arguments}"
@@ -68,9 +74,13 @@ def progress(now: Cluster, workload: Workload, is_new: Callable[[Object], bool])
 
 
 def has_template(template: str, container: str, removed: list[str], pod: Object) -> bool:
-    """Return whether a pod has this template in this container, without the `removed` mounts."""
+    """Return whether a pod already reflects the change that `kubectl bluetooth use` has made.
+
+    Its `container` must use a claim from `template`, and must mount none of the `removed` paths. If
+    the pod lacks the claim, it is enough that its annotation names the template.
+    """
     own = [entry for entry, _ in claims_of(pod) if entry["name"] == OWN_CLAIM]
-    if not own:  # the policy has not changed it
+    if not own:  # the admission policy has not added the claim to this pod
         return annotations_of(pod).get(CLAIM_ANNOTATION) == template
     holders = [it for it in containers_with(pod, OWN_CLAIM) if it["name"] == container]
     mounted = {mount["mountPath"] for it in holders for mount in it.get("volumeMounts", ())}
@@ -79,9 +89,12 @@ def has_template(template: str, container: str, removed: list[str], pod: Object)
 
 
 def left_behind(now: Cluster, item: Object) -> Iterator[str]:
-    """Yield the pods that a StatefulSet does not update: all with OnDelete, and those not Ready.
+    """Yield the names of the pods that a StatefulSet will not replace after a change.
 
+    With the strategy OnDelete these are all its pods, and otherwise the pods that are not Ready:
     https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
+
+    Nothing is yielded for other kinds of workload.
     """
     is_manual = item["spec"].get("updateStrategy", {}).get("type") == "OnDelete"
     for pod in now.pods.values() if item["kind"] == "StatefulSet" else ():

@@ -21,10 +21,10 @@ _OTHER_KINDS = ("daemonset", "daemonsets", "ds", "job", "jobs", "cronjob", "pod"
 def workload_and_devices(
     kubectl: Kubectl, first: str, others: Sequence[str]
 ) -> tuple[Object, Sequence[str]]:
-    """Return the object of the workload, and the arguments that name controllers.
+    """Fetch the workload that the arguments of `use` name, and return it with the other arguments.
 
-    As in kubectl, the workload is KIND/NAME, or KIND and NAME as two words. NAME alone is a
-    Deployment. Raises Problem if there is no such workload.
+    The other arguments name controllers. As in kubectl, the workload is KIND/NAME, or KIND and NAME
+    as two words. NAME alone means a Deployment. Raises Problem if there is no such workload.
     """
     is_kind = _kind(first) in (*_KINDS, *_OTHER_KINDS) and "/" not in first
     # A Deployment can itself be called "deploy" or "job".
@@ -38,10 +38,12 @@ def _kind(word: str) -> str:
 
 
 def _exists(kubectl: Kubectl, name: str) -> bool:
+    """Return whether the namespace contains a Deployment with this name."""
     return bool(kubectl.items("deployments.apps", f"--field-selector=metadata.name={name}"))
 
 
 def _workload(kubectl: Kubectl, text: str) -> Object:
+    """Fetch the Deployment or StatefulSet that is named as KIND/NAME or NAME, or raise Problem."""
     kind, _, name = text.rpartition("/")
     known = _KINDS.get(_kind(kind) or "deployment")
     if not known or not name or name.startswith("-"):
@@ -65,7 +67,12 @@ def _workload(kubectl: Kubectl, text: str) -> Object:
 
 
 def named_controllers(kubectl: Kubectl, devices: Sequence[str]) -> list[tuple[Peripheral, bool]]:
-    """Return each controller, with whether the user gave its name. Raises Problem."""
+    """Look up the paired controllers that the user has given by name or by address.
+
+    Each result is a Peripheral and a flag that is true if the user gave its name, not its address.
+    Raises Problem if a device is unknown or is not an input device, or if the controllers are on
+    different nodes.
+    """
     found = {}
     for text in devices:
         known = find(kubectl, text)

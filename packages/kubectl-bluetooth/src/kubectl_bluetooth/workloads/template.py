@@ -1,4 +1,4 @@
-"""The ResourceClaimTemplate for what a user has asked of `kubectl bluetooth use`."""
+"""Builds the ResourceClaimTemplate for the controllers that a user requests with `use`."""
 
 from __future__ import annotations
 
@@ -14,10 +14,11 @@ from ..shared.diagnosis.wants import ATTRIBUTES, GAMEPAD, REMOTE
 from ..shared.objects import GROUP, Peripheral
 from ..shared.workloads import LABEL
 
+# The claim parameters of each preset.
 PRESETS: dict[str, Object] = {
     "game": {
-        # Some gamepads send buttons as keys, on a second input node. Such a node would get the
-        # wake press that is meant for remotes.
+        # Some gamepads send buttons as keys, on a second input node. That input node would get the
+        # wake press that is meant for remotes, so the wake press is turned off.
         "inputs": ["joystick", "key", "keyboard"],
         "wakePress": False,
         "discovery": ["udev", "names", "joydev"],
@@ -26,27 +27,33 @@ PRESETS: dict[str, Object] = {
     "kiosk": {"discovery": ["udev", "names"]},
     "reader": {"discovery": ["names"]},
 }
-_LIGHTS = 4  # the most that a gamepad shows
+# The highest player number that the lights of a gamepad show.
+_LIGHTS = 4
 
 
 @dataclass(frozen=True)
 class Requirements:
-    """`named` are controllers, each with whether the user gave its name and not its address.
+    """The controllers and settings that a user has requested, from which a claim is built."""
 
-    With `by_pairing`, several gamepads are numbered by their first pairing.
-    """
-
+    # Specific controllers, each with a flag that is true if the user gave its name, not its
+    # address.
     named: Sequence[tuple[Peripheral, bool]] = ()
     players: int = 0
     preset: str = ""
     device_class: str = DEVICE_CLASS
+    # False if the pod runs in a user namespace of its own (`hostUsers: false`).
     host_users: bool = True
     wake_press: bool = True
+    # Whether several gamepads are numbered in the order in which they were first paired.
     by_pairing: bool = False
 
 
 def knows_order_paired(cluster: Cluster) -> bool:
-    """Return whether every operator accepts `order: paired`, which came together with inputKind."""
+    """Return whether all operators of the cluster accept the claim parameter `order: paired`.
+
+    That value was released together with the device attribute inputKind, so this checks that every
+    gamepad, keyboard and remote carries the attribute. Without any such device the result is false.
+    """
     known = [
         "inputKind" in controller.attributes
         for controller in cluster.controllers
@@ -56,7 +63,7 @@ def knows_order_paired(cluster: Cluster) -> bool:
 
 
 def devices_for(requirements: Requirements) -> Object:
-    """Return the member `devices` of the claim."""
+    """Build the `devices` field of a claim: the requests, and the parameters for each request."""
     parts = list(_parts(requirements))
     switches = {"hostUsers": requirements.host_users, "wakePress": requirements.wake_press}
     more = {name: False for name, is_on in switches.items() if not is_on}
@@ -68,7 +75,10 @@ def devices_for(requirements: Requirements) -> Object:
 
 
 def template(workload: Workload, requirements: Requirements) -> Object:
-    """Return the template. It cannot be changed, so its name has a hash of its content."""
+    """Build the ResourceClaimTemplate that gives a workload the required controllers.
+
+    The spec of a template is immutable, so the name ends with a hash of the content.
+    """
     spec = {"spec": {"devices": devices_for(requirements)}}
     name = _prefix(workload) + digest([workload.kind, workload.name, spec])
     metadata = {"name": name, "namespace": workload.namespace, "labels": {LABEL: workload.label}}
@@ -77,7 +87,7 @@ def template(workload: Workload, requirements: Requirements) -> Object:
 
 
 def is_made_for(workload: Workload, name: str) -> bool:
-    """Whether `template` gives such names."""
+    """Return whether `name` has the form that `use` gives to this workload's claim templates."""
     return re.fullmatch(f"{re.escape(_prefix(workload))}[0-9a-f]{{8}}", name) is not None
 
 
@@ -86,7 +96,7 @@ def _prefix(workload: Workload) -> str:
 
 
 def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
-    """Yield each request with its parameters."""
+    """Yield each device request of the claim, together with the driver's parameters for it."""
     player = 0
     taken = {"pad", *(f"pad-{n}" for n in range(1, 9))} if requirements.players else set()
     for known, by_name in requirements.named:
@@ -97,7 +107,8 @@ def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
         preset = "game" if is_player else "reader" if requirements.preset == "reader" else "kiosk"
         parameters = _parameters(preset, player)
         if "keyboard" in known.inputs and not known.input_kind:
-            # With an operator of 0.3.0 it can be a keyboard with axes, which needs all its events.
+            # An operator of release 0.3.0 reports no inputKind. The device can then be a keyboard
+            # with axes, which needs all its events.
             parameters.pop("inputs", None)
         yield _one(requirements, name, _selector(known, by_name)), parameters
         player += is_player
@@ -114,12 +125,17 @@ def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
 
 
 def _parameters(preset: str, earlier_players: int) -> Object:
+    """Return the claim parameters of a preset. For "game" they include the next player number."""
     numbered = {"lights": {"player": earlier_players % _LIGHTS + 1}, "order": "connected"}
     return PRESETS[preset] | (numbered if preset == "game" else {})
 
 
 def _selector(known: Peripheral, by_name: bool) -> str:
-    """By a name that the user has given, a new controller can take the place of a broken one."""
+    """Return the CEL selector for one specific controller, by its alias or by its address.
+
+    The alias is used if the user has given the controller by name and the alias fits into an
+    attribute. A new controller with the same alias can then replace a broken controller.
+    """
     if by_name and known.alias and len(known.alias.encode()) <= MAX_NAME:
         name = json.dumps(known.alias, ensure_ascii=False)
         return f"has({ATTRIBUTES}.name) && {ATTRIBUTES}.name == {name}"
@@ -127,17 +143,24 @@ def _selector(known: Peripheral, by_name: bool) -> str:
 
 
 def _option(requirements: Requirements, *expressions: str) -> Object:
+    """Return one alternative of a request, with these CEL selectors and a toleration for sleep."""
     selectors = {"selectors": [{"cel": {"expression": text}} for text in expressions]}
     option = {"deviceClassName": requirements.device_class, **(selectors if expressions else {})}
     return {**option, "tolerations": [TOLERATES_SLEEP]}
 
 
 def _one(requirements: Requirements, name: str, *expressions: str) -> Object:
+    """Return a device request for exactly one controller that matches these CEL selectors."""
     return {"name": name, "exactly": _option(requirements, *expressions)}
 
 
 def _gamepads(requirements: Requirements) -> Object:
-    """The scheduler prefers the node that has an earlier alternative, since Kubernetes 1.35."""
+    """Return the device request for any gamepads, with the best alternative first.
+
+    For one player, the request prefers a connected gamepad. For several players, it prefers the
+    largest number of gamepads. Since Kubernetes 1.35, the scheduler also prefers the node that can
+    satisfy an earlier alternative.
+    """
     if requirements.players <= 1:
         connected = {
             "name": "connected",

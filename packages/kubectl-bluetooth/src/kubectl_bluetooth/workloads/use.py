@@ -1,4 +1,4 @@
-"""`kubectl bluetooth use`: give a Deployment or a StatefulSet controllers, or take them away."""
+"""`kubectl bluetooth use`: gives controllers to a Deployment or StatefulSet, or takes them away."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ _DRY_RUN = "Nothing was changed, because of --dry-run."
 
 @dataclass(frozen=True)
 class Options:
-    """The options of the command. `timeout` is in seconds."""
+    """The command line options of `kubectl bluetooth use`. `timeout` is in seconds."""
 
     workload: str
     devices: Sequence[str] = ()
@@ -71,22 +71,28 @@ class Options:
 
 @dataclass(frozen=True)
 class _Goal:
-    """The template that a workload is to get, and the container that is to get its claim."""
+    """The desired state of a workload after `use`: its claim template, and the container for it."""
 
+    # The Deployment or StatefulSet as it is now.
     item: Object
     template: Object
     container: Object
+    # Whether the pods name the template in an annotation instead of in their resourceClaims.
     by_annotation: bool
+    # The mounts of the container that would hide the files of the claim.
     collisions: Sequence[Collision]
 
     def patch_for(self, item: Object) -> Object:
-        """Return the patch that gives this state of the workload the template."""
+        """Return the patch that makes the pods of the workload `item` use the goal's template."""
         names = self.template["metadata"]["name"], self.container["name"]
         return patch.giving(item, *names, by_annotation=self.by_annotation)
 
 
 def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
-    """Run the command, and return the exit status."""
+    """Run `kubectl bluetooth use`, which gives controllers to a workload or takes them away.
+
+    Returns the exit status.
+    """
     terminal.wait()
     item, devices = workload_and_devices(kubectl, options.workload, options.devices)
     options = replace(options, devices=devices)
@@ -111,7 +117,7 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
 
 
 def _read(kubectl: Kubectl, workload: Workload, *, may_fail: bool) -> Cluster:
-    """Read the cluster. With `may_fail`, a user who may not read it gets an empty one."""
+    """Read the cluster's objects. With `may_fail`, a Forbidden error gives an empty Cluster."""
     try:
         return reading.read(kubectl, workload.namespace)
     except KubectlError as error:
@@ -123,6 +129,7 @@ def _read(kubectl: Kubectl, workload: Workload, *, may_fail: bool) -> Cluster:
 def _goal(
     kubectl: Kubectl, now: Cluster, program: Program, item: Object, options: Options
 ) -> _Goal:
+    """Build the claim template that the options ask for, and choose the container that gets it."""
     spec = item["spec"]["template"]["spec"]
     requirements = Requirements(
         named=named_controllers(kubectl, options.devices),
@@ -142,7 +149,11 @@ def _goal(
 
 
 def _marks(program: Program, wanted: Object, container: str, options: Options) -> Object:
-    """Return the annotations that say which template was given last, and to which container."""
+    """Return the annotations for the claim template `wanted`: its revision, and its container.
+
+    The revision marks it as the template that the workload was given last. The container is
+    recorded only if the user has named it, in this call of `use` or an earlier one.
+    """
     last = program.templates[0] if program.templates else None
     revision = revision_of(last) if last else 0
     is_same = last is not None and key_of(last) == key_of(wanted)
@@ -160,6 +171,7 @@ def _give(
     goal: _Goal,
     options: Options,
 ) -> int:
+    """Print the plan that gives a workload its controllers, run it, and wait for the new pod."""
     item = goal.item
     workload = program.workload
     removed = conversion.removable(item, goal.collisions, force=options.force)
@@ -196,7 +208,12 @@ def _give(
 
 
 def _is_for_annotation(kubectl: Kubectl, item: Object) -> bool:
-    """Nearly every chart has a value for annotations. Without the policy they have no effect."""
+    """Return whether a workload should get its claim through an annotation on its pods.
+
+    That is the case if Helm has installed the workload, because nearly every chart offers a value
+    for pod annotations. The admission policy of claim-by-annotation must be installed too, because
+    the annotation has no effect without it.
+    """
     if not is_of_helm(item):
         return False
     try:
@@ -209,6 +226,10 @@ def _is_for_annotation(kubectl: Kubectl, item: Object) -> bool:
 def _creations(
     kubectl: Kubectl, now: Cluster, program: Program, wanted: Object, device_class: str
 ) -> Iterator[Step]:
+    """Yield the steps that create the default DeviceClass and the claim template, if missing.
+
+    If the template `wanted` exists already, a step updates its annotations where necessary.
+    """
     if device_class == claims.DEVICE_CLASS and device_class not in now.classes:
         yield (
             f"Create the DeviceClass {device_class}",
@@ -232,7 +253,11 @@ def _creations(
 def _changes(
     kubectl: Kubectl, now: Cluster, item: Object, change: Object, of_mounts: str
 ) -> Iterator[Step]:
-    """Yield the steps that apply a patch. `of_mounts` says what it does to the mounts."""
+    """Yield the steps that patch a workload, and delete the pods that it would not replace itself.
+
+    `change` is the patch. `of_mounts` is a phrase for the plan that says what the patch does to the
+    mounts, or is empty.
+    """
     workload = Workload.of(item)
     spec = change.get("spec", {})
     annotations = spec.get("template", {}).get("metadata", {}).get("annotations", {})
@@ -254,6 +279,7 @@ def _changes(
 
 
 def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
+    """Yield the remarks that follow the plan, such as which controllers the workload loses."""
     item = goal.item
     chosen = goal.container["name"]
     if before := now.templates.get(f"{program.workload.namespace}/{template_of(item)}"):
@@ -286,6 +312,7 @@ def _notes_on_mounts(goal: _Goal, removed: Sequence[Collision]) -> Iterator[str]
 
 
 def _show(terminal: Terminal, steps: Sequence[Step], notes: Iterable[str] = ()) -> None:
+    """Print the numbered steps of a plan and then its notes, or say that there is nothing to do."""
     for number, (text, _) in enumerate(steps, 1):
         terminal.result(f"{number:2}. {text}.")
     for note in notes if steps else ["Nothing has to be changed."]:
@@ -293,7 +320,10 @@ def _show(terminal: Terminal, steps: Sequence[Step], notes: Iterable[str] = ()) 
 
 
 def _refuse_in_vain(now: Cluster, workload: Workload, wanted: Object) -> None:
-    """The program would be stopped, and its next pod would wait."""
+    """Raise Problem if the workload's next pod could not get the controllers of template `wanted`.
+
+    The change would otherwise stop the running program, and leave its next pod pending.
+    """
     pods = [pod for pod in now.pods.values() if Workload.of(pod) == workload]
     ending = {key for pod in pods for entry, key in claims_of(pod) if entry["name"] == OWN_CLAIM}
     then = replace(now, classes={claims.DEVICE_CLASS: claims.device_class(), **now.classes})
@@ -308,6 +338,11 @@ def _refuse_in_vain(now: Cluster, workload: Workload, wanted: Object) -> None:
 
 
 def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> int:
+    """Run `use --undo`, which takes the controllers away from a workload.
+
+    This removes the claim, its templates and the web page's right to restart the workload. It
+    restores the workload's earlier strategy and mounts. Returns the exit status.
+    """
     workload = Workload.of(item)
     now = reading.read(kubectl, workload.namespace)
     change = patch.merged(patch.taking(item), conversion.restoring(item))
@@ -327,6 +362,7 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
 
 
 def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: Options) -> int:
+    """Run `use --page-only`: let the web page restart the workload, or revoke that with --undo."""
     workload = Workload.of(item)
     if not options.undo and patch.BEFORE not in item["metadata"].get("annotations", {}):
         raise Problem(f'First give it controllers: "{workload.use}".')
@@ -342,7 +378,11 @@ def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: O
 
 
 def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: _Goal) -> None:
-    """The patch is a comment, because `kubectl apply` would take it for the whole workload."""
+    """Print the claim template and the patch for the workload as YAML, without applying them.
+
+    The patch is printed as a comment, because `kubectl apply` would treat it as the whole workload.
+    The default DeviceClass is printed too if the template needs it and the cluster lacks it.
+    """
     item = goal.item
     change = goal.patch_for(patch.without_use(goal.item))
     terminal.ready()

@@ -1,5 +1,6 @@
-"""Tells `use`, doctor, `list` and the page whether a program has its controllers.
+"""Finds out whether a workload has received its Bluetooth controllers, and if not, why.
 
-`steps.diagnose` follows the way from a controller to the process. The other modules describe the
-objects that it looks at, or check one part of that way. All functions are pure.
+The commands `use`, `doctor` and `list` and the web page all use this package. `steps.diagnose`
+follows the path from a controller to the process that reads it. The other modules describe the
+objects that it examines, or check one part of that path. All functions are pure.
 """

@@ -1,4 +1,4 @@
-"""Finds mistakes in the annotation with which a pod names its template."""
+"""Finds mistakes in the annotation with which a pod names its ResourceClaimTemplate."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .cluster import CONTAINER_ANNOTATION, Workload, annotations_of, claims_of
 
 
 def misplaced(item: Object) -> Iterator[Finding]:
-    """Yield a finding if a workload has the annotation that belongs on its pods."""
+    """Yield a finding if the claim annotation is on a workload instead of on its pod template."""
     template = annotations_of(item).get(CLAIM_ANNOTATION)
     if template is not None and CLAIM_ANNOTATION not in annotations_of(item["spec"]["template"]):
         text = f"The annotation {CLAIM_ANNOTATION} belongs on its pods, in spec.template.metadata."
@@ -21,7 +21,11 @@ def misplaced(item: Object) -> Iterator[Finding]:
 
 
 def mistakes(pod: Object) -> Iterator[Finding]:
-    """Yield what is wrong with the annotations of a pod."""
+    """Yield a finding for each mistake in the annotations with which a pod requests controllers.
+
+    The claim annotation can be misspelt, be a label instead, or have had no effect. The container
+    annotation can name a container that does not exist.
+    """
     annotations = annotations_of(pod)
     edit = f"kubectl edit {Workload.of(pod).arguments}"
     if CLAIM_ANNOTATION not in annotations:
@@ -46,6 +50,8 @@ def mistakes(pod: Object) -> Iterator[Finding]:
 
 
 def _is_misspelt(key: str) -> bool:
+    """Return whether the key of an annotation resembles the key of the claim annotation."""
+
     def is_like(text: str, meant: str) -> bool:
         return SequenceMatcher(None, text, meant).ratio() > 0.6
 

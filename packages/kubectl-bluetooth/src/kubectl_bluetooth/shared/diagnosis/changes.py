@@ -1,4 +1,4 @@
-"""What a new name or a newly paired controller would mean for the programs of the cluster."""
+"""Predicts how renaming or pairing a controller affects the workloads of the cluster."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ from .wants import expressions, fits
 
 
 def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
-    """Return the programs that can get a device now, but not once it is called `name`.
+    """Return the programs whose claims match a device now, but would not match it after a rename.
 
-    `device` is the name of the Peripheral. `name` is its new alias, or else its own name.
+    `device` is the name of the Peripheral. `name` is its new alias or, if the alias is removed, the
+    name that the device reports.
     """
     renamed = cluster.with_attribute("name", as_attribute(readable(name)), device)
     before = controller_of(cluster, device)
@@ -29,21 +30,25 @@ def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
 
 
 def controller_of(cluster: Cluster, device: str) -> Controller | None:
-    """Return the controller whose Peripheral has this name, if it is published."""
+    """Return the controller whose Peripheral is named `device`, or None if no slice lists it."""
     return next((it for it in cluster.controllers if it.name == device), None)
 
 
 def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
-    """Return whether the claim of a program's next pod may match a controller."""
+    """Return whether a claim of the program's next pod may match a controller that is switched on.
+
+    If the next pod is not known, the claims of the existing pods count.
+    """
     pods = [program.next_pod] if program.next_pod else program.pods
     claims = (claim for pod in pods for claim in our_claims(cluster, pod))
     return any(can_get(cluster, claim.devices, controller) for claim in claims)
 
 
 def with_room_for(cluster: Cluster, controller: Controller) -> Iterator[Program]:
-    """Yield the running programs that would get a free controller if they were restarted.
+    """Yield the running programs that would get the given free controller if they were restarted.
 
-    Such a program has fewer controllers than it can take, or has one that is off.
+    Such a program already uses a controller on the same node. It has received fewer controllers
+    than its claim allows, or one of its controllers is off.
     """
     for program in programs(cluster):
         held = held_by(cluster, program)
@@ -62,7 +67,11 @@ def with_room_for(cluster: Cluster, controller: Controller) -> Iterator[Program]
 
 
 def can_restart(program: Program) -> bool:
-    """Return whether `kubectl rollout restart` ends the old pod before it starts a new one."""
+    """Return whether `kubectl rollout restart` would stop the program's pod and then start another.
+
+    That requires a Deployment or StatefulSet that has replicas and is not paused. A Deployment must
+    not use rolling updates, and a StatefulSet must not use the strategy OnDelete.
+    """
     if program.item is None or not program.workload.use:
         return False
     spec = program.item["spec"]

@@ -1,4 +1,9 @@
-"""The pods, claims and controllers of a cluster at one instant."""
+"""A read-only view of a cluster's pods, claims and Bluetooth controllers at one point in time.
+
+Throughout this package, a "controller" is a Bluetooth device such as a gamepad, not a Kubernetes
+controller. A "template" is a ResourceClaimTemplate. An "option" is one alternative of a request in
+a claim: the request's field `exactly`, or one entry of its `firstAvailable`.
+"""
 
 from __future__ import annotations
 
@@ -16,12 +21,17 @@ from ..finding import Finding
 from ..objects import GROUP, Object, Peripheral, address_of
 from ..workloads import LABEL
 
-CONTAINER_ANNOTATION = f"{GROUP}/container"  # beside CLAIM_ANNOTATION
-MAX_NAME = 64  # bytes of an attribute
+# Names the container that gets the claim. A pod carries it together with CLAIM_ANNOTATION.
+CONTAINER_ANNOTATION = f"{GROUP}/container"
+# The longest value of a device attribute in a ResourceSlice, in bytes.
+MAX_NAME = 64
 
 
 class Workload(NamedTuple):
-    """What creates a pod, or else the pod itself. `kind` is in lower case."""
+    """Identifies the object that creates a pod, such as a Deployment, or a pod without an owner.
+
+    `kind` is in lower case.
+    """
 
     namespace: str
     kind: str
@@ -29,7 +39,11 @@ class Workload(NamedTuple):
 
     @classmethod
     def of(cls, item: Object) -> Workload:
-        """Return the workload that an object is, or that a pod belongs to."""
+        """Return the workload that owns a pod, or the identity of any other object as a Workload.
+
+        The pod of a Deployment belongs to the Deployment, not to its ReplicaSet. A pod without an
+        owner is its own workload.
+        """
         metadata = item["metadata"]
         owners = metadata.get("ownerReferences", ()) if item["kind"] == "Pod" else ()
         owner = next((it for it in owners if it.get("controller")), {**metadata, **item})
@@ -42,7 +56,10 @@ class Workload(NamedTuple):
 
     @classmethod
     def of_template(cls, template: Object) -> Workload:
-        """Return the workload for which `use` has made a template, whose name ends with a hash."""
+        """Return the workload for which `kubectl bluetooth use` has created a claim template.
+
+        The name of the template is the name of the workload, followed by a hash.
+        """
         metadata = template["metadata"]
         kind = metadata["labels"][LABEL].partition(".")[0]
         return cls(metadata["namespace"], kind, metadata["name"].rpartition("-")[0])
@@ -52,30 +69,39 @@ class Workload(NamedTuple):
 
     @property
     def arguments(self) -> str:
-        """How a command names it."""
+        """The kubectl arguments that name this workload, such as `deployment/kodi -n media`."""
         return f"{self.kind}/{self.name} -n {self.namespace}"
 
     @property
     def use(self) -> str:
-        """The command that gives it a controller; empty if that cannot change this kind."""
+        """The `kubectl bluetooth use` command line that gives this workload a controller.
+
+        It is empty unless the workload is a Deployment or a StatefulSet.
+        """
         is_known = self.kind in ("deployment", "statefulset")
         return f"kubectl bluetooth use {self.arguments}" if is_known else ""
 
     @property
     def label(self) -> str:
-        """The value of the label that marks the templates which `use` has made for it."""
+        """The label value that marks the claim templates which `use` creates for this workload.
+
+        It is "kind.name". A value of more than 63 characters is shortened and ends with a hash.
+        """
         whole = f"{self.kind}.{self.name}"
         return whole if len(whole) <= 63 else f"{whole[:54]}.{digest(whole)}"
 
     def patching(self, pod: Object) -> str:
-        """Return the command that applies a patch to its pods; empty if they cannot be changed."""
+        """Return the kubectl command that applies the patch `pod` to the workload's pod template.
+
+        The result is empty unless the workload is a Deployment, a StatefulSet or a DaemonSet.
+        """
         if self.kind not in ("deployment", "statefulset", "daemonset"):
             return ""
         patch = json.dumps({"spec": {"template": pod}}, separators=(",", ":"))
         return f"kubectl patch {self.arguments} --patch={shlex.quote(patch)}"
 
     def has_pod(self, pod: str) -> bool:
-        """Return whether this workload generates the name of a pod, given as namespace/name."""
+        """Return whether a pod belongs to this workload, judging only by its namespace/name."""
         suffix = r"-\d+" if self.kind == "statefulset" else "-[a-z0-9]+-[a-z0-9]{5}"
         own = re.escape(f"{self.namespace}/{self.name}") + suffix
         # The API server cuts the generated name of a pod after 58 characters.
@@ -86,12 +112,14 @@ class Workload(NamedTuple):
 
 @dataclass(frozen=True)
 class Controller:
-    """A device of a slice. `claim` is the one that has it, as namespace/name."""
+    """A device that a ResourceSlice of this driver lists: a paired device, or a media bus."""
 
+    # The name in the slice. For a paired device, it is also the name of the Peripheral.
     name: str
     node: str
     attributes: Mapping[str, Any]
     taints: Sequence[Object]
+    # The ResourceClaim to which the device is allocated, as namespace/name. Empty if it is free.
     claim: str
 
     def __str__(self) -> str:
@@ -101,21 +129,20 @@ class Controller:
 
     @property
     def is_media_bus(self) -> bool:
-        """Whether it is the media bus of a radio, and not a paired device."""
+        """Whether this device is the media bus of a radio, and not a paired device."""
         return "kind" in self.attributes
 
     @property
     def is_on(self) -> bool:
-        """Whether it is connected. A media bus counts as connected."""
+        """Whether the controller is connected. A media bus counts as connected."""
         return self.attributes.get("connected") is not False
 
 
 @dataclass(frozen=True)
 class Cluster:
-    """Objects by their keys. `events` say why the kubelet could not prepare a claim.
+    """The Kubernetes objects that a diagnosis examines, as they were read at one point in time.
 
-    `is_partial` is true for what the web page may read: the Peripherals, the templates, and some
-    workloads. `now` is in seconds since the epoch.
+    `workloads` is indexed by Workload. The other mappings are indexed by the result of `key_of`.
     """
 
     pods: Mapping[str, Object] = field(default_factory=dict)
@@ -125,8 +152,12 @@ class Cluster:
     classes: Mapping[str, Object] = field(default_factory=dict)
     slices: Mapping[str, Object] = field(default_factory=dict)
     peripherals: Mapping[str, Object] = field(default_factory=dict)
+    # The events that say why the kubelet could not prepare a claim.
     events: Mapping[str, Object] = field(default_factory=dict)
+    # True if this contains only what the web page may read: the Peripherals, the templates, and
+    # some workloads.
     is_partial: bool = False
+    # The time at which the objects were read, in seconds since the epoch.
     now: float = field(default_factory=time.time)
 
     @classmethod
@@ -136,7 +167,10 @@ class Cluster:
         templates: Sequence[Object],
         workloads: Mapping[Workload, Object],
     ) -> Cluster:
-        """Return the cluster for a reader without pods, claims, classes and slices."""
+        """Build a Cluster for the web page, which may not read pods, claims, classes or slices.
+
+        The ResourceSlices are reconstructed from the Peripherals.
+        """
         slices = {
             known.name: {"spec": {"nodeName": known.node, "devices": [_device_of(known)]}}
             for known in map(Peripheral.parse, peripherals)
@@ -151,8 +185,12 @@ class Cluster:
 
     @cached_property
     def controllers(self) -> list[Controller]:
-        """All devices of the driver, in the order in which a claim gets those of one node."""
-        # A user of one namespace sees the claims of the others only in the Peripherals.
+        """All devices that the driver's ResourceSlices list, each with the claim that uses it.
+
+        The devices of one node are in the order in which the scheduler allocates them.
+        """
+        # A user who may read only one namespace sees the claims of other namespaces only in the
+        # status of the Peripherals.
         holders = {name: it for name in self.peripherals for it in self.paired(name).claims}
         holders |= {
             result["device"]: key
@@ -177,15 +215,15 @@ class Cluster:
 
     @cached_property
     def all_connected(self) -> Cluster:
-        """The same cluster, but with every controller switched on."""
+        """A copy of this cluster in which every controller is connected."""
         return self.with_attribute("connected", True)
 
     def paired(self, name: str) -> Peripheral:
-        """Return the Peripheral with this name; an empty one if it is not known."""
+        """Return the parsed Peripheral with this name, or an empty Peripheral if it is unknown."""
         return Peripheral.parse(self.peripherals.get(name, {"metadata": {"name": name}}))
 
     def fault_of(self, controller: Controller) -> Finding | None:
-        """Return why the Peripheral of a controller says that no pod can use it, if it does."""
+        """Return a finding if a controller's Peripheral is blocked or not ready, otherwise None."""
         known = self.paired(controller.name)
         if known.is_blocked:
             unblock = f"kubectl bluetooth unblock {known.address}"
@@ -196,7 +234,11 @@ class Cluster:
         return None
 
     def refusal_of(self, pod: Object) -> str:
-        """Return why the operator has last refused a claim of a pod that has not started since."""
+        """Return the latest error with which preparing a claim failed for a pod that is waiting.
+
+        The result is empty if there is no such event, or if the pod has since got past the creation
+        of its containers.
+        """
         statuses = pod["status"].get("containerStatuses", ())
         reasons = {it.get("state", {}).get("waiting", {}).get("reason") for it in statuses}
         if not reasons <= {"ContainerCreating", "PodInitializing"}:
@@ -206,7 +248,10 @@ class Cluster:
         return str(events[-1]["message"]) if events else ""
 
     def with_attribute(self, name: str, value: object, device: str = "") -> Cluster:
-        """Return the cluster in which one device, or else every device, has this attribute."""
+        """Return a copy of this cluster in which a device's attribute `name` is set to `value`.
+
+        If `device` is empty, the attribute is set on every device.
+        """
 
         def changed(found: Object) -> Object:
             attributes = {**found.get("attributes", {}), name: {"value": value}}
@@ -221,7 +266,10 @@ class Cluster:
         return replace(self, slices=slices)
 
     def our_names(self, known: Mapping[str, Object], namespace: str) -> list[str]:
-        """Return the names of the claims or templates in a namespace that ask for our devices."""
+        """Return the names of a namespace's claims or templates that request this driver's devices.
+
+        `known` contains the claims or the templates to search.
+        """
         return [
             item["metadata"]["name"]
             for item in known.values()
@@ -229,14 +277,17 @@ class Cluster:
         ]
 
     def users(self, claim: str) -> list[Object]:
-        """Return the visible pods that use a claim."""
+        """Return the known pods for which a claim, given as namespace/name, is reserved."""
         namespace = claim.partition("/")[0]
         status = self.claims.get(claim, {}).get("status", {})
         keys = (f"{namespace}/{user['name']}" for user in status.get("reservedFor", ()))
         return [self.pods[key] for key in keys if key in self.pods]
 
     def is_ours(self, devices: Object) -> bool:
-        """Whether the member `devices` of a claim asks for a device of this driver."""
+        """Return whether the `devices` field of a claim requests a device of this driver.
+
+        It does if the name of the driver occurs in that field or in one of its DeviceClasses.
+        """
         classes = (option["deviceClassName"] for it in requests(devices) for option in options(it))
         specs = [self.classes.get(name, {}).get("spec") for name in classes]
         return GROUP in json.dumps([devices, specs])
@@ -248,38 +299,41 @@ def key_of(item: Object) -> str:
 
 
 def annotations_of(item: Object) -> dict[str, str]:
-    """Return the annotations of an object, or of a template for pods."""
+    """Return the annotations of a Kubernetes object or of a pod template."""
     return dict(item.get("metadata", {}).get("annotations", {}))
 
 
 def describing(pod: Object) -> str:
-    """Return the command that shows the events of a pod."""
+    """Return the `kubectl describe` command line for a pod, which shows the pod's events."""
     return f"kubectl describe pod {pod['metadata']['name']} -n {pod['metadata']['namespace']}"
 
 
 def results(claim: Object) -> list[Object]:
-    """Return this driver's part of the allocation of a claim."""
+    """Return the entries of a claim's allocation result that are devices of this driver."""
     found = claim.get("status", {}).get("allocation", {}).get("devices", {}).get("results", ())
     return [result for result in found if result["driver"] == GROUP]
 
 
 def devices_of(item: Object) -> Object:
-    """Return the member `devices` of a claim or a template."""
+    """Return the `devices` field from the spec of a ResourceClaim or a ResourceClaimTemplate."""
     return dict(item["spec"].get("spec", item["spec"]).get("devices") or {})
 
 
 def requests(devices: Object) -> list[Object]:
-    """Return the requests in the member `devices` of a claim."""
+    """Return the device requests that the `devices` field of a claim lists."""
     return list(devices.get("requests") or ())
 
 
 def options(request: Object) -> list[Object]:
-    """Return the alternatives of a request."""
+    """Return the alternatives of a device request: its `exactly`, or its `firstAvailable` list."""
     return [request["exactly"]] if "exactly" in request else request.get("firstAvailable", [])
 
 
 def claims_of(pod: Object) -> Iterator[tuple[Object, str]]:
-    """Yield each entry of a pod's resourceClaims, and the key of its claim if that has a name."""
+    """Yield each entry of a pod's resourceClaims, together with the namespace/name of its claim.
+
+    The namespace/name is empty while the claim has not been generated from its template yet.
+    """
     statuses = pod.get("status", {}).get("resourceClaimStatuses", ())
     generated = {it["name"]: it.get("resourceClaimName") for it in statuses}
     for entry in pod["spec"].get("resourceClaims", ()):
@@ -288,23 +342,26 @@ def claims_of(pod: Object) -> Iterator[tuple[Object, str]]:
 
 
 def is_live(pod: Object) -> bool:
-    """Whether a pod runs or is about to."""
+    """Return whether a pod runs or is about to run: it has not ended and is not being deleted."""
     phase = pod.get("status", {}).get("phase")
     return "deletionTimestamp" not in pod["metadata"] and phase not in ("Succeeded", "Failed")
 
 
 def digest(value: object) -> str:
-    """Return eight hexadecimal digits that stand for a JSON value."""
+    """Return a short hash, eight hexadecimal digits, of a value that can be written as JSON."""
     return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:8]
 
 
 def as_attribute(name: str) -> str:
-    """Return the name of a device as the operator publishes it, cut to the size of an attribute."""
+    """Cut a device name to the size of a ResourceSlice attribute, as the operator does."""
     return name.encode()[:MAX_NAME].decode(errors="ignore")
 
 
 def _device_of(known: Peripheral) -> Object:
-    """Return the device of a ResourceSlice as far as its Peripheral shows it. None is unknown."""
+    """Reconstruct a device's entry in a ResourceSlice from its Peripheral.
+
+    Attributes that the Peripheral does not show get the value None, which means unknown.
+    """
     name = as_attribute(known.alias or known.own_name)
     values = {
         **dict.fromkeys(("icon", "rumble", "lights")),

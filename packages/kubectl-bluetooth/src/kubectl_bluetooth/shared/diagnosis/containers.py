@@ -10,15 +10,17 @@ from .cluster import describing
 
 # The reasons with which the kubelet reports a container that it has not tried to start yet.
 _STARTING = ("", "ContainerCreating", "PodInitializing")
-# A container in a crash loop runs for a moment after each back-off.
+# A container in a crash loop runs for a moment after each back-off. So a container that was
+# restarted less than this time ago does not count as running yet.
 _RECENT = 30.0  # seconds
 _LONGEST_MESSAGE = 400  # characters
 
 
 def not_running(pod: Object, name: str, now: float) -> Finding | None:
-    """Return why this container of a pod does not run, or None if it does.
+    """Return a finding that explains why a pod's container is not running, or None if it is.
 
-    `now` is in seconds since the epoch.
+    A container that has only just been restarted gets a warning too. `name` is the name of the
+    container, and `now` is in seconds since the epoch.
     """
     status = pod.get("status", {})
     before = status.get("initContainerStatuses", ())
@@ -37,6 +39,10 @@ def _has_succeeded(container: Object) -> bool:
 
 
 def _failure(pod: Object, container: Object) -> Finding | None:
+    """Return a finding if a container has ended or cannot start, or None if it is only starting.
+
+    `container` is an entry of the pod's container statuses.
+    """
     state = container.get("state", {})
     name = container["name"]
     waiting = state.get("waiting", {})
@@ -54,6 +60,7 @@ def _failure(pod: Object, container: Object) -> Finding | None:
 
 
 def _just_restarted(pod: Object, container: Object, now: float) -> Finding | None:
+    """Return a warning if a running container was restarted within the last `_RECENT` seconds."""
     ended = container.get("lastState", {}).get("terminated")
     started = container["state"]["running"].get("startedAt")
     if not ended or not started or now - datetime.fromisoformat(started).timestamp() > _RECENT:
@@ -68,5 +75,6 @@ def _how_it_ended(ended: Object) -> str:
 
 
 def _logs(pod: Object, container: str, *, previous: bool) -> str:
+    """Return the `kubectl logs` command line for a container, or for its previous run."""
     place = f"{pod['metadata']['name']} -n {pod['metadata']['namespace']}"
     return f"kubectl logs {place} -c {container}{' --previous' if previous else ''}"

@@ -1,9 +1,10 @@
-"""Finds the mounts of a container that collide with what a claim for a controller delivers.
+"""Finds the volume mounts of a container that collide with the files that its claim provides.
 
 The container runtime creates a claim's device files after it has made the mounts, and keeps a file
-that exists (runc, libcontainer/rootfs_linux.go). So under a read-only mount of /dev/input the
-container cannot start. Under a writable one the files end up on the node with the mode 0666, and
-the next pod opens the device numbers of its predecessor. With a mount of /dev, runc creates none.
+that already exists (runc, libcontainer/rootfs_linux.go). So with a read-only mount of /dev/input
+the container cannot start. With a writable mount the files end up on the node with the mode 0666,
+and the next pod opens the device numbers of its predecessor. With a mount of /dev, runc creates no
+device files.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ LOSS = (
 )
 _INPUT = "/dev/input"
 _UDEV = "/run/udev"
-# The paths below /dev/input that a claim can deliver. A mount of /dev/input/by-id is harmless.
+# The paths below /dev/input that a claim can provide. A mount of /dev/input/by-id is harmless.
 _DELIVERED = re.compile(f"{_INPUT}/(event[0-9]+|js[0-9]+|by-request(/.*)?)")
 _ENTRIES = f"{_UDEV}/data"
 _READ_ONLY_VOLUMES = {"configMap", "secret", "projected", "downwardAPI", "image"}
@@ -32,17 +33,15 @@ _READ_ONLY_VOLUMES = {"configMap", "secret", "projected", "downwardAPI", "image"
 
 @dataclass(frozen=True)
 class Collision:
-    """A mount of a container, and its volume.
-
-    `covers_device_files` is false for a mount of udev's database, with which a pod usually starts.
-    `other_use` says what else the pod may need the mount for. It is empty if the mount served only
-    to reach input devices.
-    """
+    """A volume mount of a container that hides the device files or udev entries of its claim."""
 
     container: str
     mount: Object
     volume: Object
+    # False if the mount hides only udev's database. A pod usually starts with such a mount.
     covers_device_files: bool
+    # A sentence about what else the pod may need the mount for. It is empty if the mount serves
+    # only to reach input devices.
     other_use: str
 
     @property
@@ -65,14 +64,21 @@ class Collision:
 
 
 def has_udev_entries(cluster: Cluster, claim: PodClaim) -> bool:
-    """Return whether the parameters of a claim or of its classes ask for the discovery `udev`."""
+    """Return whether a claim puts udev entries into its containers.
+
+    It does if the parameter `discovery` of the claim or of one of its DeviceClasses lists `udev`.
+    """
     owners = (claim.devices, *class_specs(cluster, claim.devices))
     blocks = (block.get("opaque", {}) for owner in owners for block in owner.get("config", ()))
     return any("udev" in json.dumps(it.get("parameters", {}).get("discovery")) for it in blocks)
 
 
 def collisions(spec: Object, container: Object, claim: str, *, with_udev: bool) -> list[Collision]:
-    """Return the mounts of a container that collide with its claim. `spec` is the pod's."""
+    """Return the mounts of a container that hide the device files or udev entries of its claim.
+
+    `spec` is the spec of the pod, and `claim` is the name of the claim in that pod. Mounts of
+    udev's database count only if `with_udev` is true.
+    """
     found = []
     for mount, volume in _mounts(spec, container):
         path = _normal(mount["mountPath"])
@@ -86,7 +92,7 @@ def collisions(spec: Object, container: Object, claim: str, *, with_udev: bool) 
 
 
 def unused_volumes(spec: Object, removed: Sequence[Collision]) -> list[Object]:
-    """Return the volumes that no container mounts once these mounts are gone."""
+    """Return the volumes of the `removed` mounts that no other mount of the pod uses."""
     gone = {(collision.container, collision.path) for collision in removed}
     mounted = {
         mount["name"]
@@ -99,7 +105,10 @@ def unused_volumes(spec: Object, removed: Sequence[Collision]) -> list[Object]:
 
 
 def removal(spec: Object, removed: Sequence[Collision]) -> Object:
-    """Return the strategic merge patch that removes these mounts from the spec of a pod."""
+    """Return the strategic merge patch that removes the given mounts from the spec of a pod.
+
+    The patch also removes their volumes, unless another mount uses them.
+    """
     patch: Object = {}
     for name in dict.fromkeys(collision.container for collision in removed):
         mounts = [
@@ -114,7 +123,10 @@ def removal(spec: Object, removed: Sequence[Collision]) -> Object:
 
 
 def what_to_edit(found: Sequence[Collision], source: str) -> str:
-    """Tell the user which mounts to remove by hand. `source` is the result of `source_of`."""
+    """Return a message that tells the user which colliding mounts to remove by hand, and where.
+
+    `source` is the result of `programs.source_of`, such as the values of a Helm release, or empty.
+    """
     paths = " and ".join(collision.path for collision in found)
     uses = [collision.other_use for collision in found if collision.other_use]
     place = f" in {source}, because a change in the cluster would be undone" if source else ""
@@ -123,22 +135,24 @@ def what_to_edit(found: Sequence[Collision], source: str) -> str:
 
 
 def _mounts(spec: Object, container: Object) -> Iterator[tuple[Object, Object]]:
+    """Yield each volume mount of a container together with its volume from the pod's spec."""
     volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
     for mount in container.get("volumeMounts", ()):
         yield mount, volumes.get(mount["name"], {"name": mount["name"]})
 
 
 def _normal(path: str) -> str:
-    """Return a path in one spelling. In nearly every image, /var/run is a link to /run."""
+    """Normalise a path, and replace /var/run with /run, to which it links in nearly every image."""
     return re.sub("^/var/run(?=/|$)", "/run", posixpath.normpath(f"/{path.lstrip('/')}"))
 
 
 def _contains(folder: str, path: str) -> bool:
+    """Return whether `path` is `folder` itself or lies below it."""
     return f"{path}/".startswith(f"{folder.rstrip('/')}/")
 
 
 def _host_path(mount: Object, volume: Object) -> str:
-    """Return the path on the node that a mount shows, or an empty text for other volumes."""
+    """Return the path on the node that a hostPath mount shows; empty for other volumes."""
     root = volume.get("hostPath", {}).get("path")
     return _normal(f"{root}/{mount.get('subPath', '')}") if root else ""
 
@@ -148,11 +162,19 @@ def _is_read_only(mount: Object, volume: Object) -> bool:
 
 
 def _hides_entries(mount: Object, volume: Object) -> bool:
-    """Return false for a writable emptyDir, in which the runtime can mount the claim's entries."""
+    """Return whether a mount over udev's database would hide the claim's udev entries.
+
+    A hostPath or a read-only mount does. A writable emptyDir does not, because the container
+    runtime can mount the claim's entries in it.
+    """
     return "hostPath" in volume or _is_read_only(mount, volume)
 
 
 def _other_use_of_input(mount: Object, volume: Object) -> str:
+    """Return a sentence about what else a pod may need a mount that covers /dev/input for.
+
+    The result is empty if the mount shows only the node's /dev/input or a path below it.
+    """
     source = _host_path(mount, volume)
     if _contains(_INPUT, source):
         return ""
@@ -165,7 +187,12 @@ def _other_use_of_input(mount: Object, volume: Object) -> str:
 
 
 def _other_use_of_udev(spec: Object, container: Object, claim: str, source: str) -> str:
-    """Programs also find GPUs, sound cards and serial ports through udev's database."""
+    """Return a sentence about what else a container may need its mount of udev's database for.
+
+    Programs also find GPUs, sound cards and serial ports through that database. So the sentence
+    names the container's other device mounts, extended resources and claims. `source` is the
+    mounted path on the node. The result is empty if the mount seems to serve only input devices.
+    """
     sources = [_host_path(mount, volume) for mount, volume in _mounts(spec, container)]
     devices = [path for path in sources if _contains("/dev", path) and not path.endswith("/shm")]
     resources = container.get("resources", {})

@@ -1,4 +1,8 @@
-"""A program is a workload with its pods, and with the templates that `use` has made for it."""
+"""Groups the objects of a cluster into programs, and finds their claims and controllers.
+
+A "program" is a workload, such as the Deployment of a game, together with its pods and with the
+ResourceClaimTemplates that `kubectl bluetooth use` has created for it.
+"""
 
 from __future__ import annotations
 
@@ -24,24 +28,24 @@ from .cluster import (
 )
 
 DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
-# On a template of `use`. The template with the highest number is the one that was given last.
+# An annotation on each template that `use` creates. The template with the highest revision is the
+# template that `use` gave to the workload last.
 REVISION = f"{GROUP}/revision"
-# The prefixes of labels and annotations with which Argo CD, Flux, and Fleet or the folder of
-# manifests of k3s mark what they apply again and again.
+# The prefixes of the labels and annotations that mark an object which a tool applies again and
+# again. The tools are Argo CD, Flux, and Fleet or the manifests folder of k3s.
 _GITOPS = ("argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/", "objectset.rio.cattle.io/")
 
 
 @dataclass(frozen=True)
 class PodClaim:
-    """An entry of a pod's resourceClaims that asks for devices of this driver.
-
-    `devices` is that member of its claim or template. `claim` is None until the claim exists.
-    `held` are the controllers that are allocated to it.
-    """
+    """An entry of a pod's resourceClaims that requests devices of this driver."""
 
     entry: Object
+    # The `devices` field of the ResourceClaim, or of its template while there is no claim.
     devices: Object
+    # The ResourceClaim, or None until it exists.
     claim: Object | None = None
+    # The controllers that are allocated to the claim and that a ResourceSlice still lists.
     held: Sequence[Controller] = ()
 
     @property
@@ -57,21 +61,25 @@ class PodClaim:
 
 @dataclass(frozen=True)
 class Program:
-    """A workload together with its pods, which is what a diagnosis examines.
-
-    `item` is the object of the workload, or None for a single pod, a Job, or a hidden object.
-
-    `pods` are its pods that run or are about to. `templates` are sorted from the one given last.
-    """
+    """A workload together with its pods and claim templates, which is what a diagnosis examines."""
 
     workload: Workload
+    # The Kubernetes object of the workload. None for a single pod, a Job, or an object that the
+    # user may not read.
     item: Object | None = None
+    # The pods that are running or about to run.
     pods: Sequence[Object] = ()
+    # The ResourceClaimTemplates that `use` has created for the workload, the latest choice first.
     templates: Sequence[Object] = ()
 
     @property
     def next_pod(self) -> Object | None:
-        """The pod that the workload would create now, as far as it is known. It has no status."""
+        """The pod that the workload would create now, without a status, or None if it is unknown.
+
+        The pod includes the claim that the component claim-by-annotation would add. If only a
+        template of the workload is known, the result is a minimal pod with a claim from that
+        template.
+        """
         if self.item is not None:
             pod = self.item["spec"]["template"]
         elif self.templates and not self.pods:
@@ -84,12 +92,12 @@ class Program:
 
     @property
     def all_pods(self) -> list[Object]:
-        """The existing pods, followed by the next one."""
+        """The program's existing pods, followed by the pod that it would create next, if known."""
         return [*self.pods, *filter(None, [self.next_pod])]
 
     @property
     def stated_container(self) -> str:
-        """The container that the user has named with `use --container`, or an empty text."""
+        """The container that the user has named with `use --container`, or an empty string."""
         marks = annotations_of(self.templates[0]) if self.templates else {}
         return marks.get(CONTAINER_ANNOTATION, "")
 
@@ -119,23 +127,30 @@ def programs(cluster: Cluster) -> list[Program]:
 
 
 def program_of(cluster: Cluster, workload: Workload) -> Program:
-    """Return the program of one workload. It is empty if the workload has been deleted."""
+    """Return the Program of one workload. It contains no objects if the workload was deleted."""
     found = (program for program in programs(cluster) if program.workload == workload)
     return next(found, Program(workload))
 
 
 def revision_of(template: Object) -> int:
-    """Return the revision of a template. The templates of 0.3.0 have none, which counts as 0."""
+    """Return the revision number that `kubectl bluetooth use` has recorded on a claim template.
+
+    A missing or invalid number counts as 0. The templates of release 0.3.0 carry no number.
+    """
     text = annotations_of(template).get(REVISION, "")
     return int(text) if text.isdecimal() and len(text) < 10 else 0
 
 
 def _age(template: Object) -> tuple[int, str]:
+    """Return the key that sorts claim templates from oldest to newest: revision, creation time."""
     return revision_of(template), template["metadata"].get("creationTimestamp", "")
 
 
 def _with_annotated_claim(pod: Object) -> Object:
-    """Return the spec of a pod as deploy/components/claim-by-annotation changes it."""
+    """Return the spec of a pod, with the claim added that the pod's claim annotation requests.
+
+    This imitates the admission policy in deploy/components/claim-by-annotation.
+    """
     spec: Object = pod["spec"]
     annotations = annotations_of(pod)
     entries = spec.get("resourceClaims", [])
@@ -170,7 +185,7 @@ def our_claims(cluster: Cluster, pod: Object) -> Iterator[PodClaim]:
 
 
 def held_by(cluster: Cluster, program: Program) -> list[Controller]:
-    """Return the controllers that the pods of a program have."""
+    """Return the controllers that are allocated to the pods of a program."""
     if cluster.is_partial:
         return [
             controller
@@ -182,7 +197,10 @@ def held_by(cluster: Cluster, program: Program) -> list[Controller]:
 
 
 def containers_with(pod: Object, claim: str) -> list[Object]:
-    """Return the containers that have a claim. An init container counts if it keeps running."""
+    """Return the containers of a pod that list the named claim in their `resources.claims`.
+
+    An init container counts only if it is a sidecar, which keeps running.
+    """
     spec = pod["spec"]
     sidecars = (it for it in spec.get("initContainers", ()) if it.get("restartPolicy") == "Always")
     return [
@@ -193,22 +211,23 @@ def containers_with(pod: Object, claim: str) -> list[Object]:
 
 
 def container_named_after(workload: Workload, names: Sequence[str]) -> str:
-    """Return the container with the name of the workload, or an empty text.
+    """Return the container name from `names` that matches the workload's name, or an empty string.
 
-    Helm puts the name of the release first, so the workload `home-kodi` finds `kodi` too.
+    Helm puts the name of the release first, so the workload `home-kodi` also matches `kodi`. The
+    longest match wins.
     """
     ends = [name for name in names if f"-{workload.name}".endswith(f"-{name}")]
     return max(ends, key=len, default="")
 
 
 def class_specs(cluster: Cluster, devices: Object) -> list[Object]:
-    """Return the specs of the DeviceClasses that the member `devices` of a claim names."""
+    """Return the specs of the DeviceClasses that the `devices` field of a claim names."""
     names = (option["deviceClassName"] for it in requests(devices) for option in options(it))
     return [cluster.classes.get(name, {}).get("spec", {}) for name in dict.fromkeys(names)]
 
 
 def is_for_media_bus(cluster: Cluster, claim: PodClaim) -> bool:
-    """Return whether a claim asks only for a media bus, which has no device files."""
+    """Return whether a claim is for a radio's media bus, which provides no device files."""
     if claim.held:
         return all(controller.is_media_bus for controller in claim.held)
     return "mediaBus" in json.dumps([claim.devices, class_specs(cluster, claim.devices)])
@@ -226,7 +245,11 @@ def is_of_gitops(item: Object) -> bool:
 
 
 def source_of(item: Object) -> str:
-    """Return where a workload has to be edited because a tool would undo a patch; else empty."""
+    """Describe where the user must edit a workload because a tool would undo a direct patch.
+
+    The result is a phrase for a message. It names the Helm release, the GitOps manifest or the
+    owner of the workload, and is empty if no tool manages the workload.
+    """
     if is_of_helm(item):
         release = annotations_of(item)["meta.helm.sh/release-name"]
         return f"the values or the chart of the Helm release {release}"

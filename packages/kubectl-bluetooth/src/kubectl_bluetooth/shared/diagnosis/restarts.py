@@ -1,4 +1,4 @@
-"""Finds a running pod that would get a better controller at its next start."""
+"""Finds out whether a running pod would get more or better controllers if it were restarted."""
 
 from __future__ import annotations
 
@@ -11,9 +11,11 @@ from .shortage import matching, untolerated
 def better_controller(
     cluster: Cluster, pod: Object, entry: Object, claim: Object
 ) -> Finding | None:
-    """Name a controller that is on and free, if the claim has too few or one that is off.
+    """Return a finding if a connected, free controller would serve a pod's claim better.
 
-    `entry` is the item of the pod's resourceClaims that refers to this claim.
+    That is the case if the claim has received fewer controllers than it allows, or a controller
+    that is off. The finding names the free controller and says how to get it, usually by a restart.
+    `entry` is the item of the pod's resourceClaims that refers to `claim`.
     """
     users = cluster.users(key_of(claim))
     pods = [it for it in users if Workload.of(it) == Workload.of(pod)] or [pod]
@@ -41,18 +43,21 @@ def better_controller(
 
 
 def _is_waiting(cluster: Cluster, controller: Controller, option: Object) -> bool:
+    """Return whether a controller is connected, unused, and not kept from a request by a taint."""
     is_taken = controller.claim or cluster.paired(controller.name).is_shared
     return controller.is_on and not (is_taken or untolerated(controller, option))
 
 
 def _restart(pods: list[Object], entry: Object, why: str) -> Finding:
+    """Return a finding that gives the reason `why`, and says how to restart these pods."""
     workload = Workload.of(pods[0])
     text = f"{why} A pod gets its controllers when it starts"
     if not workload.use:
         return Finding("problem", f"{text}, so delete it and create it again.")
     if "resourceClaimTemplateName" in entry:
         return Finding("problem", f"{text}:", f"kubectl rollout restart {workload.arguments}")
-    # A standing claim keeps its devices for as long as any pod uses it.
+    # A claim that is not generated from a template keeps its devices for as long as any pod uses
+    # it. So all pods have to end before the next one starts.
     scale = f"kubectl scale {workload.arguments} --replicas="
     names = " ".join(f"pod/{pod['metadata']['name']}" for pod in pods)
     gone = f"kubectl wait --for=delete {names} -n {workload.namespace} --timeout=5m"

@@ -1,6 +1,7 @@
-"""Reads back from a template of `kubectl bluetooth use` which controllers the user has selected.
+"""Reconstructs the arguments of `kubectl bluetooth use` from the claim template that it created.
 
-Nothing stores the arguments of the command, so this also works for the templates of 0.3.0.
+Nothing stores these arguments. They are derived from the template's requests and parameters, so
+this also works for the templates of release 0.3.0.
 """
 
 from __future__ import annotations
@@ -17,22 +18,23 @@ DEVICE_CLASS = "bluetooth-input"
 
 @dataclass(frozen=True)
 class Selection:
-    """`named` has names and addresses of controllers. `players` is the number of further gamepads.
+    """The controllers and options that a user has selected with `kubectl bluetooth use`."""
 
-    `any_other` is the preset that takes one more controller: "kiosk" for a remote or a keyboard,
-    and "reader" for any. `is_reader` is true if the parameters are those of the preset reader.
-    """
-
+    # The names or addresses of specific controllers.
     named: tuple[str, ...] = ()
+    # The largest number of gamepads that the workload gets in addition to the named controllers.
     players: int = 0
+    # The preset that adds one unnamed controller: "kiosk" for a remote or a keyboard, and "reader"
+    # for any controller. Empty if there is no such request.
     any_other: str = ""
+    # Whether the claim uses the parameters of the preset "reader".
     is_reader: bool = False
     device_class: str = DEVICE_CLASS
     wake_press: bool = True
 
     @classmethod
     def of(cls, template: Object) -> Selection:
-        """Return the selection for which `use` has made a template."""
+        """Reconstruct the user's selection from a claim template that `use` has created."""
         devices = devices_of(template)
         named: list[str] = []
         players = 0
@@ -50,7 +52,8 @@ class Selection:
                 any_other = "kiosk" if selectors else "reader"
         blocks = [it.get("opaque", {}).get("parameters", {}) for it in devices.get("config", ())]
         is_reader = any(block.get("discovery") == ["names"] for block in blocks)
-        # The preset for games switches the wake press off by itself.
+        # The preset "game" always turns the wake press off, so its blocks, which contain
+        # `feedback`, do not show whether the user gave --no-wake-press.
         wake_press = all(it.get("wakePress", True) for it in blocks if "feedback" not in it)
         return cls(tuple(named), players, any_other, is_reader, device_class, wake_press)
 
@@ -61,7 +64,10 @@ class Selection:
         return " and ".join(filter(None, (*named, gamepads, others.get(self.any_other))))
 
     def command(self, workload: Workload, *more: str) -> str:
-        """Return the command that gives a workload this selection, with further options."""
+        """Return the `kubectl bluetooth use` command line that gives a workload this selection.
+
+        `more` lists further options for the command.
+        """
         words = []
         if self.players:
             words += ["--players", str(self.players)]

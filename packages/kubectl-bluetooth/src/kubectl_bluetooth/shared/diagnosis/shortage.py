@@ -1,4 +1,4 @@
-"""Which controllers a request can get, and why it gets too few."""
+"""Finds the controllers that a claim's request can get, and explains why it gets too few."""
 
 from __future__ import annotations
 
@@ -11,17 +11,24 @@ from .cluster import Cluster, Controller, Workload, options, requests
 from .selection import DEVICE_CLASS
 from .wants import expressions, fits, mismatch
 
+# The option for `kubectl patch` that sets the strategy of a Deployment to Recreate.
 RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
 
 
 def matching(cluster: Cluster, option: Object) -> list[Controller]:
-    """Return the controllers that the class and the selectors of a request take."""
+    """Return the controllers, free or not, that match the DeviceClass and selectors of a request.
+
+    `option` is one alternative of the request.
+    """
     selectors = expressions(cluster, option)
     return [it for it in cluster.controllers if fits(selectors, it.attributes)]
 
 
 def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
-    """Return whether a controller matches any request of a claim when it is switched on."""
+    """Return whether a controller, once it is connected, would match any request of a claim.
+
+    `devices` is the `devices` field of the claim.
+    """
     return any(
         fits(expressions(cluster, option), controller.attributes, connected=True)
         for request in requests(devices)
@@ -32,12 +39,14 @@ def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
 def unmatched(
     cluster: Cluster, devices: Object, suspects: Sequence[Controller] = ()
 ) -> Finding | None:
-    """Return why a request of a claim matches no device at all, whether free or not.
+    """Return a finding if a request of a claim matches no device at all, whether free or in use.
 
-    `suspects` are the controllers that the workload has now.
+    The result is None if every request matches a device. `devices` is the `devices` field of the
+    claim. `suspects` are the controllers that the workload uses now, which the advice considers
+    first.
     """
     for request in filter(lambda it: _may_be_ours(cluster, it), requests(devices)):
-        last = options(request)[-1]  # it asks for the least
+        last = options(request)[-1]  # the last alternative asks for the least
         if (name := last["deviceClassName"]) not in cluster.classes and not cluster.is_partial:
             return _without_class(name)
         if not any(matching(cluster, option) for option in options(request)):
@@ -52,7 +61,7 @@ def _without_class(name: str) -> Finding:
 
 
 def untolerated(controller: Controller, option: Object) -> list[Object]:
-    """Return the taints that keep a controller from a request."""
+    """Return the taints of a controller that one alternative of a request does not tolerate."""
 
     def tolerates(toleration: Object, taint: Object) -> bool:
         is_same = toleration.get("value", "") == taint.get("value", "")
@@ -70,7 +79,11 @@ def untolerated(controller: Controller, option: Object) -> list[Object]:
 def shortage(
     cluster: Cluster, workload: Workload, devices: Object, ending: Collection[str] = ()
 ) -> Finding | None:
-    """Return why a claim cannot be allocated, if it can tell. Those in `ending` do not count."""
+    """Return a finding that explains why a claim cannot be allocated, or None if no cause is found.
+
+    `devices` is the `devices` field of the claim. `ending` lists claims, as namespace/name, that
+    are about to be released. Their controllers count as free.
+    """
     for request in filter(lambda it: _may_be_ours(cluster, it), requests(devices)):
         found = [_shortage(cluster, workload, option, ending) for option in options(request)]
         if found and all(found):
@@ -79,7 +92,10 @@ def shortage(
 
 
 def _may_be_ours(cluster: Cluster, request: Object) -> bool:
-    """A claim can also ask for the devices of other drivers."""
+    """Return whether a request is for this driver's devices, or names an unknown DeviceClass.
+
+    A claim can also request the devices of other drivers.
+    """
     is_known = all(option["deviceClassName"] in cluster.classes for option in options(request))
     return not is_known or cluster.is_ours({"requests": [request]})
 
@@ -87,6 +103,7 @@ def _may_be_ours(cluster: Cluster, request: Object) -> bool:
 def _shortage(
     cluster: Cluster, workload: Workload, option: Object, ending: Collection[str]
 ) -> Finding | None:
+    """Return why one alternative of a request cannot get enough controllers, or None if it can."""
     if (name := option["deviceClassName"]) not in cluster.classes:
         return _without_class(name)
     if not (candidates := matching(cluster, option)):
@@ -108,6 +125,7 @@ def _shortage(
 def _obstacle(
     cluster: Cluster, workload: Workload, it: Controller, option: Object, ending: Collection[str]
 ) -> Finding | None:
+    """Return a finding if a request cannot get a controller because it is in use or tainted."""
     if it.claim and it.claim not in ending and not option.get("adminAccess"):
         return _in_use(cluster, workload, it)
     if not (taints := untolerated(it, option)):
@@ -123,6 +141,7 @@ def _obstacle(
 
 
 def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Finding:
+    """Return a finding that says who is using a controller, and what the user can do about it."""
     pods = cluster.users(controller.claim)
     if not pods:
         names = ", ".join(cluster.paired(controller.name).users) or f"claim {controller.claim}"
@@ -144,7 +163,7 @@ def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Fin
 
 
 def is_rolling(spec: Object) -> bool:
-    """Whether a Deployment starts a new pod before it ends the old one."""
+    """Return whether a Deployment with this spec starts a new pod before it ends the old pod."""
     strategy = spec.get("strategy", {})
     surge = strategy.get("rollingUpdate", {}).get("maxSurge")
     return strategy.get("type") != "Recreate" and surge not in (0, "0", "0%")

@@ -1,8 +1,8 @@
-"""The way from a controller to the process that reads it, as a list of steps.
+"""Diagnoses a workload by checking each step from a controller to the process that reads it.
 
-Each step yields what is wrong with it, and may assume that the earlier steps are fine. For example,
-a read-only mount of /dev/input also keeps the container from starting, but the mount is the cause
-that the user has to hear about.
+The check of each step yields what is wrong, and may assume that the earlier steps are fine. Only
+the first finding is reported. For example, a read-only mount of /dev/input also keeps the container
+from starting. The mount is checked first, because it is the cause that the user needs to know.
 """
 
 from __future__ import annotations
@@ -48,12 +48,12 @@ from .shortage import can_get, matching, shortage, unmatched
 
 
 class Step(Enum):
-    """What has to be true, in the order in which it is checked."""
+    """The conditions for a program to receive its controllers, in the order of their checks."""
 
     REQUEST = auto()  # the workload asks for controllers, with a claim that exists
     MATCH = auto()  # a usable controller exists, and matches
-    ALLOCATION = auto()  # the scheduler has given it to the pod, and the operator has prepared it
-    CONTAINER = auto()  # the program's container has the claim
+    ALLOCATION = auto()  # the scheduler has allocated the claim, and the operator has prepared it
+    CONTAINER = auto()  # the program's container uses the claim
     DEVICE_FILES = auto()  # nothing in the pod hides the device files
     RUNNING = auto()  # that container is running
     NEXT_START = auto()  # the next pod would find the controller again
@@ -62,21 +62,28 @@ class Step(Enum):
 
 @dataclass(frozen=True)
 class Diagnosis:
-    """`step` is the first one that fails, or None if the program has its controllers."""
+    """The result of checking whether a program has received its controllers."""
 
+    # The first step that fails, or None if all steps are fine.
     step: Step | None
+    # The message for the user, about either the failure or the success.
     finding: Finding
 
     @property
     def can_play(self) -> bool:
-        """Whether the program is running with its controllers now."""
+        """Whether nothing keeps the program from using its controllers now.
+
+        This is also true if only its next start would fail, or if a restart would get it better
+        controllers.
+        """
         return self.step in (Step.NEXT_START, Step.BEST_CONTROLLERS, None)
 
 
 def diagnose(cluster: Cluster, program: Program) -> Diagnosis | None:
-    """Return whether a program has its controllers, or None if it has nothing to do with them.
+    """Check whether a program has received its controllers, and report the first step that fails.
 
-    In a partial cluster the steps that need pods look at the workload and the Peripherals instead.
+    The result is None for a program that requests no controllers. If the cluster is partial, the
+    steps that need pods examine the workload and the Peripherals instead.
     """
     for step, check in _CHECKS.items():
         for finding in check(cluster, program):
@@ -87,12 +94,15 @@ def diagnose(cluster: Cluster, program: Program) -> Diagnosis | None:
 
 
 def about(workload: Workload, finding: Finding) -> Finding:
-    """Return a finding whose text begins with the workload."""
+    """Return a copy of a finding whose text is prefixed with the kind and name of the workload."""
     return replace(finding, text=readable(f"{workload}: {finding.text}"))
 
 
 def collisions_in(cluster: Cluster, pod: Object) -> Iterator[tuple[PodClaim, list[Collision]]]:
-    """Yield the colliding mounts of each container of a pod that has a claim for controllers."""
+    """Yield the mounts of a pod that hide the device files or udev entries of its controllers.
+
+    Each result is a claim, together with the colliding mounts of one container that uses it.
+    """
     for claim in our_claims(cluster, pod):
         with_udev = mounts.has_udev_entries(cluster, claim)
         for container in (
@@ -103,7 +113,11 @@ def collisions_in(cluster: Cluster, pod: Object) -> Iterator[tuple[PodClaim, lis
 
 
 def use_again(program: Program, *more: str) -> str:
-    """Return the command that repeats the last `use` with further options, if there was one."""
+    """Return the command line that repeats the program's last `kubectl bluetooth use`.
+
+    `more` lists further options. The result is empty if `use` has created no template for the
+    program.
+    """
     if not program.templates:
         return ""
     if program.stated_container and "--container" not in more:
@@ -112,10 +126,12 @@ def use_again(program: Program, *more: str) -> str:
 
 
 def _claims(cluster: Cluster, pods: Sequence[Object]) -> Iterator[tuple[Object, PodClaim]]:
+    """Yield a pair of pod and claim for each claim of these pods that requests our devices."""
     return ((pod, claim) for pod in pods for claim in our_claims(cluster, pod))
 
 
 def _request(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield findings about wrong annotations, and about claims that are missing or were removed."""
     if program.item is not None:
         yield from misplaced(program.item)
         yield from _undone(cluster, program, program.item)
@@ -127,12 +143,16 @@ def _request(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _undone(cluster: Cluster, program: Program, item: Object) -> Iterator[Finding]:
-    """A template of `use` proves that the workload should have a claim: --undo deletes it."""
+    """Yield a finding if something has removed the claim that `use` added to a workload.
+
+    A remaining template proves that the workload should still have the claim, because `use --undo`
+    deletes the template.
+    """
     pod = program.next_pod
     if not program.templates or pod is None or any(our_claims(cluster, pod)):
         return
     if any(entry["name"] == OWN_CLAIM for entry, _ in claims_of(pod)):
-        return  # it names a template that is missing, which is reported for its pod
+        return  # the claim's template is missing, which is reported for the existing pod
     text = (
         f"It was given {Selection.of(program.templates[0])}, but something has removed the claim"
         " from its pods."
@@ -149,7 +169,12 @@ def _undone(cluster: Cluster, program: Program, item: Object) -> Iterator[Findin
 
 
 def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Finding]:
-    """Without its claim, only a name shows that a pod waits for this driver."""
+    """Yield a finding for an entry of a pod's resourceClaims whose ResourceClaim does not exist.
+
+    Without the claim, only names show whether the pod waits for this driver. So the entry is
+    reported only if it is named `OWN_CLAIM`, or if it refers to a name that equals or resembles the
+    name of a claim or template for this driver.
+    """
     namespace = pod["metadata"]["namespace"]
     if "resourceClaimTemplateName" in entry:
         kind = "ResourceClaimTemplate"
@@ -170,6 +195,7 @@ def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Fin
 
 
 def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield findings if no controller matches a claim, or an allocated one is gone or unusable."""
     for _, claim in _claims(cluster, program.pods):
         if not claim.is_allocated and (finding := unmatched(cluster, claim.devices)):
             yield replace(finding, text=f"Its pod is Pending. {finding.text}")
@@ -186,6 +212,7 @@ def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _allocation(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield a finding for each pod that is not scheduled, or whose claim could not be prepared."""
     for pod, claim in _claims(cluster, program.pods):
         if not (claim.is_allocated and pod["spec"].get("nodeName")):
             yield _pending(cluster, program.workload, pod, claim)
@@ -194,6 +221,7 @@ def _allocation(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _pending(cluster: Cluster, workload: Workload, pod: Object, claim: PodClaim) -> Finding:
+    """Return a finding that explains why a pod with a claim for controllers is not scheduled."""
     if not claim.is_allocated and (found := shortage(cluster, workload, claim.devices)):
         return replace(found, text=f"Its pod is Pending. {found.text}")
     wanted = (option for request in requests(claim.devices) for option in options(request))
@@ -205,6 +233,7 @@ def _pending(cluster: Cluster, workload: Workload, pod: Object, claim: PodClaim)
 
 
 def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield a finding for each claim that no container uses, or that the wrong container uses."""
     for pod, claim in _claims(cluster, program.all_pods):
         holders = [container["name"] for container in containers_with(pod, claim.name)]
         if not holders:
@@ -216,11 +245,18 @@ def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _sidecar(program: Program, pod: Object, holders: Sequence[str]) -> Iterator[Finding]:
-    """Find a claim that has gone to the first container only because nobody has named one."""
+    """Yield a finding if the claim seems to have gone to a sidecar instead of the main container.
+
+    That is the case if the first container received the claim only because the user named no
+    container, while another container is named after the workload. `holders` are the names of the
+    containers that use the claim.
+    """
     names = [container["name"] for container in pod["spec"]["containers"]]
     annotations = annotations_of(pod)
     stated = {annotations.get(DEFAULT_CONTAINER), program.stated_container}
-    if not program.templates:  # `use` always writes this annotation, but a user does so on purpose
+    # `use` writes the container annotation even if the user has named no container. So the
+    # annotation shows a deliberate choice only on a workload that `use` has not changed.
+    if not program.templates:
         stated.add(annotations.get(CONTAINER_ANNOTATION))
     meant = container_named_after(program.workload, names)
     if holders != names[:1] or names[0] in stated or meant in ("", names[0]):
@@ -232,6 +268,7 @@ def _sidecar(program: Program, pod: Object, holders: Sequence[str]) -> Iterator[
 
 
 def _device_files(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield findings if a mount hides the device files, or a user namespace makes them unusable."""
     for pod in program.all_pods:
         for claim, found in collisions_in(cluster, pod):
             if covering := [collision for collision in found if collision.covers_device_files]:
@@ -251,7 +288,11 @@ def _device_files(cluster: Cluster, program: Program) -> Iterator[Finding]:
 def how_to_remove(
     program: Program, pod: Object, claim: PodClaim, found: Sequence[Collision]
 ) -> tuple[str, str]:
-    """Return a sentence, and a command if one can remove these mounts safely and for good."""
+    """Return advice on removing a pod's colliding mounts, and a command that removes them.
+
+    The command is empty if no command can remove the mounts safely and permanently: the workload's
+    object is unknown, a tool would undo the change, or a mount may have another use.
+    """
     source = source_of(program.item) if program.item is not None else ""
     if program.item is None or source or any(collision.other_use for collision in found):
         return mounts.what_to_edit(found, source), ""
@@ -263,6 +304,7 @@ def how_to_remove(
 
 
 def _is_for_user_namespace(claim: PodClaim) -> bool:
+    """Return whether an allocated claim works in a pod with `hostUsers: false`."""
     assert claim.claim is not None
     configs = claim.claim["status"]["allocation"]["devices"].get("config", ())
     given = [it.get("opaque", {}).get("parameters", {}).get("hostUsers") for it in configs]
@@ -270,6 +312,7 @@ def _is_for_user_namespace(claim: PodClaim) -> bool:
 
 
 def _running(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield findings if a container with the claim does not run, or a workload lacks its pod."""
     for pod, claim in _claims(cluster, program.pods):
         for container in containers_with(pod, claim.name):
             yield from filter(None, [not_running(pod, container["name"], cluster.now)])
@@ -288,6 +331,7 @@ def _running(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _wants_pods(program: Program) -> bool:
+    """Return whether the program's workload is known and should run at least one pod."""
     if program.item is None:
         return False
     of_daemonset = program.item.get("status", {}).get("desiredNumberScheduled", 0)
@@ -302,13 +346,17 @@ def _is_rolled_out(item: Object) -> bool:
 
 
 def _why_no_pod(item: Object) -> str:
-    """Return the error with which a quota or Pod Security has refused the pod of a Deployment."""
+    """Return the error with which a Deployment's pod was refused, or an empty string.
+
+    A quota or Pod Security can refuse a pod, for example.
+    """
     conditions = item.get("status", {}).get("conditions", ())
     failures = (it for it in conditions if (it["type"], it["status"]) == ("ReplicaFailure", "True"))
     return next((str(failure.get("message", "")) for failure in failures), "")
 
 
 def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield findings if the program's next pod would not start, or would get another controller."""
     held = held_by(cluster, program)
     pods = [program.next_pod] if program.next_pod else program.pods
     for pod in pods:
@@ -331,12 +379,14 @@ def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _best_controllers(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield a finding for each claim that could get more or better controllers by a restart."""
     for pod, claim in _claims(cluster, program.pods):
         assert claim.claim is not None
         yield from filter(None, [better_controller(cluster, pod, claim.entry, claim.claim)])
 
 
 def _success(cluster: Cluster, program: Program) -> Finding:
+    """Return the "ok" finding for a program that passed all steps, which lists its controllers."""
     held = held_by(cluster, program)
     if not held:
         return Finding("ok", "It is stopped. A controller matches for its next start.")

@@ -1,4 +1,4 @@
-"""What a request asks for, and why no paired device fits it."""
+"""Describes what the selectors of a request ask for, and explains why no paired device matches."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .cluster import Cluster, Controller
 ATTRIBUTES = f'device.attributes["{GROUP}"]'
 _KIND = f'{ATTRIBUTES}.?inputKind.orValue("")'
 _ICON = f'{ATTRIBUTES}.?icon.orValue("")'
-# The selectors of 0.3.0, whose operator does not publish the attribute inputKind.
+# The selectors of release 0.3.0, whose operator does not publish the attribute inputKind.
 _EARLIER_GAMEPAD = f'has({ATTRIBUTES}.joystick) && {_ICON} != "input-keyboard"'
 _EARLIER_REMOTE = (
     f'has({ATTRIBUTES}.key) && !has({ATTRIBUTES}.audioSink) && {_ICON} != "input-mouse" && '
@@ -27,7 +27,7 @@ GAMEPAD = f'{_KIND} == "gamepad" || ({_KIND} == "" && {_EARLIER_GAMEPAD})'
 REMOTE = f'{_KIND} in ["keyboard", "remote"] || ({_KIND} == "" && {_EARLIER_REMOTE})'
 
 _CLASSES = ("joystick", "key", "keyboard", "mouse", "touchpad", "accelerometer")
-# The attributes that some new controller would have. None stands for any value.
+# The attributes of a hypothetical controller that is not paired yet. None stands for any value.
 _OF_ANY_DEVICE = dict.fromkeys((*_CLASSES, "input", "connected", "icon", "rumble", "lights"))
 _KINDS = ("gamepad", "keyboard", "remote", "mouse")
 _COMPARISON = r"""\.{}\s*==\s*("(?:\\.|[^"\\])*"|'[^'\\]*')"""
@@ -36,19 +36,28 @@ _PAIR = "kubectl bluetooth pair"
 
 
 def expressions(cluster: Cluster, option: Object) -> list[str]:
-    """Return the selectors of a request, after those of its DeviceClass."""
+    """Return the CEL selectors that apply to a request: first its DeviceClass's, then its own.
+
+    `option` is one alternative of the request.
+    """
     of_class = cluster.classes.get(option["deviceClassName"], {}).get("spec", {})
     selectors = (*of_class.get("selectors", ()), *option.get("selectors", ()))
     return [selector["cel"]["expression"] for selector in selectors]
 
 
 def fits(selectors: Sequence[str], attributes: Mapping[str, Any], **changes: object) -> bool:
-    """Return whether all selectors may match a device, after these changes to its attributes."""
+    """Return whether all CEL selectors may match a device with these attributes.
+
+    `changes` overrides attributes, such as `connected=True`.
+    """
     return all(may_match(selector, {**attributes, **changes}) for selector in selectors)
 
 
 def compared_with(attribute: str, selectors: Sequence[str]) -> str:
-    """Return the text that the selectors require of an attribute, or an empty text."""
+    """Return the string that CEL selectors compare an attribute with, or an empty string.
+
+    For the attribute `name` and a selector that contains `.name == "Pad"`, the result is Pad.
+    """
     if found := re.search(_COMPARISON.format(attribute), "\n".join(selectors)):
         with suppress(ValueError):
             return str(json.loads(found[1]))
@@ -57,12 +66,12 @@ def compared_with(attribute: str, selectors: Sequence[str]) -> str:
 
 
 def wanted_kinds(selectors: Sequence[str]) -> list[str]:
-    """Return the kinds of input device that the selectors can match."""
+    """Return the kinds of input device, such as "gamepad", that the CEL selectors can match."""
     return [kind for kind in _KINDS if fits(selectors, _OF_ANY_DEVICE, inputKind=kind)]
 
 
 def describe(selectors: Sequence[str]) -> str:
-    """Return what the selectors ask for, such as "a gamepad"."""
+    """Return a phrase that says what the CEL selectors ask for, such as "a gamepad"."""
     if name := compared_with("name", selectors):
         return f'the controller with the name "{name}"'
     if address := compared_with("address", selectors):
@@ -77,7 +86,11 @@ def describe(selectors: Sequence[str]) -> str:
 
 
 def mismatch(cluster: Cluster, option: Object, suspects: Sequence[Controller] = ()) -> Finding:
-    """Explain why no device matches a request. `suspects` may have matched before."""
+    """Return a finding that explains why no paired device matches a request, and what to do.
+
+    `option` is one alternative of the request. `suspects` are controllers that may have matched
+    before, which the advice considers first.
+    """
     selectors = expressions(cluster, option)
     paired = [controller for controller in cluster.controllers if not controller.is_media_bus]
     reasons = [f"{it} {_why_not(selectors, it)}" for it in paired[:_MOST_LISTED]]
@@ -89,6 +102,7 @@ def mismatch(cluster: Cluster, option: Object, suspects: Sequence[Controller] = 
 
 
 def _why_not(selectors: Sequence[str], controller: Controller) -> str:
+    """Return a phrase, such as "is off", that says why a controller fails the selectors."""
     attributes = controller.attributes
     failed = [selector for selector in selectors if not may_match(selector, attributes)]
     read = list(dict.fromkeys(re.findall(r"\]\.\??(\w+)", " ".join(failed))))
@@ -117,7 +131,11 @@ def _has_never_connected(controller: Controller) -> bool:
 
 
 def _advice(selectors: Sequence[str], free: Sequence[Controller]) -> tuple[str, str]:
-    """Return a sentence and a command. A pairing is only advised if it can help."""
+    """Return a sentence and a command that tell the user how to get a matching controller.
+
+    `free` lists the paired controllers to consider. Pairing is advised only if it can help. The
+    command can be empty.
+    """
     for controller in free:
         is_unknown = _has_never_connected(controller) and wanted_kinds(selectors)
         if is_unknown or fits(selectors, controller.attributes, connected=True):
@@ -145,6 +163,7 @@ def _could_be_a_gamepad(controller: Controller) -> bool:
 
 
 def _renaming(controller: Controller, name: str) -> str:
+    """Return the `kubectl bluetooth rename` command line that gives a controller this name."""
     end_of_options = ["--"] if name.startswith("-") else []
     words = ["kubectl", "bluetooth", "rename", *end_of_options, address_of(controller.name), name]
     return shlex.join(words)

@@ -444,8 +444,8 @@ def run(options: argparse.Namespace) -> int:
         case "test":
             from .test_command.command import try_device
 
-            requirements = (options.device, options.image, options.device_class, options.timeout)
-            return try_device(kubectl, terminal, *requirements)
+            arguments = (options.device, options.image, options.device_class, options.timeout)
+            return try_device(kubectl, terminal, *arguments)
         case "list" | "watch" | "unpair" | "block" | "unblock" | "disconnect" | "rename" | "claim":
             return _run_for_devices(options, kubectl, terminal)
         case "invite" | "logins" | "revoke":
@@ -455,8 +455,8 @@ def run(options: argparse.Namespace) -> int:
         case "migrate":
             from .migrate.command import migrate
 
-            how = {name: getattr(options, name) for name in ("dry_run", "yes", "backup")}
-            return migrate(kubectl, terminal, **how)
+            settings = {name: getattr(options, name) for name in ("dry_run", "yes", "backup")}
+            return migrate(kubectl, terminal, **settings)
         case _:
             from .doctor.command import doctor
 
@@ -492,7 +492,9 @@ def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Te
         case "claim" if options.preset or options.players:
             from .workloads import preset_claim
 
-            given = {it.name: getattr(options, it.name) for it in fields(preset_claim.Options)}
+            given = {
+                field.name: getattr(options, field.name) for field in fields(preset_claim.Options)
+            }
             chosen = preset_claim.Options(**given)
             return preset_claim.print_claim(kubectl, terminal, chosen, _parameters(options))
         case "claim" if not options.device:
@@ -500,8 +502,8 @@ def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Te
         case _:
             from .devices.claims import print_claim
 
-            wanted = (options.device, options.name, options.template, options.output)
-            return print_claim(kubectl, terminal, *wanted, _parameters(options))
+            arguments = (options.device, options.name, options.template, options.output)
+            return print_claim(kubectl, terminal, *arguments, _parameters(options))
 
 
 def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
@@ -516,8 +518,8 @@ def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Termi
         return adopt.adopt(
             kubectl, terminal, options.held, discard=options.discard, yes=options.yes
         )
-    how = {name: getattr(options, name) for name in ("replace", "dry_run", "yes")}
-    return restore.restore(kubectl, terminal, options.file, **how)
+    settings = {name: getattr(options, name) for name in ("replace", "dry_run", "yes")}
+    return restore.restore(kubectl, terminal, options.file, **settings)
 
 
 def _run_for_logins(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:

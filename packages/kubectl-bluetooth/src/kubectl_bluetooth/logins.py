@@ -127,9 +127,9 @@ def revoke(kubectl: Kubectl, terminal: Terminal, name: str) -> int:
     terminal.wait()
     kubectl = _in_own_namespace(kubectl)
     known = _logins(kubectl)
-    named = [it for it in known if folded(name) in (it.id, folded(it.name))]
+    named = [login for login in known if folded(name) in (login.id, folded(login.name))]
     if not named:
-        listed = ", ".join(sorted({it.name or it.id for it in known})) or "none"
+        listed = ", ".join(sorted({login.name or login.id for login in known})) or "none"
         raise Problem(f"There is no login {name}. Logins: {listed}.")
     for login in named:
         kubectl.delete("secret", login.id)

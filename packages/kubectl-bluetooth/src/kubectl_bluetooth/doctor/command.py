@@ -53,7 +53,9 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
             findings += found
     if output:
         terminal.ready()
-        findings = [replace(it, command=terminal.runnable(it.command)) for it in findings]
+        findings = [
+            replace(finding, command=terminal.runnable(finding.command)) for finding in findings
+        ]
         write({"findings": [asdict(finding) for finding in findings]}, output)
     else:
         _print(terminal, findings)

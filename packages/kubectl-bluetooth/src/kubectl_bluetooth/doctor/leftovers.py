@@ -25,7 +25,9 @@ def findings(kubectl: Kubectl) -> list[Finding]:
     except KubectlError as error:
         return [Finding("not visible here", f"Device files that pods have left on nodes: {error}")]
     with ThreadPoolExecutor() as pool:
-        return [it for found in pool.map(partial(_on_node, kubectl), pods) for it in found]
+        return [
+            finding for found in pool.map(partial(_on_node, kubectl), pods) for finding in found
+        ]
 
 
 def _on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:

@@ -31,7 +31,7 @@ def findings(kubectl: Kubectl) -> list[Finding]:
         if not pages:
             return []
         settings = found(own, "configmap", NAMESPACE).get("data", {})
-        radios = {it["metadata"]["name"] for it in kubectl.items(ADAPTERS)}
+        radios = {adapter["metadata"]["name"] for adapter in kubectl.items(ADAPTERS)}
         url = address(own, settings)
         result = [
             *_pod(pages[0]),
@@ -84,14 +84,20 @@ def _reach(kubectl: Kubectl, url: str) -> Iterator[Finding]:
 
 def _guards(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
     """Yield problems if the page's admission policies are missing or differ from its settings."""
-    bindings = (it["spec"] for it in kubectl.items("validatingadmissionpolicybindings"))
-    bound = {it["policyName"] for it in bindings if "Deny" in it["validationActions"]}
-    policies = {it["metadata"]["name"]: it for it in kubectl.items("validatingadmissionpolicies")}
-    if missing := ", ".join(it for it in _POLICIES if it not in bound & policies.keys()):
+    bindings = (binding["spec"] for binding in kubectl.items("validatingadmissionpolicybindings"))
+    bound = {spec["policyName"] for spec in bindings if "Deny" in spec["validationActions"]}
+    policies = {
+        policy["metadata"]["name"]: policy
+        for policy in kubectl.items("validatingadmissionpolicies")
+    }
+    if missing := ", ".join(name for name in _POLICIES if name not in bound & policies.keys()):
         text = f"The web page has no effective admission policy {missing}. Install it again."
         yield Finding("problem", text)
         return
-    variables = {it["name"]: it["expression"] for it in policies[_POLICIES[0]]["spec"]["variables"]}
+    variables = {
+        variable["name"]: variable["expression"]
+        for variable in policies[_POLICIES[0]]["spec"]["variables"]
+    }
     for name, key in (("radios", "RADIOS"), ("allowed", "ALLOW"), ("household", "HOUSEHOLD")):
         value = re.match("'(.*?)'", variables.get(name, ""))  # the policy of 0.2.0 lacks them
         if value and _words(value[1]) != _words(settings.get(key, "")):
@@ -108,9 +114,13 @@ def _grants(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
     It is a problem if they exist without the admission policy that limits them. If restarts are
     allowed, each workload that `use` has changed and that lacks a RoleBinding gets a warning.
     """
-    bindings = (it["metadata"] for it in kubectl.items("rolebindings", "--all-namespaces"))
+    bindings = (
+        binding["metadata"] for binding in kubectl.items("rolebindings", "--all-namespaces")
+    )
     granted = {
-        (it["namespace"], it["name"]) for it in bindings if it["name"].startswith(grant.PREFIX)
+        (metadata["namespace"], metadata["name"])
+        for metadata in bindings
+        if metadata["name"].startswith(grant.PREFIX)
     }
     if granted and not grant.guards(kubectl):
         namespace = ", ".join(sorted({place for place, _ in granted}))

@@ -164,9 +164,11 @@ class Peripheral:
         Otherwise it is Connected. If a user has unpaired or blocked the device, the result says so
         even before the operator has reported it.
         """
-        wished = "Unpairing" if self.is_deleted else "NotTrusted" if self.is_blocked else ""
-        if wished and self.ready.reason != wished:
-            return Condition("False", wished)
+        expected_reason = (
+            "Unpairing" if self.is_deleted else "NotTrusted" if self.is_blocked else ""
+        )
+        if expected_reason and self.ready.reason != expected_reason:
+            return Condition("False", expected_reason)
         is_usable = self.ready.status == "True"
         # A sensor is connected only while a program reads it.
         is_idle = not self.has_input and self.connected.status != "True"

@@ -35,7 +35,7 @@ def may_match(expression: str, attributes: Mapping[str, Any]) -> bool:
 def _parsed(expression: str) -> ast.expr:
     """Parse a CEL expression as Python. If that fails, return a node that evaluates to None."""
     text = _TOKEN.sub(
-        lambda it: "" if it[0][0] == "/" else _IN_PYTHON.get(it[0], it[0]), expression
+        lambda token: "" if token[0][0] == "/" else _IN_PYTHON.get(token[0], token[0]), expression
     )
     try:
         return ast.parse(f"({text})", mode="eval").body

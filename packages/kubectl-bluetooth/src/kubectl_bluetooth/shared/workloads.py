@@ -39,8 +39,8 @@ def template_of(workload: dict[str, Any]) -> str:
     """
     pod = workload["spec"]["template"]
     claims = {
-        it["name"]: it.get("resourceClaimTemplateName")
-        for it in pod["spec"].get("resourceClaims", ())
+        entry["name"]: entry.get("resourceClaimTemplateName")
+        for entry in pod["spec"].get("resourceClaims", ())
     }
     named = pod.get("metadata", {}).get("annotations", {}).get(CLAIM_ANNOTATION)
     return str(named or claims.get(OWN_CLAIM) or "")

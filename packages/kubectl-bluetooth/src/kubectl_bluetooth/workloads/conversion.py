@@ -45,17 +45,17 @@ def removable(item: Object, found: Sequence[Collision], *, force: bool) -> list[
     hides only the claim's udev entries.
     """
     source = source_of(item)
-    stuck = [collision for collision in found if source or collision.other_use]
-    is_harmless = not any(collision.covers_device_files for collision in stuck)
-    if stuck and not (force and is_harmless):
+    unremovable = [collision for collision in found if source or collision.other_use]
+    is_harmless = not any(collision.covers_device_files for collision in unremovable)
+    if unremovable and not (force and is_harmless):
         lines = [
-            *(f"{Workload.of(item)}: {collision}" for collision in stuck),
-            mounts.what_to_edit(stuck, source),
+            *(f"{Workload.of(item)}: {collision}" for collision in unremovable),
+            mounts.what_to_edit(unremovable, source),
             *(["If it needs the node's udev, add --force to keep the mount."] * is_harmless),
             "Nothing was changed.",
         ]
         raise Problem("\n".join(map(readable, lines)), UNFINISHED)
-    return [collision for collision in found if collision not in stuck]
+    return [collision for collision in found if collision not in unremovable]
 
 
 def removing(item: Object, removed: Sequence[Collision]) -> Object:
@@ -63,13 +63,17 @@ def removing(item: Object, removed: Sequence[Collision]) -> Object:
     if not removed:
         return {}
     spec = item["spec"]["template"]["spec"]
-    mounts_of = {it["name"]: it.get("volumeMounts", []) for it in spec["containers"]}
-    records = {(it.container, it.mount["mountPath"]): it for it in _recorded(item)}
-    for it in removed:
-        mount_index = mounts_of[it.container].index(it.mount)
-        volume_index = spec["volumes"].index(it.volume)
-        record = _Removed(it.container, it.mount, mount_index, it.volume, volume_index)
-        records[it.container, it.path] = record
+    mounts_of = {
+        container["name"]: container.get("volumeMounts", []) for container in spec["containers"]
+    }
+    records = {(record.container, record.mount["mountPath"]): record for record in _recorded(item)}
+    for collision in removed:
+        mount_index = mounts_of[collision.container].index(collision.mount)
+        volume_index = spec["volumes"].index(collision.volume)
+        record = _Removed(
+            collision.container, collision.mount, mount_index, collision.volume, volume_index
+        )
+        records[collision.container, collision.path] = record
     text = json.dumps([record._asdict() for record in records.values()])
     return {
         "metadata": {"annotations": {REMOVED: text}},
@@ -187,7 +191,9 @@ def _recorded(item: Object) -> list[_Removed]:
 def _is_valid(record: _Removed) -> bool:
     texts = (record.container, record.mount["mountPath"], record.volume["name"])
     indexes = (record.mount_index, record.volume_index)
-    return all(isinstance(it, str) for it in texts) and all(type(it) is int for it in indexes)
+    return all(isinstance(text, str) for text in texts) and all(
+        type(index) is int for index in indexes
+    )
 
 
 def still_privileged(program: Program, container: Object) -> Iterator[Finding]:

@@ -35,7 +35,11 @@ def container_of(item: Object, wanted: str, stated_before: str = "") -> Object:
     preferred = (
         wanted,
         annotations.get(CONTAINER_ANNOTATION),
-        *(it["name"] for it in pod["spec"]["containers"] if OWN_CLAIM in _claim_names(it)),
+        *(
+            container["name"]
+            for container in pod["spec"]["containers"]
+            if OWN_CLAIM in _claim_names(container)
+        ),
         stated_before,
         annotations.get(DEFAULT_CONTAINER),
         container_named_after(Workload.of(item), names),
@@ -50,7 +54,10 @@ def merged(first: Object, second: Object) -> Object:
     for key, change in second.items():
         if key == "containers":
             by_name = {container["name"]: container for container in first.get(key, ())}
-            by_name |= {it["name"]: by_name.get(it["name"], {}) | it for it in change}
+            by_name |= {
+                container["name"]: by_name.get(container["name"], {}) | container
+                for container in change
+            }
             result[key] = list(by_name.values())
         else:
             result[key] = merged(first.get(key, {}), change) if isinstance(change, dict) else change
@@ -97,7 +104,7 @@ def taking(item: Object) -> Object:
     """
     names = _templates(item)
     if BEFORE not in annotations_of(item) and not any(
-        is_made_for(Workload.of(item), it) for it in names
+        is_made_for(Workload.of(item), name) for name in names
     ):
         return {}
     patch = _pod(item, {}, "", "") | {"metadata": {"annotations": {BEFORE: None}}}
@@ -116,10 +123,12 @@ def without_use(item: Object) -> Object:
     pod = item["spec"]["template"]["spec"]
     containers = [
         {
-            "name": it["name"],
-            "resources": {"claims": [c for c in _claims(it) if c["name"] != OWN_CLAIM]},
+            "name": container["name"],
+            "resources": {
+                "claims": [claim for claim in _claims(container) if claim["name"] != OWN_CLAIM]
+            },
         }
-        for it in pod["containers"]
+        for container in pod["containers"]
     ]
     return {**item, "spec": {"template": {"spec": {"containers": containers}}}}
 
@@ -147,15 +156,15 @@ def _pod(item: Object, annotations: dict[str, str], template: str, container: st
     }
     containers = []
     for present in pod["spec"]["containers"]:
-        if (is_due := present["name"] == container) != (OWN_CLAIM in _claim_names(present)):
+        if (needs_claim := present["name"] == container) != (OWN_CLAIM in _claim_names(present)):
             # A patch replaces this list as a whole.
-            claims = [it for it in _claims(present) if it["name"] != OWN_CLAIM]
-            claims += [{"name": OWN_CLAIM}] * is_due
+            claims = [claim for claim in _claims(present) if claim["name"] != OWN_CLAIM]
+            claims += [{"name": OWN_CLAIM}] * needs_claim
             containers.append({"name": present["name"], "resources": {"claims": claims or None}})
     entries = pod["spec"].get("resourceClaims", ())
-    has = next((entry for entry in entries if entry["name"] == OWN_CLAIM), None)
+    existing = next((entry for entry in entries if entry["name"] == OWN_CLAIM), None)
     wanted = {"name": OWN_CLAIM, "resourceClaimTemplateName": template} if template else None
-    entry = [] if has == wanted else [wanted or {"name": OWN_CLAIM, "$patch": "delete"}]
+    entry = [] if existing == wanted else [wanted or {"name": OWN_CLAIM, "$patch": "delete"}]
     spec = {"containers": containers, "resourceClaims": entry}
     return {"spec": {"template": {"metadata": {"annotations": changed}, "spec": spec}}}
 
@@ -170,5 +179,7 @@ def _claim_names(container: Object) -> list[str]:
 
 def _pruned(patch: Object) -> Object:
     """Return a patch without its empty dictionaries and lists, at any depth of dictionaries."""
-    members = {name: _pruned(it) if isinstance(it, dict) else it for name, it in patch.items()}
+    members = {
+        name: _pruned(value) if isinstance(value, dict) else value for name, value in patch.items()
+    }
     return {name: value for name, value in members.items() if value not in ({}, [])}

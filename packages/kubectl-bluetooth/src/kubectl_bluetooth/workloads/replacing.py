@@ -48,9 +48,9 @@ def combined(
             if controller.name not in taken and "input" in controller.attributes
             if fits([REMOTE] if any_other == "kiosk" else [], controller.attributes)
         )
-        if (stand_in := next(candidates, None)) is None:
+        if (substitute := next(candidates, None)) is None:
             return None
-        named.append(address_of(stand_in.name))
+        named.append(address_of(substitute.name))
         any_other = ""
     return replace(after, named=tuple(named), players=players, any_other=any_other)
 

@@ -38,7 +38,7 @@ def follow(
     """
     end = time.monotonic() + timeout
     running_since = None
-    said = set()
+    printed = set()
     while True:
         asked_at = time.monotonic()
         diagnosis = progress(reading.read(kubectl, workload.namespace), workload, is_new)
@@ -53,9 +53,9 @@ def follow(
         if is_decided:
             terminal.finding(finding)
             return diagnosis.can_play
-        if not diagnosis.can_play and finding.text not in said:
+        if not diagnosis.can_play and finding.text not in printed:
             terminal.say(finding.text)
-            said.add(finding.text)
+            printed.add(finding.text)
         time.sleep(MUST_RUN_FOR if diagnosis.can_play else INTERVAL)
 
 
@@ -82,8 +82,8 @@ def has_template(template: str, container: str, removed: list[str], pod: Object)
     own = [entry for entry, _ in claims_of(pod) if entry["name"] == OWN_CLAIM]
     if not own:  # the admission policy has not added the claim to this pod
         return annotations_of(pod).get(CLAIM_ANNOTATION) == template
-    holders = [it for it in containers_with(pod, OWN_CLAIM) if it["name"] == container]
-    mounted = {mount["mountPath"] for it in holders for mount in it.get("volumeMounts", ())}
+    holders = [holder for holder in containers_with(pod, OWN_CLAIM) if holder["name"] == container]
+    mounted = {mount["mountPath"] for holder in holders for mount in holder.get("volumeMounts", ())}
     is_same = own[0].get("resourceClaimTemplateName") == template
     return bool(holders) and is_same and mounted.isdisjoint(removed)
 
@@ -99,6 +99,9 @@ def left_behind(now: Cluster, item: Object) -> Iterator[str]:
     is_manual = item["spec"].get("updateStrategy", {}).get("type") == "OnDelete"
     for pod in now.pods.values() if item["kind"] == "StatefulSet" else ():
         conditions = pod.get("status", {}).get("conditions", ())
-        is_ready = any((it["type"], it["status"]) == ("Ready", "True") for it in conditions)
+        is_ready = any(
+            (condition["type"], condition["status"]) == ("Ready", "True")
+            for condition in conditions
+        )
         if Workload.of(pod) == Workload.of(item) and (is_manual or not is_ready):
             yield pod["metadata"]["name"]

@@ -98,20 +98,20 @@ def _prefix(workload: Workload) -> str:
 def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
     """Yield each device request of the claim, together with the driver's parameters for it."""
     player = 0
-    taken = {"pad", *(f"pad-{n}" for n in range(1, 9))} if requirements.players else set()
+    taken = {"pad", *(f"pad-{number}" for number in range(1, 9))} if requirements.players else set()
     for known, by_name in requirements.named:
         name = request_name(known)
         name = f"controller-{known.name}" if name in taken else name
         taken.add(name)
-        is_player = known.is_gamepad and requirements.preset in ("", "game")
-        preset = "game" if is_player else "reader" if requirements.preset == "reader" else "kiosk"
+        is_for_game = known.is_gamepad and requirements.preset in ("", "game")
+        preset = "game" if is_for_game else "reader" if requirements.preset == "reader" else "kiosk"
         parameters = _parameters(preset, player)
         if "keyboard" in known.inputs and not known.input_kind:
             # An operator of release 0.3.0 reports no inputKind. The device can then be a keyboard
             # with axes, which needs all its events.
             parameters.pop("inputs", None)
         yield _one(requirements, name, _selector(known, by_name)), parameters
-        player += is_player
+        player += is_for_game
     if not requirements.named and requirements.preset == "kiosk":
         yield _one(requirements, "remote", REMOTE), PRESETS["kiosk"]
     if requirements.players or not (
@@ -172,6 +172,7 @@ def _gamepads(requirements: Requirements) -> Object:
         }
     counts = range(requirements.players, 0, -1)
     alternatives = [
-        {"name": f"count-{n}", "count": n, **_option(requirements, GAMEPAD)} for n in counts
+        {"name": f"count-{count}", "count": count, **_option(requirements, GAMEPAD)}
+        for count in counts
     ]
     return {"name": "pad", "firstAvailable": alternatives}

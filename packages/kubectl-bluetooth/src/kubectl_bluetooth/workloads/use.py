@@ -107,13 +107,13 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         return _for_the_page(kubectl, terminal, item, options)
     if options.undo:
         return _undo(kubectl, terminal, item, options.dry_run)
-    now = _read(kubectl, workload, may_fail=bool(options.output))
-    program = replace(program_of(now, workload), item=item)
-    goal = _goal(kubectl, now, program, item, options)
+    cluster = _read(kubectl, workload, may_fail=bool(options.output))
+    program = replace(program_of(cluster, workload), item=item)
+    goal = _goal(kubectl, cluster, program, item, options)
     if options.output:
         _print_yaml(kubectl, terminal, goal)
         return OK
-    return _give(kubectl, terminal, now, program, goal, options)
+    return _give(kubectl, terminal, cluster, program, goal, options)
 
 
 def _read(kubectl: Kubectl, workload: Workload, *, may_fail: bool) -> Cluster:
@@ -286,7 +286,9 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
         selections = Selection.of(before), Selection.of(goal.template)
         yield from replacing.comparison(now, program, *selections)
     containers = item["spec"]["template"]["spec"]["containers"]
-    if others := ", ".join(it["name"] for it in containers if it["name"] != chosen):
+    if others := ", ".join(
+        container["name"] for container in containers if container["name"] != chosen
+    ):
         yield f"The container {chosen} gets the controllers. --container chooses another: {others}."
     for claim in our_claims(now, program.next_pod or {}):
         if claim.name != OWN_CLAIM:
@@ -326,8 +328,8 @@ def _refuse_in_vain(now: Cluster, workload: Workload, wanted: Object) -> None:
     """
     pods = [pod for pod in now.pods.values() if Workload.of(pod) == workload]
     ending = {key for pod in pods for entry, key in claims_of(pod) if entry["name"] == OWN_CLAIM}
-    then = replace(now, classes={claims.DEVICE_CLASS: claims.device_class(), **now.classes})
-    found = shortage(then, workload, devices_of(wanted), ending)
+    with_class = replace(now, classes={claims.DEVICE_CLASS: claims.device_class(), **now.classes})
+    found = shortage(with_class, workload, devices_of(wanted), ending)
     if found is not None and found.status == "problem":
         lines = (
             readable(found.text),
@@ -344,12 +346,15 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
     restores the workload's earlier strategy and mounts. Returns the exit status.
     """
     workload = Workload.of(item)
-    now = reading.read(kubectl, workload.namespace)
+    cluster = reading.read(kubectl, workload.namespace)
     change = patch.merged(patch.taking(item), conversion.restoring(item))
     paths = conversion.restored_paths(item)
     of_mounts = f"mount {' and '.join(paths)} again" if paths else ""
-    steps = [*grant.revoking(kubectl, workload), *_changes(kubectl, now, item, change, of_mounts)]
-    for name in (found["metadata"]["name"] for found in program_of(now, workload).templates):
+    steps = [
+        *grant.revoking(kubectl, workload),
+        *_changes(kubectl, cluster, item, change, of_mounts),
+    ]
+    for name in (found["metadata"]["name"] for found in program_of(cluster, workload).templates):
         text = f"Delete the ResourceClaimTemplate {name}"
         steps.append((text, partial(kubectl.delete, TEMPLATES, name)))
     _show(terminal, steps, conversion.notes_for_undo(item))

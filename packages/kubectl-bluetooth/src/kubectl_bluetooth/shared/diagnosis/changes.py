@@ -31,7 +31,9 @@ def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
 
 def controller_of(cluster: Cluster, device: str) -> Controller | None:
     """Return the controller whose Peripheral is named `device`, or None if no slice lists it."""
-    return next((it for it in cluster.controllers if it.name == device), None)
+    return next(
+        (controller for controller in cluster.controllers if controller.name == device), None
+    )
 
 
 def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
@@ -52,15 +54,21 @@ def with_room_for(cluster: Cluster, controller: Controller) -> Iterator[Program]
     """
     for program in programs(cluster):
         held = held_by(cluster, program)
-        if program.next_pod is None or not any(it.node == controller.node for it in held):
+        if program.next_pod is None or not any(
+            allocated.node == controller.node for allocated in held
+        ):
             continue
         claims = our_claims(cluster, program.next_pod)
         largest = (options(request)[0] for claim in claims for request in requests(claim.devices))
         for option in largest:
             selectors = expressions(cluster, option)
-            rivals = [it for it in held if it.is_on and fits(selectors, it.attributes)]
+            connected = [
+                allocated
+                for allocated in held
+                if allocated.is_on and fits(selectors, allocated.attributes)
+            ]
             takes_all = option.get("allocationMode") == "All"
-            has_room = takes_all or len(rivals) < option.get("count", 1)
+            has_room = takes_all or len(connected) < option.get("count", 1)
             if has_room and fits(selectors, controller.attributes, connected=True):
                 yield program
                 break

@@ -46,7 +46,9 @@ class Workload(NamedTuple):
         """
         metadata = item["metadata"]
         owners = metadata.get("ownerReferences", ()) if item["kind"] == "Pod" else ()
-        owner = next((it for it in owners if it.get("controller")), {**metadata, **item})
+        owner = next(
+            (reference for reference in owners if reference.get("controller")), {**metadata, **item}
+        )
         kind = owner["kind"].lower()
         name = owner["name"]
         if kind == "replicaset" and (digest := metadata.get("labels", {}).get("pod-template-hash")):
@@ -191,7 +193,9 @@ class Cluster:
         """
         # A user who may read only one namespace sees the claims of other namespaces only in the
         # status of the Peripherals.
-        holders = {name: it for name in self.peripherals for it in self.paired(name).claims}
+        holders = {
+            name: claim_key for name in self.peripherals for claim_key in self.paired(name).claims
+        }
         holders |= {
             result["device"]: key
             for key, claim in self.claims.items()
@@ -203,8 +207,8 @@ class Cluster:
                 device["name"],
                 found["spec"].get("nodeName", ""),
                 {
-                    name: next(iter(it.values()))
-                    for name, it in device.get("attributes", {}).items()
+                    name: next(iter(typed_value.values()))
+                    for name, typed_value in device.get("attributes", {}).items()
                 },
                 device.get("taints", ()),
                 holders.get(device["name"], ""),
@@ -240,11 +244,13 @@ class Cluster:
         of its containers.
         """
         statuses = pod["status"].get("containerStatuses", ())
-        reasons = {it.get("state", {}).get("waiting", {}).get("reason") for it in statuses}
+        reasons = {status.get("state", {}).get("waiting", {}).get("reason") for status in statuses}
         if not reasons <= {"ContainerCreating", "PodInitializing"}:
             return ""
         uid = pod["metadata"]["uid"]
-        events = [it for it in self.events.values() if it["involvedObject"].get("uid") == uid]
+        events = [
+            event for event in self.events.values() if event["involvedObject"].get("uid") == uid
+        ]
         return str(events[-1]["message"]) if events else ""
 
     def with_attribute(self, name: str, value: object, device: str = "") -> Cluster:
@@ -259,9 +265,12 @@ class Cluster:
 
         slices = {
             key: {
-                "spec": {**it["spec"], "devices": [*map(changed, it["spec"].get("devices") or ())]}
+                "spec": {
+                    **resource_slice["spec"],
+                    "devices": [*map(changed, resource_slice["spec"].get("devices") or ())],
+                }
             }
-            for key, it in self.slices.items()
+            for key, resource_slice in self.slices.items()
         }
         return replace(self, slices=slices)
 
@@ -288,7 +297,11 @@ class Cluster:
 
         It does if the name of the driver occurs in that field or in one of its DeviceClasses.
         """
-        classes = (option["deviceClassName"] for it in requests(devices) for option in options(it))
+        classes = (
+            option["deviceClassName"]
+            for request in requests(devices)
+            for option in options(request)
+        )
         specs = [self.classes.get(name, {}).get("spec") for name in classes]
         return GROUP in json.dumps([devices, specs])
 
@@ -335,7 +348,7 @@ def claims_of(pod: Object) -> Iterator[tuple[Object, str]]:
     The namespace/name is empty while the claim has not been generated from its template yet.
     """
     statuses = pod.get("status", {}).get("resourceClaimStatuses", ())
-    generated = {it["name"]: it.get("resourceClaimName") for it in statuses}
+    generated = {status["name"]: status.get("resourceClaimName") for status in statuses}
     for entry in pod["spec"].get("resourceClaims", ()):
         name = entry.get("resourceClaimName") or generated.get(entry["name"])
         yield entry, f"{pod['metadata']['namespace']}/{name}" if name else ""

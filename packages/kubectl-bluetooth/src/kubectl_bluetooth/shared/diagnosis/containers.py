@@ -23,12 +23,12 @@ def not_running(pod: Object, name: str, now: float) -> Finding | None:
     container, and `now` is in seconds since the epoch.
     """
     status = pod.get("status", {})
-    before = status.get("initContainerStatuses", ())
-    everything = (*before, *status.get("containerStatuses", ()))
-    own: Object = next((it for it in everything if it["name"] == name), {"name": name})
+    init_statuses = status.get("initContainerStatuses", ())
+    statuses = (*init_statuses, *status.get("containerStatuses", ()))
+    own: Object = next((entry for entry in statuses if entry["name"] == name), {"name": name})
     if "running" in own.get("state", {}):
         return _just_restarted(pod, own, now)
-    for container in (own, *(it for it in before if not _has_succeeded(it))):
+    for container in (own, *(entry for entry in init_statuses if not _has_succeeded(entry))):
         if failure := _failure(pod, container):
             return failure
     return Finding("warning", "Its pod is starting.", describing(pod))

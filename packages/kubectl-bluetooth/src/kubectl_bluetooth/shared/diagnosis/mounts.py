@@ -70,7 +70,9 @@ def has_udev_entries(cluster: Cluster, claim: PodClaim) -> bool:
     """
     owners = (claim.devices, *class_specs(cluster, claim.devices))
     blocks = (block.get("opaque", {}) for owner in owners for block in owner.get("config", ()))
-    return any("udev" in json.dumps(it.get("parameters", {}).get("discovery")) for it in blocks)
+    return any(
+        "udev" in json.dumps(block.get("parameters", {}).get("discovery")) for block in blocks
+    )
 
 
 def collisions(spec: Object, container: Object, claim: str, *, with_udev: bool) -> list[Collision]:
@@ -112,7 +114,9 @@ def removal(spec: Object, removed: Sequence[Collision]) -> Object:
     patch: Object = {}
     for name in dict.fromkeys(collision.container for collision in removed):
         mounts = [
-            {"mountPath": it.path, "$patch": "delete"} for it in removed if it.container == name
+            {"mountPath": collision.path, "$patch": "delete"}
+            for collision in removed
+            if collision.container == name
         ]
         is_regular = any(container["name"] == name for container in spec["containers"])
         field = "containers" if is_regular else "initContainers"
@@ -201,7 +205,9 @@ def _other_use_of_udev(spec: Object, container: Object, claim: str, source: str)
         *(name for name in resources.get("limits", {}) if "/" in name),
     ]
     others += (
-        f"the devices of {it['name']}" for it in resources.get("claims", ()) if it["name"] != claim
+        f"the devices of {entry['name']}"
+        for entry in resources.get("claims", ())
+        if entry["name"] != claim
     )
     if not _contains(_UDEV, source):
         return f"The mount has more than the node's {_UDEV}, so it may have another use."

@@ -178,7 +178,9 @@ def our_claims(cluster: Cluster, pod: Object) -> Iterator[PodClaim]:
         source = claim or cluster.templates.get(template)
         if claim is not None and "allocation" in claim.get("status", {}):
             if names := {result["device"] for result in results(claim)}:
-                held = [each for each in cluster.controllers if each.name in names]
+                held = [
+                    controller for controller in cluster.controllers if controller.name in names
+                ]
                 yield PodClaim(entry, devices_of(claim), claim, held)
         elif source is not None and cluster.is_ours(devices_of(source)):
             yield PodClaim(entry, devices_of(source), claim)
@@ -193,7 +195,9 @@ def held_by(cluster: Cluster, program: Program) -> list[Controller]:
             if any(map(program.workload.has_pod, cluster.paired(controller.name).pods))
         ]
     claims = (claim for pod in program.pods for claim in our_claims(cluster, pod))
-    return list({each.name: each for claim in claims for each in claim.held}.values())
+    return list(
+        {controller.name: controller for claim in claims for controller in claim.held}.values()
+    )
 
 
 def containers_with(pod: Object, claim: str) -> list[Object]:
@@ -202,11 +206,15 @@ def containers_with(pod: Object, claim: str) -> list[Object]:
     An init container counts only if it is a sidecar, which keeps running.
     """
     spec = pod["spec"]
-    sidecars = (it for it in spec.get("initContainers", ()) if it.get("restartPolicy") == "Always")
+    sidecars = (
+        container
+        for container in spec.get("initContainers", ())
+        if container.get("restartPolicy") == "Always"
+    )
     return [
         container
         for container in (*sidecars, *spec["containers"])
-        if any(it["name"] == claim for it in container.get("resources", {}).get("claims", ()))
+        if any(entry["name"] == claim for entry in container.get("resources", {}).get("claims", ()))
     ]
 
 
@@ -222,7 +230,9 @@ def container_named_after(workload: Workload, names: Sequence[str]) -> str:
 
 def class_specs(cluster: Cluster, devices: Object) -> list[Object]:
     """Return the specs of the DeviceClasses that the `devices` field of a claim names."""
-    names = (option["deviceClassName"] for it in requests(devices) for option in options(it))
+    names = (
+        option["deviceClassName"] for request in requests(devices) for option in options(request)
+    )
     return [cluster.classes.get(name, {}).get("spec", {}) for name in dict.fromkeys(names)]
 
 
@@ -255,5 +265,7 @@ def source_of(item: Object) -> str:
         return f"the values or the chart of the Helm release {release}"
     if is_of_gitops(item):
         return "the manifest that your GitOps tool applies"
-    owners = [it for it in item["metadata"].get("ownerReferences", ()) if it.get("controller")]
+    owners = [
+        owner for owner in item["metadata"].get("ownerReferences", ()) if owner.get("controller")
+    ]
     return f"the {owners[0]['kind']} {owners[0]['name']}, which owns it" if owners else ""

@@ -18,23 +18,37 @@ def better_controller(
     `entry` is the item of the pod's resourceClaims that refers to `claim`.
     """
     users = cluster.users(key_of(claim))
-    pods = [it for it in users if Workload.of(it) == Workload.of(pod)] or [pod]
+    pods = [user for user in users if Workload.of(user) == Workload.of(pod)] or [pod]
     for request in requests(devices_of(claim)):
         own = {
-            it["device"] for it in results(claim) if it["request"].split("/")[0] == request["name"]
+            result["device"]
+            for result in results(claim)
+            if result["request"].split("/")[0] == request["name"]
         }
-        has = [it for it in cluster.controllers if it.name in own]
+        allocated = [controller for controller in cluster.controllers if controller.name in own]
         first = options(request)[0]
-        free = [it for it in matching(cluster, first) if _is_waiting(cluster, it, first)]
-        off = [controller for controller in has if not controller.is_on]
-        here = [controller for controller in free if has and controller.node == has[0].node]
-        if here and (len(has) < first.get("count", 1) or first.get("allocationMode") == "All"):
-            return _restart(pods, entry, f"{here[0]} is on and free, and it has room for it.")
-        if here and off:
+        free = [
+            controller
+            for controller in matching(cluster, first)
+            if _is_waiting(cluster, controller, first)
+        ]
+        off = [controller for controller in allocated if not controller.is_on]
+        on_same_node = [
+            controller for controller in free if allocated and controller.node == allocated[0].node
+        ]
+        if on_same_node and (
+            len(allocated) < first.get("count", 1) or first.get("allocationMode") == "All"
+        ):
             return _restart(
-                pods, entry, f"It has {off[0]}, which is off, while {here[0]} is on and free."
+                pods, entry, f"{on_same_node[0]} is on and free, and it has room for it."
             )
-        if free and off and off == has:
+        if on_same_node and off:
+            return _restart(
+                pods,
+                entry,
+                f"It has {off[0]}, which is off, while {on_same_node[0]} is on and free.",
+            )
+        if free and off and off == allocated:
             text = (
                 f"It has {off[0]}, which is off. {free[0]} is on and free on node {free[0].node}."
             )
@@ -60,5 +74,5 @@ def _restart(pods: list[Object], entry: Object, why: str) -> Finding:
     # it. So all pods have to end before the next one starts.
     scale = f"kubectl scale {workload.arguments} --replicas="
     names = " ".join(f"pod/{pod['metadata']['name']}" for pod in pods)
-    gone = f"kubectl wait --for=delete {names} -n {workload.namespace} --timeout=5m"
-    return Finding("problem", f"{text}:", f"{scale}0 && {gone}; {scale}{len(pods)}")
+    wait = f"kubectl wait --for=delete {names} -n {workload.namespace} --timeout=5m"
+    return Finding("problem", f"{text}:", f"{scale}0 && {wait}; {scale}{len(pods)}")

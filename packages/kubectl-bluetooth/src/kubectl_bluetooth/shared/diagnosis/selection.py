@@ -50,11 +50,15 @@ class Selection:
                 named.append(name)
             else:
                 any_other = "kiosk" if selectors else "reader"
-        blocks = [it.get("opaque", {}).get("parameters", {}) for it in devices.get("config", ())]
+        blocks = [
+            config.get("opaque", {}).get("parameters", {}) for config in devices.get("config", ())
+        ]
         is_reader = any(block.get("discovery") == ["names"] for block in blocks)
         # The preset "game" always turns the wake press off, so its blocks, which contain
         # `feedback`, do not show whether the user gave --no-wake-press.
-        wake_press = all(it.get("wakePress", True) for it in blocks if "feedback" not in it)
+        wake_press = all(
+            block.get("wakePress", True) for block in blocks if "feedback" not in block
+        )
         return cls(tuple(named), players, any_other, is_reader, device_class, wake_press)
 
     def __str__(self) -> str:

@@ -21,7 +21,9 @@ def matching(cluster: Cluster, option: Object) -> list[Controller]:
     `option` is one alternative of the request.
     """
     selectors = expressions(cluster, option)
-    return [it for it in cluster.controllers if fits(selectors, it.attributes)]
+    return [
+        controller for controller in cluster.controllers if fits(selectors, controller.attributes)
+    ]
 
 
 def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
@@ -45,7 +47,7 @@ def unmatched(
     claim. `suspects` are the controllers that the workload uses now, which the advice considers
     first.
     """
-    for request in filter(lambda it: _may_be_ours(cluster, it), requests(devices)):
+    for request in filter(lambda request: _may_be_ours(cluster, request), requests(devices)):
         last = options(request)[-1]  # the last alternative asks for the least
         if (name := last["deviceClassName"]) not in cluster.classes and not cluster.is_partial:
             return _without_class(name)
@@ -64,15 +66,18 @@ def untolerated(controller: Controller, option: Object) -> list[Object]:
     """Return the taints of a controller that one alternative of a request does not tolerate."""
 
     def tolerates(toleration: Object, taint: Object) -> bool:
-        is_same = toleration.get("value", "") == taint.get("value", "")
-        is_for = all(toleration.get(it) in (None, "", taint[it]) for it in ("key", "effect"))
-        return is_for and (is_same or toleration.get("operator") == "Exists")
+        is_same_value = toleration.get("value", "") == taint.get("value", "")
+        applies = all(
+            toleration.get(field) in (None, "", taint[field]) for field in ("key", "effect")
+        )
+        return applies and (is_same_value or toleration.get("operator") == "Exists")
 
     tolerations = option.get("tolerations", ())
     return [
         taint
         for taint in controller.taints
-        if taint["effect"] != "None" and not any(tolerates(it, taint) for it in tolerations)
+        if taint["effect"] != "None"
+        and not any(tolerates(toleration, taint) for toleration in tolerations)
     ]
 
 
@@ -84,7 +89,7 @@ def shortage(
     `devices` is the `devices` field of the claim. `ending` lists claims, as namespace/name, that
     are about to be released. Their controllers count as free.
     """
-    for request in filter(lambda it: _may_be_ours(cluster, it), requests(devices)):
+    for request in filter(lambda request: _may_be_ours(cluster, request), requests(devices)):
         found = [_shortage(cluster, workload, option, ending) for option in options(request)]
         if found and all(found):
             return found[-1]  # the last alternative asks for the least
@@ -108,8 +113,11 @@ def _shortage(
         return _without_class(name)
     if not (candidates := matching(cluster, option)):
         return mismatch(cluster, option)
-    obstacles = {it.name: _obstacle(cluster, workload, it, option, ending) for it in candidates}
-    free = Counter(it.node for it in candidates if not obstacles[it.name])
+    obstacles = {
+        controller.name: _obstacle(cluster, workload, controller, option, ending)
+        for controller in candidates
+    }
+    free = Counter(controller.node for controller in candidates if not obstacles[controller.name])
     most = max(free.values(), default=0)
     first = next(filter(None, obstacles.values()), None)
     if option.get("allocationMode") == "All":

@@ -225,11 +225,20 @@ def _pending(cluster: Cluster, workload: Workload, pod: Object, claim: PodClaim)
     if not claim.is_allocated and (found := shortage(cluster, workload, claim.devices)):
         return replace(found, text=f"Its pod is Pending. {found.text}")
     wanted = (option for request in requests(claim.devices) for option in options(request))
-    nodes = ", ".join(sorted({it.node for option in wanted for it in matching(cluster, option)}))
+    nodes = ", ".join(
+        sorted({controller.node for option in wanted for controller in matching(cluster, option)})
+    )
     conditions = pod.get("status", {}).get("conditions", ())
-    said = next((it.get("message") for it in conditions if it["type"] == "PodScheduled"), None)
-    text = f"Its pod is Pending. It has to run where its controllers are: {nodes}. {said or ''}"
-    return Finding("problem" if said else "warning", text, describing(pod))
+    message = next(
+        (
+            condition.get("message")
+            for condition in conditions
+            if condition["type"] == "PodScheduled"
+        ),
+        None,
+    )
+    text = f"Its pod is Pending. It has to run where its controllers are: {nodes}. {message or ''}"
+    return Finding("problem" if message else "warning", text, describing(pod))
 
 
 def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
@@ -281,8 +290,8 @@ def _device_files(cluster: Cluster, program: Program) -> Iterator[Finding]:
             if command := use_again(program) if claim.name == OWN_CLAIM else "":
                 yield Finding("problem", f"{text} {needs}, which this command adds:", command)
             else:
-                cure = "so create it again: docs/how-to/workloads.md."
-                yield Finding("problem", f"{text} {needs}, {cure}")
+                remedy = "so create it again: docs/how-to/workloads.md."
+                yield Finding("problem", f"{text} {needs}, {remedy}")
 
 
 def how_to_remove(
@@ -307,7 +316,7 @@ def _is_for_user_namespace(claim: PodClaim) -> bool:
     """Return whether an allocated claim works in a pod with `hostUsers: false`."""
     assert claim.claim is not None
     configs = claim.claim["status"]["allocation"]["devices"].get("config", ())
-    given = [it.get("opaque", {}).get("parameters", {}).get("hostUsers") for it in configs]
+    given = [config.get("opaque", {}).get("parameters", {}).get("hostUsers") for config in configs]
     return False in given or all(controller.is_media_bus for controller in claim.held)
 
 
@@ -340,9 +349,9 @@ def _wants_pods(program: Program) -> bool:
 
 def _is_rolled_out(item: Object) -> bool:
     status = item.get("status", {})
-    counts = {status.get(it, 0) for it in ("replicas", "updatedReplicas", "readyReplicas")}
-    is_seen = status.get("observedGeneration", 0) >= item["metadata"]["generation"]
-    return bool(is_seen and counts == {item["spec"]["replicas"]})
+    counts = {status.get(field, 0) for field in ("replicas", "updatedReplicas", "readyReplicas")}
+    is_observed = status.get("observedGeneration", 0) >= item["metadata"]["generation"]
+    return bool(is_observed and counts == {item["spec"]["replicas"]})
 
 
 def _why_no_pod(item: Object) -> str:
@@ -351,7 +360,11 @@ def _why_no_pod(item: Object) -> str:
     A quota or Pod Security can refuse a pod, for example.
     """
     conditions = item.get("status", {}).get("conditions", ())
-    failures = (it for it in conditions if (it["type"], it["status"]) == ("ReplicaFailure", "True"))
+    failures = (
+        condition
+        for condition in conditions
+        if (condition["type"], condition["status"]) == ("ReplicaFailure", "True")
+    )
     return next((str(failure.get("message", "")) for failure in failures), "")
 
 
@@ -390,7 +403,9 @@ def _success(cluster: Cluster, program: Program) -> Finding:
     held = held_by(cluster, program)
     if not held:
         return Finding("ok", "It is stopped. A controller matches for its next start.")
-    listed = ", ".join(f"{it}{'' if it.is_on else ', which is off'}" for it in held)
+    listed = ", ".join(
+        f"{controller}{'' if controller.is_on else ', which is off'}" for controller in held
+    )
     holders = {
         container["name"]
         for pod, claim in _claims(cluster, program.pods)

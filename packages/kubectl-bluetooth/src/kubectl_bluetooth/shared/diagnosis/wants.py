@@ -93,11 +93,15 @@ def mismatch(cluster: Cluster, option: Object, suspects: Sequence[Controller] = 
     """
     selectors = expressions(cluster, option)
     paired = [controller for controller in cluster.controllers if not controller.is_media_bus]
-    reasons = [f"{it} {_why_not(selectors, it)}" for it in paired[:_MOST_LISTED]]
+    reasons = [
+        f"{controller} {_why_not(selectors, controller)}" for controller in paired[:_MOST_LISTED]
+    ]
     if len(paired) > _MOST_LISTED:
         reasons.append(f"{len(paired) - _MOST_LISTED} more do not fit either")
     why = f"No paired controller matches: {'; '.join(reasons)}." if paired else "None is paired."
-    advice, command = _advice(selectors, [*suspects, *(it for it in paired if not it.claim)])
+    advice, command = _advice(
+        selectors, [*suspects, *(controller for controller in paired if not controller.claim)]
+    )
     return Finding("problem", f"It asks for {describe(selectors)}. {why} {advice}", command)
 
 
@@ -105,7 +109,7 @@ def _why_not(selectors: Sequence[str], controller: Controller) -> str:
     """Return a phrase, such as "is off", that says why a controller fails the selectors."""
     attributes = controller.attributes
     failed = [selector for selector in selectors if not may_match(selector, attributes)]
-    read = list(dict.fromkeys(re.findall(r"\]\.\??(\w+)", " ".join(failed))))
+    referenced = list(dict.fromkeys(re.findall(r"\]\.\??(\w+)", " ".join(failed))))
     if "input" not in attributes:
         return "is not an input device"
     if fits(selectors, attributes, connected=True):
@@ -120,7 +124,8 @@ def _why_not(selectors: Sequence[str], controller: Controller) -> str:
     if wanted and kind in _KINDS and kind not in wanted:
         return f"is a {kind}"
     facts = [
-        f"{it} {json.dumps(attributes[it])}" if it in attributes else f"no {it}" for it in read
+        f"{name} {json.dumps(attributes[name])}" if name in attributes else f"no {name}"
+        for name in referenced
     ]
     return f"has {', '.join(facts)}" if facts else "does not fit"
 

@@ -53,7 +53,10 @@ FORMATS = ("json", "yaml", "name")
 # argparse accepts an abbreviation of an option. These options were added after release 0.3.0, and
 # must not make an abbreviation ambiguous: `claim --play 2` still means `--player 2`.
 _LATER_OPTIONS = {"claim": ("--players", "--preset"), "use": ("--remove-mounts",)}
-SHORTEST, LONGEST = 15, 900  # seconds for which a radio can listen
+# The shortest time for which `pair --for` lets a radio listen, in seconds.
+SHORTEST = 15
+# The longest time for which `pair --for` lets a radio listen, in seconds.
+LONGEST = 900
 
 
 class _CommandParser(argparse.ArgumentParser):

@@ -1,1 +1,1 @@
-"""The commands for paired devices: list, watch, claim, rename, block and unpair."""
+"""The commands for paired devices: list, watch, claim, rename, block, disconnect and unpair."""

@@ -13,7 +13,11 @@ TICK = 1.0  # seconds
 
 
 def set_blocked(kubectl: Kubectl, terminal: Terminal, device: str, is_blocked: bool) -> int:
-    """Change spec.trusted, and wait until the operator has acted. Returns the exit status."""
+    """Block or unblock a paired device, and wait until the operator has applied the change.
+
+    This sets `spec.trusted` of the Peripheral. `device` is an address or a name. Returns the exit
+    status.
+    """
     terminal.wait()
     known = find(kubectl, device)
     kubectl.patch(PERIPHERALS, known.name, {"trusted": not is_blocked})
@@ -35,6 +39,7 @@ def set_blocked(kubectl: Kubectl, terminal: Terminal, device: str, is_blocked: b
 
 
 def _is_done(known: Peripheral, is_blocked: bool) -> bool:
+    """Return whether the operator has applied the block or the unblocking to this Peripheral."""
     if not known.is_answered or known.is_blocked != is_blocked:
         return False
     return known.connected.status != "True" if is_blocked else known.ready.reason != "NotTrusted"

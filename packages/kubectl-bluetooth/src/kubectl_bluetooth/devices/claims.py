@@ -1,4 +1,4 @@
-"""`kubectl bluetooth claim`: a ResourceClaim or a ResourceClaimTemplate for one paired device."""
+"""`kubectl bluetooth claim`: print a ResourceClaim or its template for one paired device."""
 
 from __future__ import annotations
 
@@ -33,10 +33,13 @@ def claim(
     more: Mapping[str, object] | None = None,
     is_speaker: bool = False,
 ) -> Object:
-    """Return the claim. The pod keeps the device while it is off, and receives all its classes.
+    """Return the manifest of a ResourceClaim or a ResourceClaimTemplate for one paired device.
 
-    `more` has further parameters. Empty ones are left out, as the classes are until the device has
-    connected once.
+    With this claim, a pod keeps the device while it is off, and receives all its input classes.
+    With `is_speaker`, the claim requests the media bus of the device's radio instead.
+
+    `more` contains further parameters of the claim. Empty parameters are left out. That includes
+    the input classes until the device has connected once.
     """
     given = {"inputs": list(peripheral.inputs), **(more or {})}
     parameters = {key: value for key, value in given.items() if value or value is False}
@@ -49,7 +52,7 @@ def claim(
 
 
 def with_devices(devices: Object, name: str, template: bool, namespace: str) -> Object:
-    """Return a ResourceClaim or a ResourceClaimTemplate with this member `devices`."""
+    """Return a ResourceClaim, or a ResourceClaimTemplate, whose spec contains these `devices`."""
     spec: Object = {"devices": devices}
     metadata = {"name": name}
     return {
@@ -61,6 +64,7 @@ def with_devices(devices: Object, name: str, template: bool, namespace: str) -> 
 
 
 def _exactly(peripheral: Peripheral) -> Object:
+    """Return a claim's request that selects a device by its address and tolerates its sleep."""
     address = f'device.attributes["{GROUP}"].address == "{peripheral.address}"'
     return {
         "deviceClassName": DEVICE_CLASS,
@@ -70,9 +74,11 @@ def _exactly(peripheral: Peripheral) -> Object:
 
 
 def request_name(peripheral: Peripheral) -> str:
-    """Return the name of the device as the name of an object (RFC 1123 label).
+    """Return the default name for a device's claim, which is a valid RFC 1123 label.
 
-    All devices of a model report the same name, so only a user's own name can stand alone.
+    The name is derived from the device's alias or reported name. All devices of one model report
+    the same name, so the last six digits of the address are appended, unless the user has set an
+    alias that converts without loss. A device without a name gets the name of its Peripheral.
     """
     if not peripheral.alias and peripheral.label == NO_NAME:
         return peripheral.name
@@ -88,7 +94,10 @@ def request_name(peripheral: Peripheral) -> str:
 
 
 def device_class(name: str = DEVICE_CLASS) -> Object:
-    """Return the DeviceClass for all input devices or all media buses, as in deploy/samples."""
+    """Return the manifest of the DeviceClass for all input devices, as in deploy/samples.
+
+    If `name` is `speakers.DEVICE_CLASS`, the class selects all media buses instead.
+    """
     expression = f'device.driver == "{GROUP}" && has(device.attributes["{GROUP}"].input)'
     if name == speakers.DEVICE_CLASS:
         expression = speakers.CLASS_SELECTOR
@@ -119,7 +128,11 @@ def print_claim(
     output: str,
     more: Mapping[str, object] | None = None,
 ) -> int:
-    """Print a claim for a paired device. Returns the exit status."""
+    """Print a ResourceClaim or a ResourceClaimTemplate for a paired device.
+
+    `device` is an address or a name, and `name` is the name of the claim. `output` is the format,
+    by default YAML. `more` contains further parameters of the claim. Returns the exit status.
+    """
     terminal.wait()
     found = find(kubectl, device)
     if is_speaker := speakers.is_speaker(kubectl, found):
@@ -136,7 +149,7 @@ def print_claim(
 
 
 def print_yaml(kubectl: Kubectl, terminal: Terminal, manifest: Object) -> None:
-    """Print a claim, and before it the DeviceClass that it needs if the cluster has none."""
+    """Print a claim as YAML, preceded by its DeviceClass if the cluster lacks that class."""
     request = manifest["spec"].get("spec", manifest["spec"])["devices"]["requests"][0]
     name = (request.get("exactly") or request["firstAvailable"][0])["deviceClassName"]
     missing = is_missing(kubectl, name)
@@ -147,7 +160,10 @@ def print_yaml(kubectl: Kubectl, terminal: Terminal, manifest: Object) -> None:
 
 
 def is_missing(kubectl: Kubectl, name: str) -> bool:
-    """Whether the cluster has no such DeviceClass. Some users may not read it."""
+    """Return whether the API server reports that the DeviceClass with this name does not exist.
+
+    The result is False after any other error, because some users may not read DeviceClasses.
+    """
     try:
         kubectl.get(CLASSES, name)
     except KubectlError as error:

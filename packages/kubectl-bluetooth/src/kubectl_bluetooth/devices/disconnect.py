@@ -1,4 +1,7 @@
-"""`kubectl bluetooth disconnect`: most gamepads switch off then. Their pods keep them."""
+"""`kubectl bluetooth disconnect`: end the connection of a device.
+
+Most gamepads then switch off. A pod keeps the device if its claim tolerates a disconnection.
+"""
 
 from __future__ import annotations
 
@@ -15,14 +18,19 @@ TICK = 1.0  # seconds
 
 
 def disconnect(kubectl: Kubectl, terminal: Terminal, device: str) -> int:
-    """Ask the operator, and wait until it has acted. Returns the exit status."""
+    """Ask the operator to disconnect a device, and wait until it has. Return the exit status.
+
+    The request is an annotation on the Peripheral. It is removed again if the wait fails or the
+    user interrupts it. `device` is an address or a name.
+    """
     terminal.wait()
     known = find(kubectl, device)
     title = f"{known.label} ({known.address})"
     if known.connected.status == "False":
         terminal.say(f"{title} is not connected.")
         return OK
-    # The time names this connection, so that a request that is left behind ends no later one.
+    # The start time identifies this connection, so that an annotation which is left behind cannot
+    # end a later connection.
     request = (
         f"{DISCONNECT}={known.connected.since if known.connected.status == 'True' else 'true'}"
     )
@@ -40,6 +48,10 @@ def disconnect(kubectl: Kubectl, terminal: Terminal, device: str) -> int:
 
 
 def _wait(kubectl: Kubectl, terminal: Terminal, name: str, title: str) -> None:
+    """Wait until the operator has removed the disconnect annotation from a Peripheral.
+
+    Raises Problem if the Peripheral is deleted or the operator does not answer.
+    """
     operator_timeout = OperatorTimeout(
         terminal, "Nothing was changed. One of 0.2.0 cannot disconnect a device. "
     )

@@ -1,4 +1,4 @@
-"""`kubectl bluetooth list` and `watch`: the paired devices, and the pods that use them."""
+"""`kubectl bluetooth list` and `watch`: show the paired devices and the pods that use them."""
 
 from __future__ import annotations
 
@@ -21,11 +21,12 @@ from ..terminal.output import write
 if TYPE_CHECKING:
     from rich.console import Console, ConsoleOptions, RenderResult
 
-QUIET = 0.3  # seconds without a change after which `watch` shows the last ones
+# `watch` shows new changes once this many seconds have passed without a further change.
+QUIET = 0.3
 
 
 class Row(NamedTuple):
-    """What the table shows of a paired device."""
+    """The cells of one paired device in the table of `list` and `watch`."""
 
     name: str
     address: str
@@ -35,7 +36,10 @@ class Row(NamedTuple):
 
 
 def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
-    """Print the paired devices. Returns the exit status."""
+    """Print the paired devices as a table, or in the format `output`. Return the exit status.
+
+    The problems of devices, and of the workloads that use them, are printed below the table.
+    """
     terminal.wait()
     found = kubectl.get(PERIPHERALS)
     peripherals = [Peripheral.parse(item) for item in found["items"]]
@@ -56,7 +60,7 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
 
 
 def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal) -> None:
-    """Say below the table why a program lacks its controllers, as far as the user may see."""
+    """Print why a workload lacks its controllers, for each workload that the user may read."""
     # These imports and the calls take time, so they come after the table.
     from ..reading import read_if_used
     from ..shared.diagnosis.programs import programs
@@ -93,6 +97,7 @@ def watch_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
 
 
 def _print_objects(kubectl: Kubectl, terminal: Terminal, output: str) -> None:
+    """Print each Peripheral in the format `output`, and again whenever it changes."""
     for event in kubectl.watch(PERIPHERALS, tick=QUIET):
         if event is not None and event.object:
             terminal.ready()
@@ -101,20 +106,26 @@ def _print_objects(kubectl: Kubectl, terminal: Terminal, output: str) -> None:
 
 
 def snapshots(kubectl: Kubectl) -> Iterator[Sequence[Row]]:
-    """Yield the rows of the table after each change, or after several that belong together."""
+    """Watch the Peripherals, and yield all rows of the device table whenever they have changed.
+
+    Changes that follow each other within `QUIET` seconds are yielded together.
+    """
     known: dict[str, Peripheral] = {}
     changed = False
     for event in kubectl.watch(PERIPHERALS, tick=QUIET):
         if event is not None:
             known = after(known, event)
-            changed = event.type != "RESTARTED"  # the devices follow
+            changed = event.type != "RESTARTED"  # after a restart, wait for the new list
         elif changed:
             changed = False
             yield rows(with_pods(kubectl, known.values()))
 
 
 def after(known: Mapping[str, Peripheral], event: Event) -> dict[str, Peripheral]:
-    """Return the paired devices by name after a change."""
+    """Apply a watch event to the known Peripherals, and return the new Peripherals by name.
+
+    The result is empty after a restart of the watch, which then lists all Peripherals again.
+    """
     if event.type == "RESTARTED":
         return {}
     changed = Peripheral.parse(event.object)
@@ -123,7 +134,7 @@ def after(known: Mapping[str, Peripheral], event: Event) -> dict[str, Peripheral
 
 
 def rows(peripherals: Iterable[Peripheral]) -> list[Row]:
-    """Return the rows of the table, sorted by the name of the device."""
+    """Return a row of the device table for each Peripheral, sorted by the name of the device."""
     return sorted(
         Row(
             peripheral.label,
@@ -142,7 +153,7 @@ def _used_by(peripheral: Peripheral) -> str:
 
 
 def problems(peripherals: Iterable[Peripheral]) -> Iterator[str]:
-    """Yield what is wrong with each device."""
+    """Yield a line for each device that has a problem, with its name and what is wrong."""
     for peripheral in peripherals:
         if peripheral.advice:
             yield f"{peripheral.label} ({peripheral.address}): {peripheral.advice}"
@@ -150,7 +161,7 @@ def problems(peripherals: Iterable[Peripheral]) -> Iterator[str]:
 
 @dataclass(frozen=True)
 class PeripheralTable:
-    """The table for `list` and `watch`."""
+    """The table of paired devices for `list` and `watch`, which `rich` can render."""
 
     rows: Sequence[Row]
     # For -o wide: the node, the radio and the input kind, by address.
@@ -158,7 +169,7 @@ class PeripheralTable:
 
     @property
     def cells(self) -> list[Sequence[str]]:
-        """The titles, and then the rows."""
+        """The text of the table, row by row. The first row contains the column titles."""
         titles = ("NAME", "ADDRESS", "STATE", "BATTERY", "USED BY")
         if self.places is None:
             return [titles, *self.rows]
@@ -166,7 +177,7 @@ class PeripheralTable:
         return [(*titles, "NODE", "RADIO", "KIND"), *rows]
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
-        """Draw the table for this width."""
+        """Yield the table, laid out for the width of the terminal."""
         from ..terminal.tables import device_table
 
         titles, *cells = self.cells
@@ -174,7 +185,11 @@ class PeripheralTable:
 
 
 def with_pods(kubectl: Kubectl, peripherals: Collection[Peripheral]) -> list[Peripheral]:
-    """Add the pods that an operator of 0.2.0 does not report, if the user may list claims."""
+    """Return the Peripherals with their `pods` filled in from the cluster's ResourceClaims.
+
+    An operator of release 0.2.0 reports only the claims of a device, and not its pods. The pods
+    stay empty if the user may not list claims.
+    """
     claims: list[Object] = []
     if any(peripheral.claims and not peripheral.pods for peripheral in peripherals):
         with suppress(KubectlError):

@@ -1,4 +1,4 @@
-"""Finds the paired device that a user means by an address, a name or a part of one."""
+"""Finds the paired device that a user means by an address, a name or a part of a name."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ from ..shared.text import folded
 
 
 def find(kubectl: Kubectl, text: str) -> Peripheral:
-    """Return the paired device with this address, name or unique part of one. Raises Problem.
+    """Return the paired device that `text` identifies by its address, name or a part of its name.
 
-    A user who may not read Peripherals gets one with the address only.
+    Raises Problem if no device matches, or if several do. If `text` is an address and the user may
+    not read Peripherals, the result is a Peripheral that contains only that address.
     """
     address = address_in(text)
     if address:
@@ -38,22 +39,25 @@ def find(kubectl: Kubectl, text: str) -> Peripheral:
 
 
 def address_in(text: str) -> str:
-    """Return the address that a text is, or an empty one if it is a name."""
-    # As the commands print it: `Pad (ADDRESS)`, or `peripheral.bluetooth.liken.sh/NAME`.
+    """Return the Bluetooth address that a user's text specifies; empty if the text is a name."""
+    # Also accept what the commands print: `Pad (ADDRESS)` and `peripheral.bluetooth.liken.sh/NAME`.
     printed = re.fullmatch(r"(?s).* \((.{17})\)|peripherals?[\w.]*/(.{17})", text.strip())
     address = (printed[1] or printed[2]) if printed else text.strip()
     return parse_address(address)
 
 
 def is_part_of_name(text: str, peripheral: Peripheral) -> bool:
-    """Whether a text has found this device only as a part of its name."""
+    """Return whether `text` is only a part of a device's name, not its whole name or address."""
     wanted = folded(text)
     label = folded(peripheral.label)
     return wanted != label and wanted in label and not parse_address(wanted)
 
 
 def matching(peripherals: Sequence[Peripheral], text: str) -> list[Peripheral]:
-    """Return the devices with this name or, if there is none, with it in their name."""
+    """Return the devices whose name is `text` or, if there are none, whose name contains it.
+
+    Differences in case, spacing and quotation marks are ignored.
+    """
     wanted = folded(text)
     same = [each for each in peripherals if folded(each.label) == wanted]
     return same or [each for each in peripherals if wanted and wanted in folded(each.label)]

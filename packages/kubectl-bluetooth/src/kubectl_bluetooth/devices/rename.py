@@ -1,4 +1,4 @@
-"""`kubectl bluetooth rename`, and the question for a name after a pairing."""
+"""`kubectl bluetooth rename`, and the prompt that asks for a device's name after a pairing."""
 
 from __future__ import annotations
 
@@ -16,7 +16,12 @@ from .lookup import find
 
 
 def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str, yes: bool = False) -> int:
-    """Set the alias; an empty one gives the device its own name again. Returns the exit status."""
+    """Set the alias of a paired device to `name`. Return the exit status.
+
+    An empty name removes the alias, so that the device's own name applies again. The command warns
+    if a workload selects the device by its old name. On a terminal it then asks for confirmation,
+    unless `yes` is set.
+    """
     terminal.wait()
     known = find(kubectl, device)
     name = name.strip()
@@ -37,14 +42,17 @@ def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str, yes: bo
         named = (name or known.address if text == known.label else text for text in before.named)
         terminal.say(f"This restarts {program.workload} with the new name:")
         terminal.say(f"    {replace(before, named=tuple(named)).command(program.workload)}")
-    if not cluster.controllers:  # the user may not see the workloads, or there is none yet
+    if not cluster.controllers:  # the user may not read the workloads, or there are none yet
         terminal.say("A claim that selects it by its old name no longer matches.")
     _warn_if_taken(kubectl, terminal, known, name)
     return OK
 
 
 def ask_for_name(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> Peripheral:
-    """Return the device with the name that the user gives it, if the user may."""
+    """Ask the user to name a device, store the name as its alias, and return the renamed device.
+
+    The device is returned unchanged if the user enters nothing or may not patch Peripherals.
+    """
     try:
         kubectl.run("auth", "can-i", "patch", PERIPHERALS, "--all-namespaces", "--quiet")
     except KubectlError:
@@ -61,9 +69,10 @@ def ask_for_name(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> Per
 
 
 def _warn_if_taken(kubectl: Kubectl, terminal: Terminal, known: Peripheral, name: str) -> None:
+    """Print a warning if another paired device is already called `name`."""
     try:
         items = kubectl.items(PERIPHERALS) if name else []
-    except KubectlError:  # the name is set, and the user may not list
+    except KubectlError:  # the alias is already set; the user may not list Peripherals
         return
     for other in map(Peripheral.parse, items):
         if other.name != known.name and folded(other.label) == folded(readable(name)):

@@ -1,4 +1,8 @@
-"""A speaker has no input node. A sound server plays to it through the media bus of its radio."""
+"""Recognises audio devices, and builds the request of a claim for them.
+
+A speaker has no input node. A sound server plays to it through the media bus of its radio, so the
+claim requests that bus.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +21,10 @@ ADVICE = (
 
 
 def is_speaker(kubectl: Kubectl, peripheral: Peripheral) -> bool:
-    """Whether the device has audio and is no input device, as far as the user may see."""
+    """Return whether a paired device plays audio and is not an input device.
+
+    The answer comes from the ResourceSlices. It is False if the user may not list them.
+    """
     if "joystick" in peripheral.inputs or "keyboard" in peripheral.inputs:
         return False
     try:
@@ -34,6 +41,6 @@ def is_speaker(kubectl: Kubectl, peripheral: Peripheral) -> bool:
 
 
 def request(peripheral: Peripheral) -> Object:
-    """Return the request for the media bus of the speaker's radio."""
+    """Return the `exactly` part of a claim's request for the media bus of a speaker's radio."""
     expression = f'{_ATTRIBUTES}.address == "{peripheral.radio}"'
     return {"deviceClassName": DEVICE_CLASS, "selectors": [{"cel": {"expression": expression}}]}

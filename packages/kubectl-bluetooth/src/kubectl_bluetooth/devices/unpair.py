@@ -1,4 +1,4 @@
-"""`kubectl bluetooth unpair`: delete a Peripheral, and print how its device is unpaired."""
+"""`kubectl bluetooth unpair`: delete a Peripheral, and print the progress of the unpairing."""
 
 from __future__ import annotations
 
@@ -16,10 +16,15 @@ TICK = 1.0  # seconds
 
 
 def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> int:
-    """Unpair a device and wait for the end. Returns the exit status."""
+    """Unpair a device, and wait until its Peripheral is gone. Return the exit status.
+
+    The user has to confirm if a claim uses the device, unless `force` is set. The user always has
+    to confirm if `device` is only a part of the device's name.
+    """
     terminal.wait()
     peripheral = find(kubectl, device)
-    # Once Pad is unpaired, the same command finds Pad 2. So --force does not answer this question.
+    # Once the device "Pad" is unpaired, the same command would match "Pad 2". So --force does not
+    # skip this question.
     if is_part_of_name(device, peripheral) and not terminal.confirm(
         f"Unpair {peripheral.label} ({peripheral.address})?",
         f"To unpair {peripheral.label}, give its whole name or {peripheral.address}.",
@@ -49,7 +54,7 @@ def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
         if event.type == "DELETED":
             break
         if not is_deleted:
-            # The watch has begun, so it reports the end however soon it comes.
+            # Delete only after the watch has begun, so that it reports even an immediate removal.
             kubectl.delete(PERIPHERALS, known.name)
             is_deleted = True
             operator_timeout = OperatorTimeout(
@@ -62,7 +67,10 @@ def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
 
 
 def steps(known: Peripheral, current: Peripheral) -> Iterator[str]:
-    """Yield what the operator has done between two states of the Peripheral."""
+    """Yield a sentence for each step of an unpairing between two versions of a Peripheral.
+
+    `known` is the earlier version, and `current` is the later version.
+    """
     if known.connected.status == "True" != current.connected.status:
         yield "The device is disconnected."
     if released := set(known.claims) - set(current.claims):

@@ -1,1 +1,1 @@
-"""The commands about the Secrets with keys: `backup`, `restore` and `adopt`."""
+"""The commands for the Secrets that store keys: `backup`, `restore`, `adopt` and `import`."""

@@ -1,4 +1,10 @@
-"""`kubectl bluetooth adopt`: decide about a key that a node had and the cluster lacked."""
+"""`kubectl bluetooth adopt`: put a held key into use, or discard it.
+
+A node can find a key that the cluster's Secrets lack, for example after the datastore was restored
+from a snapshot that is older than the pairing. If the node cannot tell whether that key is still
+valid, it saves the key in a separate Secret that is never loaded into bluetoothd. Such a held key
+waits for this command. See docs/how-it-works/keys.md.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +19,12 @@ from .stored import BLOCKED, HELD, IDENTITY, RADIO
 
 
 def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, yes: bool) -> int:
-    """`device` is an address, or the name of a held Secret. Returns the exit status."""
+    """Make a held key the key in use, or delete it if `discard` is set. Return the exit status.
+
+    `device` is the address of a device or a radio, or the name of a held Secret. The held Secret is
+    deleted in both cases. Unless `yes` is set, the user has to confirm before a key is discarded or
+    replaced. A device that was blocked stays blocked.
+    """
     terminal.wait()
     kubectl = kubectl.without_namespace().with_namespace(stored.operator_namespace(kubectl))
     cluster = stored.read(kubectl, stored.served_kinds(kubectl) & {PERIPHERALS})
@@ -64,9 +75,14 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
 def _keep_block(
     kubectl: Kubectl, bond: Object, present: Object | None, peripheral: Object | None
 ) -> bool:
-    """Block the device if its held key or the cluster says so, and return whether it is blocked.
+    """Carry the block of a held key over to the cluster, and return whether the device is blocked.
 
-    A Peripheral overrules the mark of a Secret, and a restore can have lifted its block.
+    `bond` is the held key as an ordinary Secret, and `present` is the device's existing Secret. The
+    device counts as blocked if the held key or the cluster says so.
+
+    The Peripheral is patched if there is one, because it overrules the annotation of a Secret and a
+    restore can have lifted its block. Otherwise `present` is annotated if it stores the same key,
+    because the caller does not rewrite that Secret.
     """
     was_blocked = stored.is_blocked(None, bond)
     is_blocked = stored.is_blocked(peripheral, present)
@@ -87,9 +103,10 @@ def _keep_block(
 
 
 def _as_used(held: Object) -> Object:
-    """Return the ordinary Secret for a held key, which is a bond or the identity key of a radio.
+    """Convert the Secret of a held key into the ordinary Secret of a bond or an identity key.
 
-    Encrypted data is bound to the radio and the device, and not to the name of its Secret.
+    Only the name and a label have to change. Encrypted data is bound to the radio and the device,
+    and not to the name of its Secret.
     """
     secret = stored.portable(held)
     metadata = secret["metadata"]

@@ -16,7 +16,11 @@ from .stored import BLOCKED, KEY, Objects
 
 
 def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
-    """`file` is - for stdout, and empty for a new name. Returns the exit status."""
+    """Save the cluster's keys, Adapters and Peripherals as JSON. Return the exit status.
+
+    `file` is a path, or "-" for stdout. If it is empty or a folder, the backup gets a new name with
+    the current time. An existing file is replaced only with `force`.
+    """
     path = Path(file)
     if path.is_dir():
         path /= time.strftime("bluetooth-backup-%Y%m%d-%H%M%S.json")
@@ -53,7 +57,10 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
 
 
 def contents(cluster: Objects) -> list[Object]:
-    """The objects of a backup. A device that is being unpaired is left out."""
+    """Return the Adapters, Peripherals and Secrets to save, without cluster-specific metadata.
+
+    A device that is being unpaired is left out, and so is a Secret that is being deleted.
+    """
     kept = {name: it for name, it in cluster.peripherals.items() if not _is_deleted(it)}
     unpaired = cluster.peripherals.keys() - kept.keys()
     secrets = [
@@ -65,7 +72,11 @@ def contents(cluster: Objects) -> list[Object]:
 
 
 def _marked(secret: Object, peripheral: Object | None) -> Object:
-    """The operator may not have marked a block yet."""
+    """Return the Secret of a bond with an annotation that says whether its device is blocked.
+
+    The value comes from the Peripheral, because the operator may not have copied a recent block to
+    the Secret yet. Other Secrets, and a bond without a Peripheral, are returned unchanged.
+    """
     is_due = stored.role(secret["metadata"]["name"]) == "bond" and peripheral is not None
     blocked = str(stored.is_blocked(peripheral, secret)).lower()
     return stored.annotated(secret, {BLOCKED: blocked}) if is_due else secret
@@ -76,7 +87,11 @@ def _is_deleted(item: Object) -> bool:
 
 
 def _write(path: Path, text: str) -> None:
-    """mkstemp gives the file the mode 0600, and an earlier backup stays whole until the rename."""
+    """Write a file atomically, so that only the user can read it. Raises Problem.
+
+    mkstemp gives the file the mode 0600. An earlier backup at the same path stays intact until the
+    rename.
+    """
     temporary = ""
     try:
         descriptor, temporary = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.resolve().parent)

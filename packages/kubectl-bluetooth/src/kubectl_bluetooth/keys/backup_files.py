@@ -1,4 +1,7 @@
-"""Reads backups: those of `backup`, and lists that `kubectl get` has printed as YAML or JSON."""
+"""Reads and validates backup files.
+
+A backup is the output of `kubectl bluetooth backup`, or of `kubectl get` as YAML or JSON.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,12 @@ _BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{
 
 
 def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
-    """The objects in these files, and the kinds and names of those that are not the operator's."""
+    """Read backup files, and return the operator's objects and a list of the ignored objects.
+
+    Each ignored object is listed as its kind and name. The file "-" is stdin. Raises Problem if a
+    file is unreadable or damaged, if an object occurs in two different versions, or if the files
+    contain none of the operator's objects.
+    """
     found = Objects()
     others = []
     places = {"Adapter": found.adapters, "Peripheral": found.peripherals, "Secret": found.secrets}
@@ -37,7 +45,7 @@ def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
         except OSError as error:
             raise Problem(f"{file} cannot be read: {error.strerror}.", USAGE) from None
         except (ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
-            # The text of other errors could have a key.
+            # The message of any other error could contain a key, so it is not shown.
             where = f": {error}" if isinstance(error, _DamagedError) else ""
             raise Problem(f"{file} is damaged, or is no backup{where}.", USAGE) from None
     if found == Objects():
@@ -50,7 +58,11 @@ class _DamagedError(ValueError):
 
 
 def _text(file: str) -> str:
-    """Windows PowerShell writes the output of a command in UTF-16."""
+    """Return the text of a backup file, or of stdin for "-". Raises Problem if it is too large.
+
+    UTF-16 is accepted besides UTF-8, because Windows PowerShell writes the output of a command in
+    UTF-16.
+    """
     with nullcontext(sys.stdin.buffer) if file == "-" else Path(file).open("rb") as stream:
         data = stream.read(_LARGEST + 1)
     if len(data) > _LARGEST:
@@ -61,7 +73,11 @@ def _text(file: str) -> str:
 
 
 def _documents(kubectl: Kubectl, text: str) -> Iterator[Any]:
-    """kubectl converts YAML, which with --local needs neither a server nor the kinds."""
+    """Parse a JSON or YAML text, and yield each of its documents.
+
+    kubectl converts YAML to JSON. With --local it needs neither an API server nor the CRDs for
+    that.
+    """
     text = text.strip()
     if text and not text.startswith("{"):
         try:
@@ -82,11 +98,17 @@ def _documents(kubectl: Kubectl, text: str) -> Iterator[Any]:
 
 
 def _items(documents: Iterator[Any]) -> Iterator[Object]:
+    """Yield the Kubernetes objects in these documents, replacing each list with its items."""
     for document in documents:
         yield from document["items"] if document["kind"].endswith("List") else [document]
 
 
 def _is_ours(item: Object) -> bool:
+    """Return whether an object of a backup is an Adapter, a Peripheral or a key Secret to restore.
+
+    Among the objects that were being deleted, only a Peripheral counts. Raises Problem for a Secret
+    of liken's Go operator.
+    """
     metadata = item["metadata"]
     if "deletionTimestamp" in metadata:
         return bool(item["kind"] == "Peripheral")
@@ -100,13 +122,18 @@ def _is_ours(item: Object) -> bool:
 
 
 def _checked(item: Object) -> Object:
+    """Validate an object of a backup, and return it without cluster-specific metadata.
+
+    Raises _DamagedError if the object is damaged, and Problem if a Secret is in the format of a
+    later release.
+    """
     own = stored.portable(item)
     name = own["metadata"]["name"]
     kind = own["kind"]
     if kind != "Secret":
         if not (is_address(name) and name == name_of(name) and isinstance(own["spec"], dict)):
             raise _DamagedError(readable(f"see {kind} {name}"))
-        # It was being unpaired, so it must not return as a device that may connect.
+        # A device that was being unpaired is restored as blocked, so that it cannot connect again.
         is_revoked = "deletionTimestamp" in item["metadata"]
         return {**own, "spec": own["spec"] | {"trusted": False}} if is_revoked else own
     if stored.marks(own, "annotations").get(FORMAT, "2") not in ("1", "2"):

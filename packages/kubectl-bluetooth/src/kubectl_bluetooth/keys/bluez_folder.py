@@ -1,4 +1,9 @@
-"""Reads the folder in which a computer's own bluetoothd keeps its bonds. Nothing here writes."""
+"""Reads the folder in which a computer's own bluetoothd stores its bonds, and never changes it.
+
+The folder is usually /var/lib/bluetooth. It contains a folder for each radio, which contains a
+folder for each paired device. The module also reads the privacy setting from BlueZ's main.conf, and
+finds the radios that are plugged in.
+"""
 
 from __future__ import annotations
 
@@ -15,10 +20,11 @@ from . import bluez_info
 
 FOLDER = Path("/var/lib/bluetooth")
 CONFIG = Path("/etc/bluetooth/main.conf")
-_LARGEST = 512 * 1024  # bytes of one bond; a Secret has at most 1 MiB
-_LARGEST_CONFIG = 2**20  # bytes; the main.conf of BlueZ has about 13 KiB
+_LARGEST = 512 * 1024  # bytes of one bond; a Secret can store at most 1 MiB
+_LARGEST_CONFIG = 2**20  # bytes; the main.conf of BlueZ is about 13 KiB long
 _LONGEST_ALIAS = 248  # bytes, as in the CRD
-# BlueZ, src/main.c, parse_privacy
+# Maps the setting Privacy in main.conf to an Adapter's `spec.privacy` (BlueZ, src/main.c,
+# parse_privacy).
 _PRIVACY = {"on": "network"} | {
     mode: mode for mode in ("network", "device", "limited-network", "limited-device")
 }
@@ -26,15 +32,22 @@ _PRIVACY = {"on": "network"} | {
 
 @dataclass(frozen=True)
 class Bond:
-    """`radio` and `device` are the names of their objects. `written` is the time of its `info`."""
+    """The bond of one device with one radio, as read from bluetoothd's folder."""
 
+    # The address of the radio, spelled as the name of its Adapter.
     radio: str
+    # The address of the device, spelled as the name of its Peripheral.
     device: str
+    # The content of the bond's files, by file name. The file `info` contains the keys.
     files: dict[str, bytes] = field(repr=False)
+    # The name that the device reports.
     name: str = ""
+    # The name that a user has given to the device.
     alias: str = ""
+    # A word such as "keyboard"; see `bluez_info.kind`.
     kind: str = ""
     is_blocked: bool = False
+    # The modification time of the file `info`, in seconds since the epoch.
     written: float = 0
 
     @property
@@ -45,16 +58,23 @@ class Bond:
 
 @dataclass(frozen=True)
 class Folder:
-    """`identities` are the files with the identity keys, by radio. `skipped` are sentences."""
+    """The bonds, identity keys and radios that were found in bluetoothd's folder."""
 
     bonds: list[Bond] = field(default_factory=list)
+    # The content of each radio's file `identity`, by the name of the radio's Adapter.
     identities: dict[str, bytes] = field(default_factory=dict, repr=False)
+    # A sentence for each entry that cannot be imported, with the reason.
     skipped: list[str] = field(default_factory=list)
+    # The names of the radios' folders.
     radios: list[str] = field(default_factory=list)
 
 
 def read(root: Path) -> Folder:
-    """Raises Problem if the folder itself cannot be read."""
+    """Read the bonds and identity keys of all radios from bluetoothd's folder `root`.
+
+    Damaged or unsupported entries are listed in the result's `skipped`. Raises Problem if the
+    folder cannot be read, if a permission is missing, or if `root` is the folder of a single radio.
+    """
     found = Folder()
     try:
         entries = sorted(root.iterdir())
@@ -71,6 +91,7 @@ def read(root: Path) -> Folder:
 
 
 def _read_radio(folder: Path, found: Folder) -> None:
+    """Add the bonds and the identity key in a radio's folder to `found`, and note each skip."""
     if folder.name.startswith("static-"):
         _skip(found, folder, "the operator cannot use a radio without an address of its own")
     elif _is_folder(folder):
@@ -89,6 +110,10 @@ def _read_radio(folder: Path, found: Folder) -> None:
 
 
 def _read_entry(entry: Path, found: Folder) -> None:
+    """Add one entry of a radio's folder to `found`, if it is a bond or the identity key.
+
+    Raises ValueError with the reason if the entry cannot be imported.
+    """
     if entry.name == "identity":
         content = _content(entry)
         if not re.search(rb"(?m)^IdentityResolvingKey=[0-9A-Fa-f]{32}$", content):
@@ -101,7 +126,8 @@ def _read_entry(entry: Path, found: Folder) -> None:
 
 
 def _bond(folder: Path) -> Bond:
-    # Without the temporary files of GLib and the copies of editors.
+    """Read the bond in a device's folder. Raises ValueError with the reason if it is unusable."""
+    # The pattern excludes the temporary files of GLib and the backup copies of editors.
     paths = {it.name: it for it in folder.iterdir() if re.fullmatch("[a-z_]{1,64}", it.name)}
     paths["cache"] = folder.parent / "cache" / folder.name
     files = {name: content for name, path in paths.items() if (content := _content(path))}
@@ -139,9 +165,10 @@ def _is_folder(path: Path) -> bool:
 
 
 def _content(path: Path) -> bytes:
-    """Return the content of a file, or nothing if it is missing or is reached through a link.
+    """Return the content of a file; empty if it is missing or is reached through a symbolic link.
 
     Links are not followed because this runs as root, perhaps on a copy that another user has made.
+    Reading stops one byte beyond the size limit of a bond.
     """
     if path.is_symlink() or path.parent.is_symlink() or not path.is_file():
         return b""
@@ -154,7 +181,10 @@ def _skip(found: Folder, path: Path, reason: str) -> None:
 
 
 def privacy(config: Path) -> str:
-    """The value for an Adapter of the setting Privacy in main.conf; empty if it is off."""
+    """Read the setting Privacy from BlueZ's main.conf, and return it as an Adapter's spec.privacy.
+
+    The result is empty if privacy is off. Raises OSError, or Problem if the file is too large.
+    """
     with config.open("rb") as file:
         data = file.read(_LARGEST_CONFIG + 1)
     if len(data) > _LARGEST_CONFIG:
@@ -166,7 +196,10 @@ def privacy(config: Path) -> str:
 
 
 def plugged_in() -> set[str]:
-    """The radios of this computer; empty if they are not known."""
+    """Return the addresses of this computer's radios, spelled as the names of their Adapters.
+
+    The result is empty unless the address of every radio can be determined.
+    """
     names = (path.name for path in Path("/sys/class/bluetooth").glob("hci*"))
     indexes = [int(name[3:]) for name in names if name[3:].isdecimal()]
     try:
@@ -178,7 +211,10 @@ def plugged_in() -> set[str]:
 
 
 def _address(index: int) -> str:
-    """HCIGETDEVINFO and struct hci_dev_info of Linux, include/net/bluetooth/hci_sock.h."""
+    """Ask the kernel for the address of the radio hci`index`, and return it with dashes.
+
+    See HCIGETDEVINFO and struct hci_dev_info in Linux, include/net/bluetooth/hci_sock.h.
+    """
     import fcntl  # Windows lacks it
 
     with socket.socket(31, socket.SOCK_RAW, 1) as hci:  # AF_BLUETOOTH, BTPROTO_HCI

@@ -1,6 +1,7 @@
 """Reads the file `info` of a bond, as BlueZ 5.55 and later write it (doc/settings-storage.txt).
 
-The plugin installs alone, so it cannot use bluezclient. A test compares `defect` with its rules.
+The plugin is installed without the other packages, so it cannot use bluezclient. A test checks that
+`defect` agrees with bluezclient's rules.
 """
 
 from __future__ import annotations
@@ -8,15 +9,18 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+# A parsed file: the values by group and then by name.
 Groups = dict[str, dict[str, str]]
 
+# The old and the new name of the group that stores the key of LE Secure Connections.
 _OLD = "SlaveLongTermKey"
 _NEW = "PeripheralLongTermKey"
 _KEY_GROUPS = ("LinkKey", "LongTermKey", _NEW)
+# The lowest and the highest valid value of each number that is stored with a key.
 _OF_LE = {"Authenticated": (0, 3), "EncSize": (7, 16), "EDiv": (0, 0xFFFF), "Rand": (0, 2**64 - 1)}
 _RANGES = {"LinkKey": {"Type": (0, 8), "PINLength": (0, 16)}, "LongTermKey": _OF_LE, _NEW: _OF_LE}
 _ESCAPES = {"s": " ", "t": " ", "n": " ", "r": " ", "\\": "\\"}
-# Assigned Numbers, 2.6 and 2.8.
+# The values of LE Appearance and Class of Device (Bluetooth Assigned Numbers, 2.6 and 2.8).
 _APPEARANCES = {
     0x180: "remote",
     0x3C1: "keyboard",
@@ -32,7 +36,10 @@ _MINOR_CLASSES = {1: "gamepad", 2: "gamepad", 3: "remote"}
 
 
 def parse(content: bytes) -> Groups:
-    """The groups of a file in GLib's format. Raises ValueError, whose text has no key."""
+    """Parse a file in GLib's key file format, and return its values by group and name.
+
+    Raises ValueError for a damaged line. The message never contains a Bluetooth key.
+    """
     groups: Groups = {}
     values = None
     for number, whole in enumerate(content.decode(errors="replace").split("\n"), 1):
@@ -47,10 +54,11 @@ def parse(content: bytes) -> Groups:
 
 
 def modernised(info: bytes) -> bytes:
-    """The same bond in the spelling that every release of the operator loads.
+    """Rewrite the file `info` of a bond in the spelling that every release of the operator loads.
 
-    Up to 5.61 the key of LE Secure Connections is only in the group with the old name, and
-    bluetoothd also takes a key with 0x before it or spaces after it (src/adapter.c, get_ltk).
+    Up to BlueZ 5.61, the key of LE Secure Connections is only in the group SlaveLongTermKey, which
+    this function renames. bluetoothd also accepts a key with 0x before it or spaces after it
+    (src/adapter.c, get_ltk), and this function removes both.
     """
     info = re.sub(rb"(?m)^(Key[ \t]*=[ \t]*)0x", rb"\1", info.removeprefix(b"\xef\xbb\xbf"))
     info = re.sub(rb"(?m)[ \t]+(?=\r?$)", b"", info)
@@ -59,11 +67,15 @@ def modernised(info: bytes) -> bytes:
 
 
 def defect(info: Groups, device: str) -> str:
-    """Why the operator cannot use the bond of the device with this address; empty if it can."""
+    """Return the reason why the operator cannot use a bond, or an empty string if it can.
+
+    `info` is the bond's parsed file, and `device` is the device's address in upper case.
+    """
     return next(_defects(info, device), "")
 
 
 def _defects(info: Groups, device: str) -> Iterator[str]:
+    """Yield each reason why the operator cannot use the bond of the device with this address."""
     general = info.get("General", {})
     if not any("Key" in info.get(group, {}) for group in _KEY_GROUPS):
         by_cable = general.get("CablePairing") == "true"
@@ -85,13 +97,19 @@ def _defects(info: Groups, device: str) -> Iterator[str]:
 
 
 def text(info: Groups, name: str) -> str:
-    """A text of the group General, without GLib's escapes."""
+    """Return a value of the group [General] with GLib's escapes resolved; empty if it is missing.
+
+    An escaped tab or line break becomes a space.
+    """
     value = info.get("General", {}).get(name, "")
     return re.sub(r"\\([stnr\\])", lambda escape: _ESCAPES[escape[1]], value)
 
 
 def kind(info: Groups) -> str:
-    """A word such as keyboard. It is `input` for another input device, and empty if not known."""
+    """Return the kind of device that a bond belongs to, such as "keyboard" or "gamepad".
+
+    The result is "input" for an input device of another kind, and empty if the kind is unknown.
+    """
     word, appearance = (_hexadecimal(text(info, name)) for name in ("Class", "Appearance"))
     major = word >> 8 & 0x1F
     rows = (
@@ -106,4 +124,5 @@ def kind(info: Groups) -> str:
 
 
 def _hexadecimal(number: str) -> int:
+    """Parse a hexadecimal number, and return 0 if it is not valid."""
     return int(number, 16) if re.fullmatch("(0x)?[0-9A-Fa-f]{1,8}", number) else 0

@@ -1,6 +1,8 @@
-"""Which bonds of a folder can be imported, and the objects for them. `restore_plan` orders these.
+"""Decides which bonds of bluetoothd's folder can be imported, and builds the objects for them.
 
-What the cluster has stays, because the folder's copy may be the older one. Only a block is added.
+An import replaces no key and no setting in the cluster, because the folder's copy may be the older
+one. The only exception is that a device which is blocked in the folder becomes blocked in the
+cluster. `restore_plan` turns the objects into an ordered list of writes.
 """
 
 from __future__ import annotations
@@ -14,14 +16,19 @@ from . import stored
 from .bluez_folder import Bond
 from .stored import BLOCKED, IDENTITY, RADIO, Objects
 
-# An input device that does not say what it is may be the node's only keyboard.
+# The kinds of device that keep working on the node by default. "input" is included because an input
+# device that does not report its kind may be the node's only keyboard.
 USED_BY_NODE = ("keyboard", "mouse", "input")
 
 
 def offered(
     bonds: Sequence[Bond], cluster: Objects, radios: Collection[str] = ()
 ) -> tuple[list[Bond], list[str]]:
-    """The bonds that can be imported, and a sentence for each other one. No `radios` means all."""
+    """Return the bonds that can be imported, and a sentence that explains each skipped bond.
+
+    Only bonds with one of `radios` are imported; if `radios` is empty, every radio counts. If a
+    device is paired with several of these radios, its most recently written bond is chosen.
+    """
     found: dict[str, Bond] = {}
     skipped = []
     for bond in sorted(bonds, key=lambda bond: -bond.written):
@@ -33,6 +40,10 @@ def offered(
 
 
 def _obstacle(bond: Bond, newer: Bond | None, cluster: Objects, radios: Collection[str]) -> str:
+    """Return the reason why a bond cannot be imported, or an empty string if it can.
+
+    `newer` is a more recent bond of the same device that has already been chosen.
+    """
     known = cluster.peripherals.get(bond.device)
     instead = f"--adapter {bond.radio} imports it"
     if known is not None and "deletionTimestamp" in known["metadata"]:
@@ -52,9 +63,13 @@ def objects(
     cluster: Objects,
     plugged_in: Collection[str] = (),
 ) -> tuple[Objects, list[str]]:
-    """What the cluster lacks of these bonds, and sentences about what it keeps.
+    """Return the Secrets, Peripherals and Adapters to write for these bonds, and notes to print.
 
-    `privacy` is that of the folder's bluetoothd: empty if it was off, None if it is not known.
+    The notes name the settings and identity keys in the cluster that the import leaves unchanged.
+
+    `shared` lists the devices that keep working on the node. `identities` contains the identity
+    file of each radio. `privacy` is the setting of the bluetoothd that wrote the folder: empty if
+    privacy was off, and None if it is unknown. `plugged_in` lists the radios of this computer.
     """
     new = Objects()
     notes = []
@@ -68,7 +83,7 @@ def objects(
             notes.append(f"The cluster keeps its own settings of {bond.label}.")
     for radio in sorted(identities.keys() & {bond.radio for bond in bonds}):
         notes += _add_radio(new, radio, identities[radio], privacy, cluster)
-    # The radios of a node can only have privacy together.
+    # All radios of a node need the same privacy setting, so give it to the other radios too.
     for radio in sorted(set(plugged_in) - new.adapters.keys()) if new.adapters else ():
         if not _has(cluster, cluster.adapters, f"identity-{radio}"):
             new.adapters[radio] = _object("Adapter", radio, {}, {"privacy": privacy})
@@ -78,7 +93,12 @@ def objects(
 def _add_radio(
     new: Objects, radio: str, identity: bytes, privacy: str | None, cluster: Objects
 ) -> list[str]:
-    """LE devices that have the identity key may accept only the radio's private addresses."""
+    """Add a radio's identity key and privacy setting to `new`, and return notes for the user.
+
+    Neither is added if the cluster already stores a different identity key, and an existing Adapter
+    is not changed. Both matter because an LE device that knows the identity key may accept only the
+    radio's private addresses.
+    """
     name = f"bluetooth-identity-{radio}"
     secret = _secret(name, {IDENTITY: radio}, {"identity": identity})
     if name not in cluster.secrets:
@@ -89,7 +109,8 @@ def _add_radio(
     if privacy and not is_known:
         new.adapters[radio] = _object("Adapter", radio, {}, {"privacy": privacy})
     elif privacy != "" and not cluster.adapters.get(radio, {}).get("spec", {}).get("privacy"):
-        # Not set here: LE devices that were paired without privacy cannot resolve such addresses.
+        # Only advise the user, and do not turn privacy on: LE devices that were paired without
+        # privacy cannot resolve private addresses.
         advice = (
             "If an imported LE device does not connect, set spec.privacy: docs/start/import.md."
         )
@@ -98,11 +119,16 @@ def _add_radio(
 
 
 def _has(cluster: Objects, of_kind: Mapping[str, Object], name: str) -> bool:
-    """Whether an object exists, or waits for the operator in a Secret."""
+    """Return whether a Peripheral or an Adapter exists, or waits for the operator in a Secret.
+
+    `name` is `bond-ADDRESS` or `identity-ADDRESS`, and `of_kind` contains the cluster's Peripherals
+    or Adapters respectively.
+    """
     return name.partition("-")[2] in of_kind or f"bluetooth-{name}-spec" in cluster.secrets
 
 
 def _peripheral(bond: Bond, is_shared: bool) -> Object:
+    """Return the manifest of the Peripheral for an imported bond."""
     spec: Object = {"alias": bond.alias} if bond.alias else {}
     spec |= {"trusted": False} if bond.is_blocked else {}
     spec |= {"sharedWithNode": True} if is_shared else {}
@@ -110,10 +136,12 @@ def _peripheral(bond: Bond, is_shared: bool) -> Object:
 
 
 def _object(kind: str, name: str, labels: Object, spec: Object) -> Object:
+    """Return the manifest of an Adapter or a Peripheral."""
     head = {"apiVersion": f"{GROUP}/v1alpha1", "kind": kind}
     return stored.portable({**head, "metadata": {"name": name, "labels": labels}, "spec": spec})
 
 
 def _secret(name: str, labels: Object, files: Mapping[str, bytes]) -> Object:
+    """Return the manifest of a key Secret that stores these files."""
     data = {file: base64.b64encode(content).decode() for file, content in files.items()}
     return stored.new_secret(name, labels, data)

@@ -19,24 +19,33 @@ from .target import Target
 
 @dataclass(frozen=True)
 class Options:
-    """`chosen`, `share` and `adapter` have addresses; `share` can also have the word none."""
+    """The command-line options of `kubectl bluetooth import`."""
 
+    # bluetoothd's folder, or a copy of it.
     folder: Path = FOLDER
+    # The main.conf that belongs to the folder.
     config: Path | None = None
+    # The address of the only radio whose bonds are imported.
     adapter: str = ""
+    # The addresses of the devices to import. If it is empty, all devices are offered.
     chosen: Sequence[str] = ()
+    # The addresses of the devices that keep working on the node, or the word "none".
     share: Sequence[str] = ()
     dry_run: bool = False
     yes: bool = False
 
 
 def import_bonds(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
-    """Returns the exit status."""
+    """Copy the bonds in bluetoothd's folder into the cluster. Return the exit status.
+
+    On a terminal, the user chooses the devices and confirms the plan, unless the options already
+    answer these questions.
+    """
     terminal.wait()
     folder = bluez_folder.read(options.folder)
     privacy = _privacy(options)
     target = Target.read(kubectl)
-    # An old computer also has the bonds of dongles that are long gone.
+    # The folder of an old computer also contains the bonds of radios that were unplugged long ago.
     present = bluez_folder.plugged_in() if options.folder == FOLDER else set()
     radios = {name_of(options.adapter)} if options.adapter else present
     bonds, skipped = import_plan.offered(folder.bonds, target.objects, radios)
@@ -70,6 +79,10 @@ def import_bonds(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
 
 
 def _privacy(options: Options) -> str | None:
+    """Return the privacy setting in main.conf: empty if it is off, None without such a file.
+
+    This computer's main.conf is used by default only for this computer's own folder.
+    """
     config = options.config or (CONFIG if options.folder == FOLDER and CONFIG.exists() else None)
     try:
         return bluez_folder.privacy(config) if config else None
@@ -78,6 +91,7 @@ def _privacy(options: Options) -> str | None:
 
 
 def _list(terminal: Terminal, bonds: Sequence[Bond]) -> None:
+    """Print the bonds as a numbered table."""
     from ..terminal.tables import device_table
 
     rows = [
@@ -93,6 +107,7 @@ def _list(terminal: Terminal, bonds: Sequence[Bond]) -> None:
 
 
 def _choose(terminal: Terminal, bonds: Sequence[Bond]) -> list[Bond]:
+    """Ask the user for the numbers of the bonds to import, and return these bonds."""
     by_number = {str(number): bond for number, bond in enumerate(bonds, 1)}
     while True:
         answer = terminal.ask("Import which? Type numbers or none, or Enter for all:").lower()
@@ -107,7 +122,11 @@ def _choose(terminal: Terminal, bonds: Sequence[Bond]) -> list[Bond]:
 def _shared(
     terminal: Terminal, bonds: Sequence[Bond], share: Sequence[str], asks: bool
 ) -> set[str]:
-    """The devices that go on working on the node. Otherwise only pods get their input."""
+    """Return the devices that keep working on the node. Only pods get the input of the others.
+
+    `share` lists the devices if it is not empty. By default they are the keyboards, mice and
+    unidentified input devices that are not blocked. With `asks`, the user can decline each of them.
+    """
     if share:
         return set(map(name_of, share))
     return {
@@ -120,5 +139,6 @@ def _shared(
 
 
 def _is_declined(terminal: Terminal, bond: Bond) -> bool:
+    """Ask whether a device should keep working on the node, and return True if the user says no."""
     question = f"Should {bond.label} go on working on the node, and not only in pods? [Y/n]"
     return terminal.ask(question).lower() in ("n", "no")

@@ -22,7 +22,12 @@ def restore(
     dry_run: bool,
     yes: bool,
 ) -> int:
-    """`replace` are the addresses whose keys may be replaced. Returns the exit status."""
+    """Write the keys and settings in backup files to the cluster. Return the exit status.
+
+    The plan is printed first, and the user has to confirm it unless `yes` is set. If the cluster
+    stores a different key than the backup, that key is replaced only if the address of its device
+    or radio is in `replace`.
+    """
     terminal.wait()
     backup, others = backup_files.read(kubectl.without_namespace(), files)
     replaced = {name_of(address) for address in replace}
@@ -35,6 +40,7 @@ def restore(
 
 
 def _notes(work: Restore, others: Sequence[str]) -> list[str]:
+    """Return notes about ignored objects, required encryption keys and replaced identity keys."""
     notes = [f"Left out, because it is no part of a pairing: {other}." for other in others]
     secrets = work.backup.secrets
     names = {stored.marks(secret, "labels").get(stored.KEY, "") for secret in secrets.values()}

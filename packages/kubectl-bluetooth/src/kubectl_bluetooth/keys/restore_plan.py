@@ -1,7 +1,11 @@
-"""What a restore changes, from the backup and the cluster as it is. So it can run again any time.
+"""Plans the writes of a restore by comparing a backup with the cluster's current objects.
 
-The order matters beside a running operator. It makes an identity key when it sees spec.privacy, and
-lets a device connect when it sees its key.
+The plan contains only what still differs, so an interrupted restore can simply be run again.
+
+The order of the writes matters while the operator is running. The operator creates a new identity
+key when it sees `spec.privacy` on an Adapter, so identity keys are written before Adapters. It lets
+a device connect as soon as it sees the device's key, so Peripherals, which can block a device, are
+written before bonds.
 """
 
 from __future__ import annotations
@@ -27,26 +31,33 @@ _WHAT = {
 
 @dataclass(frozen=True)
 class Step:
-    """One write. `over` is the object that the cluster has."""
+    """One write to the cluster in the plan of a restore or an import."""
 
+    # The description that the user sees.
     text: str
     verb: Literal["create", "patch", "replace", "delete"]
+    # The object to create, write or delete, or the merge patch.
     body: Object = field(repr=False)
+    # For "replace", the existing Secret that is overwritten.
     over: Object = field(default_factory=dict, repr=False)
 
 
 @dataclass(frozen=True)
 class Restore:
-    """`has_kinds`: the CRDs exist. `replaced` are the addresses whose keys may be replaced."""
+    """Compares a backup with the cluster, and plans the writes that restore the backup."""
 
     backup: Objects
     cluster: Objects
+    # Whether the CRDs are installed. Without them, Adapters and Peripherals are stored in Secrets,
+    # from which the operator creates them later.
     has_kinds: bool = True
+    # The addresses of the devices and radios whose keys in the cluster may be replaced.
     replaced: Collection[str] = ()
+    # The word that begins the description of a step that creates a key.
     verb: str = "Restore"
 
     def plan(self) -> list[Step | str]:
-        """The steps, and sentences about what stays as it is."""
+        """Return the writes in the order in which they must run, and notes on what is kept."""
         return [
             *self._secrets("identity"),
             *(it for kind in ("Peripheral", "Adapter") for it in self._objects(kind)),
@@ -54,6 +65,7 @@ class Restore:
         ]
 
     def _objects(self, kind: str) -> Iterator[Step | str]:
+        """Yield the steps and notes that restore all Adapters or all Peripherals of the backup."""
         is_radio = kind == "Adapter"
         saved, present = (
             it.adapters if is_radio else it.peripherals for it in (self.backup, self.cluster)
@@ -75,12 +87,17 @@ class Restore:
                 yield Step(text, "patch" if left else "create", waiting)
 
     def _secrets(self, *roles: str) -> Iterator[Step | str]:
+        """Yield the steps and notes that restore the backup's Secrets of these roles, in order."""
         for role in roles:
             for name, secret in sorted(self.backup.secrets.items()):
                 if stored.role(name) == role:
                     yield from self._secret(name, secret)
 
     def _secret(self, name: str, secret: Object) -> Iterator[Step | str]:
+        """Yield the steps and notes that restore one Secret of the backup.
+
+        A device that is blocked in the backup or in the cluster stays blocked.
+        """
         role = stored.role(name)
         address = stored.address(name)
         what = _WHAT[role].format(address)
@@ -113,6 +130,12 @@ class Restore:
 
 
 def _object(saved: Object, present: Object | None) -> Iterator[Step | str]:
+    """Yield the step that creates or updates an Adapter or a Peripheral from its backup.
+
+    The fields of the saved spec overwrite the present values, except that a blocked device stays
+    blocked, which yields a note. Labels and annotations are only added. No step is yielded if
+    nothing differs.
+    """
     kind = saved["kind"]
     name = saved["metadata"]["name"]
     if present is None:
@@ -135,17 +158,23 @@ def _object(saved: Object, present: Object | None) -> Iterator[Step | str]:
 
 
 def _with_spec(item: Object, spec: Object) -> Object:
+    """Return a merge patch that sets these fields in the spec of an object."""
     kind = {name: item[name] for name in ("apiVersion", "kind")}
     return {**kind, "metadata": {"name": item["metadata"]["name"]}, "spec": spec}
 
 
 def _listed(spec: Object, before: str) -> str:
+    """Return `before` and a spec's fields as name=value, or an empty string for an empty spec."""
     shown = (f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in spec.items())
     return before + readable(", ".join(shown)) if spec else ""
 
 
 def _spec_secret(item: Object) -> Object:
-    """The operator creates the object from it. Helm would refuse CRDs that the plugin has made."""
+    """Return a Secret that stores an Adapter or a Peripheral until the operator can create it.
+
+    This is needed while the CRDs are missing. The plugin does not install them itself, because Helm
+    would refuse CRDs that the plugin has created.
+    """
     prefix = "identity" if item["kind"] == "Adapter" else "bond"
     name = f"bluetooth-{prefix}-{item['metadata']['name']}-spec"
     content = base64.b64encode(json.dumps(item, sort_keys=True).encode()).decode()

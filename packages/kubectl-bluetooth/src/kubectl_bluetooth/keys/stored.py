@@ -1,4 +1,12 @@
-"""The operator's Secrets and the objects that belong to them, as far as the plugin reads them."""
+"""Reads and writes the Secrets in which the operator stores Bluetooth keys.
+
+The name of a Secret says what it stores. `bluetooth-bond-ADDRESS` stores the bond of a device, and
+`bluetooth-identity-ADDRESS` stores the identity key of a radio. With the suffix `-held-HASH`, the
+Secret stores a held key, which waits for a user's decision. With the suffix `-spec`, it stores a
+Peripheral or an Adapter that the operator has yet to create.
+
+The module also reads the Adapters and Peripherals, because a backup contains them too.
+"""
 
 from __future__ import annotations
 
@@ -15,10 +23,15 @@ from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS
 NAMESPACE = "bluetooth-system"
 SECRET_TYPE = f"{GROUP}/bond"
 OF_OUR_TYPE = f"--field-selector=type={SECRET_TYPE}"
+# The labels of a Secret. RADIO (on a bond), IDENTITY (on an identity key) and HELD (on a held key)
+# name the radio. KEY is only on an encrypted Secret, and names the encryption key.
 RADIO, IDENTITY, HELD, KEY = (f"{GROUP}/{it}" for it in ("adapter", "identity", "held", "key"))
+# The annotations of a Secret: whether the device is blocked, the version of the Secret's format,
+# the resource version that orders the pairings, and the PairingRequest that made the key.
 BLOCKED, FORMAT, PAIRING, REQUEST = (
     f"{GROUP}/{annotation}" for annotation in ("blocked", "format", "pairing", "request")
 )
+# The arguments of `kubectl get` that list the operator's DaemonSets.
 OPERATORS = (
     "daemonsets",
     "--all-namespaces",
@@ -29,7 +42,9 @@ _NAME = re.compile(
     "bluetooth-(?P<role>bond|identity)-(?P<address>(?:[0-9a-f]{2}-){5}[0-9a-f]{2})"
     "(?:-(?P<other>spec$|held(?=-[0-9a-f]+$)).*)?"
 )
-# The first has a copy of a Secret's data. Helm and kubectl would delete an object with the others.
+# The prefixes of labels and annotations that must not be copied. An annotation with the first
+# prefix can contain a copy of a Secret's data. Helm and kubectl would delete an object that is
+# marked with the other two.
 _FOREIGN_MARKS = ("kubectl.kubernetes.io/", "meta.helm.sh/", "applyset.kubernetes.io/")
 
 Role = Literal["bond", "identity", "held", "spec", ""]
@@ -37,7 +52,7 @@ Role = Literal["bond", "identity", "held", "spec", ""]
 
 @dataclass(frozen=True)
 class Objects:
-    """What a cluster or a backup has, each by its name."""
+    """The Adapters, Peripherals and key Secrets of a cluster or a backup, each indexed by name."""
 
     adapters: dict[str, Object] = field(default_factory=dict)
     peripherals: dict[str, Object] = field(default_factory=dict)
@@ -45,7 +60,10 @@ class Objects:
 
 
 def role(name: str) -> Role:
-    """What the Secret with this name is for; empty if it is not the operator's."""
+    """Return what the Secret with this name stores: "bond", "identity", "held" or "spec".
+
+    The result is empty if the operator does not use such a name.
+    """
     found = _NAME.fullmatch(name)
     word = (found["other"] or found["role"]) if found else ""
     roles: tuple[Role, ...] = ("bond", "identity", "held", "spec")
@@ -53,24 +71,33 @@ def role(name: str) -> Role:
 
 
 def address(name: str) -> str:
-    """The device or radio in the name of one of the operator's Secrets."""
+    """Return the address of the device or radio in a Secret's name, such as a0-ab-51-33-b7-12.
+
+    The result is empty if the operator does not use such a name.
+    """
     found = _NAME.fullmatch(name)
     return found["address"] if found else ""
 
 
 def marks(item: Object, part: str) -> dict[str, str]:
-    """The labels or the annotations of an object."""
+    """Return a copy of an object's labels or annotations. `part` is "labels" or "annotations"."""
     return dict(item["metadata"].get(part) or {})
 
 
 def portable(item: Object) -> Object:
-    """An object without its status and the metadata that belong to one cluster."""
+    """Return a copy of a Secret, Adapter or Peripheral that can be created in any cluster.
+
+    The copy keeps the name, the labels, the annotations, and the spec or the type and data. It
+    lacks the status, all other metadata, and the labels and annotations of Helm and kubectl. A
+    Peripheral gets the operator's finalizer.
+    """
     metadata: Object = {"name": item["metadata"]["name"]}
     for part in ("labels", "annotations"):
         known = marks(item, part).items()
         metadata[part] = {name: text for name, text in known if not name.startswith(_FOREIGN_MARKS)}
     if item["kind"] == "Peripheral":
-        # Otherwise its deletion would leave the key, until an operator has seen the radio.
+        # The operator adds the finalizer only once it has seen the radio. Without the finalizer,
+        # deleting the Peripheral before then would leave the key behind.
         metadata["finalizers"] = [f"{GROUP}/unpair"]
     members = ("type", "data") if item["kind"] == "Secret" else ("spec",)
     content = {name: item.get(name) or {} for name in members}
@@ -78,7 +105,10 @@ def portable(item: Object) -> Object:
 
 
 def new_secret(name: str, labels: Object, data: Object) -> Object:
-    """One of the operator's Secrets, without a namespace. Empty entries of `data` are left out."""
+    """Return the manifest of a Secret with the operator's type and format, without a namespace.
+
+    The values of `data` are already encoded in base64. Empty values are left out.
+    """
     metadata = {"name": name, **({"labels": labels} if labels else {})}
     return {
         "apiVersion": "v1",
@@ -90,20 +120,28 @@ def new_secret(name: str, labels: Object, data: Object) -> Object:
 
 
 def annotated(item: Object, annotations: dict[str, str]) -> Object:
-    """A copy with further annotations."""
+    """Return a copy of an object with these annotations added or overwritten."""
     metadata = {**item["metadata"], "annotations": marks(item, "annotations") | annotations}
     return {**item, "metadata": metadata}
 
 
 def is_blocked(peripheral: Object | None, secret: Object | None) -> bool:
-    """The Peripheral decides. Without one the Secret does, as it does for the operator."""
+    """Return whether a device is blocked, given its Peripheral and the Secret of its bond.
+
+    If the Peripheral exists, its `spec.trusted` decides. Otherwise the annotation of the Secret
+    decides. The operator follows the same rule.
+    """
     if peripheral is not None:
         return (peripheral.get("spec") or {}).get("trusted") is False
     return secret is not None and marks(secret, "annotations").get(BLOCKED) == "true"
 
 
 def has_same_key(one: Object, other: Object) -> bool:
-    """Whether two Secrets are known to have one key. Each write encrypts it differently."""
+    """Return whether two Secrets are known to store the same key for the same radio.
+
+    Each write encrypts a key differently. So if either Secret is encrypted, the two count as the
+    same only if their data is identical or if they name the same PairingRequest.
+    """
     if marks(one, "labels").get(RADIO) != marks(other, "labels").get(RADIO):
         return False
     if KEY in marks(one, "labels") | marks(other, "labels"):
@@ -113,7 +151,11 @@ def has_same_key(one: Object, other: Object) -> bool:
 
 
 def _keys(secret: Object) -> set[bytes]:
-    """A device keeps its identity key through all pairings (BlueZ, doc/settings-storage.txt)."""
+    """Return the link keys and long-term keys, or a radio's identity key, in a plain Secret.
+
+    The identity key of a device is left out. It cannot tell two bonds apart, because a device keeps
+    it through all pairings (BlueZ, doc/settings-storage.txt).
+    """
     data = secret.get("data") or {}
     text = base64.b64decode(data.get("info") or data.get("identity") or "")
     of_pairing = rb"(?m)^(?:\[\w*L(?:ink|ongTerm)Key\][^[]*?^|IdentityResolving)Key=(\w+)"
@@ -121,7 +163,12 @@ def _keys(secret: Object) -> set[bytes]:
 
 
 def operator_namespace(kubectl: Kubectl) -> str:
-    """That of --namespace, or of the operator's DaemonSet, or the default."""
+    """Return the namespace in which the operator stores its Secrets.
+
+    This is the value of --namespace, or else the namespace of the operator's DaemonSet. It is
+    bluetooth-system if there is no such DaemonSet or the user may not list it. Raises Problem if
+    several operators are installed.
+    """
     if kubectl.namespace:
         return kubectl.namespace
     try:
@@ -136,7 +183,10 @@ def operator_namespace(kubectl: Kubectl) -> str:
 
 
 def served_kinds(kubectl: Kubectl) -> set[str]:
-    """The operator's kinds that the cluster knows."""
+    """Return the operator's resources that the API server serves; empty if no CRD is installed.
+
+    Each name includes the API group, as in `adapters.bluetooth.liken.sh`.
+    """
     try:
         served = json.loads(kubectl.run("get", f"--raw=/apis/{GROUP}/v1alpha1"))
     except KubectlError as error:
@@ -147,16 +197,24 @@ def served_kinds(kubectl: Kubectl) -> set[str]:
 
 
 def read(kubectl: Kubectl, kinds: set[str]) -> Objects:
-    """What the cluster has. `kubectl` has the namespace of the Secrets."""
+    """Read the Adapters, the Peripherals and the operator's Secrets from the cluster.
+
+    `kubectl` must be set to the namespace of the Secrets. Adapters and Peripherals are read only if
+    their resource is in `kinds`.
+    """
     listed = [kubectl.items(kind) if kind in kinds else [] for kind in (ADAPTERS, PERIPHERALS)]
     listed.append(kubectl.items("secrets", OF_OUR_TYPE))
     return Objects(*({item["metadata"]["name"]: item for item in items} for items in listed))
 
 
 def put(kubectl: Kubectl, secret: Object, over: Object | None) -> None:
-    """Create a Secret, or replace the version `over`, as if its key were paired now.
+    """Write the Secret of a key so that the nodes treat the key as the latest pairing.
 
-    Each node then gives its own key of the device up.
+    The Secret is annotated with the API server's current resource version, which orders the
+    pairings. Each node then gives up its own key of the device.
+
+    `over` is the existing Secret to replace, or None to create the Secret. The replacement fails if
+    the existing Secret has changed since it was read.
     """
     path = f"/api/v1/namespaces/{kubectl.namespace}/secrets?fieldSelector=metadata.name%3Dnone"
     listed = json.loads(kubectl.without_namespace().run("get", f"--raw={path}"))

@@ -1,4 +1,4 @@
-"""The cluster that gets keys: reads what it has, and shows and writes the steps of a plan."""
+"""Reads the cluster into which `restore` or `import` writes keys, and carries out their plan."""
 
 from __future__ import annotations
 
@@ -20,15 +20,18 @@ _KINDS = {"Adapter": ADAPTERS, "Peripheral": PERIPHERALS, "Secret": "secrets"}
 
 @dataclass(frozen=True)
 class Target:
-    """`kubectl` has the operator's namespace. `has_kinds`: the CRDs exist."""
+    """The cluster into which keys are restored or imported, as it was before the first write."""
 
+    # Runs kubectl in the operator's namespace.
     kubectl: Kubectl
+    # The Adapters, Peripherals and Secrets that exist in the cluster.
     objects: Objects
+    # Whether the CRDs of Adapter and Peripheral are installed.
     has_kinds: bool
 
     @classmethod
     def read(cls, kubectl: Kubectl) -> Self:
-        """Find the namespace, and read the objects."""
+        """Find the operator's namespace, and read the cluster's Adapters, Peripherals and keys."""
         everywhere = kubectl.without_namespace()
         there = everywhere.with_namespace(stored.operator_namespace(kubectl))
         kinds = stored.served_kinds(everywhere)
@@ -43,7 +46,12 @@ class Target:
         dry_run: bool,
         yes: bool,
     ) -> int:
-        """Print the plan, ask with a `verb` such as Restore, and write. Returns the exit status."""
+        """Print a plan, ask the user to confirm it, and run its steps. Return the exit status.
+
+        The strings in `plan` are notes, which are only printed. `verb` names the action in the
+        messages, such as "Restore". `yes` skips the question, and `dry_run` only prints the plan.
+        The operator's namespace is created first if it is missing.
+        """
         namespace = self.kubectl.namespace
         steps = [*self._namespace(), *(it for it in plan if isinstance(it, Step))]
         for number, step in enumerate(steps, 1):
@@ -71,6 +79,7 @@ class Target:
         return OK
 
     def _namespace(self) -> list[Step]:
+        """Return the step that creates the operator's namespace, or no step if it exists."""
         name = self.kubectl.namespace
         body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
         everywhere = self.kubectl.without_namespace()
@@ -79,6 +88,7 @@ class Target:
 
 
 def _run(kubectl: Kubectl, step: Step) -> None:
+    """Carry out one step of a plan with kubectl. Raises KubectlError."""
     body = step.body
     kind = _KINDS.get(body["kind"], "")
     name = body["metadata"]["name"]
@@ -89,7 +99,8 @@ def _run(kubectl: Kubectl, step: Step) -> None:
             except KubectlError as error:
                 if error.reason != "AlreadyExists" or kind not in (ADAPTERS, PERIPHERALS):
                     raise
-                # The operator has just created it. No restore unblocks a device.
+                # The operator has just created the object, so patch it instead. Leave
+                # `trusted: true` out, because a restore never unblocks a device.
                 spec = {k: v for k, v in body["spec"].items() if (k, v) != ("trusted", True)}
                 kubectl.patch(kind, name, spec)
         case "patch":

@@ -1,1 +1,1 @@
-"""`kubectl bluetooth migrate`, and all else that knows liken's Go operator."""
+"""`kubectl bluetooth migrate`, and the code that recognises the objects of liken's Go operator."""

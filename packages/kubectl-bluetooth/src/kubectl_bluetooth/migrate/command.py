@@ -1,4 +1,4 @@
-"""`kubectl bluetooth migrate`: take an installation of liken's Go operator over."""
+"""`kubectl bluetooth migrate`: take over an installation of liken's Go operator."""
 
 from __future__ import annotations
 
@@ -25,7 +25,12 @@ likenStatus. For liken's audio-operator, add trusted-sound-server or trustedSoun
 
 
 def migrate(kubectl: Kubectl, terminal: Terminal, *, dry_run: bool, yes: bool, backup: Path) -> int:
-    """Print the plan, and carry it out. `backup` is a folder. Returns the exit status."""
+    """Stop liken's Go operator, and copy its keys into this operator's Secrets.
+
+    The plan is printed first, and the user has to confirm it unless `yes` is set. Before anything
+    changes, the Go operator's objects are saved in a file in the folder `backup`. Returns the exit
+    status.
+    """
     terminal.wait()
     namespace = kubectl.namespace or NAMESPACE
     kubectl = kubectl.without_namespace()
@@ -58,7 +63,11 @@ def migrate(kubectl: Kubectl, terminal: Terminal, *, dry_run: bool, yes: bool, b
 
 
 def read(kubectl: Kubectl, namespace: str) -> Found:
-    """Read all that the plan depends on."""
+    """Read the Go operator's objects and everything else that the plan of a migration depends on.
+
+    `namespace` is where the new Secrets go. Raises Problem if the Go operator's Secrets are in that
+    namespace, because the old and the new Secrets have the same names.
+    """
     opaque = ("secrets", "--all-namespaces", "--field-selector=type=Opaque")
     labels = (RADIO, IDENTITY)
     secrets = [item for label in labels for item in kubectl.items(*opaque, f"--selector={label}")]
@@ -97,7 +106,7 @@ def _print_plan(terminal: Terminal, found: Found, planned: list[Step]) -> None:
 
 
 def _save(terminal: Terminal, found: Found, folder: Path) -> None:
-    """Each backup is a new file that only the user can read."""
+    """Save the Go operator's objects and keys in a new file that only the user can read."""
     items = [
         *found.secrets,
         *found.daemonsets,
@@ -120,7 +129,11 @@ def _save(terminal: Terminal, found: Found, folder: Path) -> None:
 
 
 def _restorable(item: Object) -> Object:
-    """With an owner that has another UID by then, Kubernetes would delete a restored Secret."""
+    """Return an object for the backup, without its owner references and other server metadata.
+
+    An owner can have a different UID by the time of a restore. Kubernetes would then delete a
+    restored Secret that still refers to the old UID.
+    """
     kept = ("name", "namespace", "labels", "annotations", "creationTimestamp")
     return {
         **item,
@@ -129,6 +142,7 @@ def _restorable(item: Object) -> Object:
 
 
 def _run(kubectl: Kubectl, terminal: Terminal, planned: Iterable[Step]) -> None:
+    """Run these steps with kubectl, and report each. Raises Problem at the first failure."""
     for step in planned:
         try:
             kubectl.run(*step.arguments, stdin=step.stdin)
@@ -147,6 +161,7 @@ def _wait_until_stopped(kubectl: Kubectl, terminal: Terminal, found: Found) -> N
 
 
 def _pods(kubectl: Kubectl) -> Iterator[str]:
+    """Yield namespace/name of each pod that uses a claim with a device of this driver."""
     for claim in kubectl.items("resourceclaims.resource.k8s.io", "--all-namespaces"):
         status = claim.get("status", {})
         results = status.get("allocation", {}).get("devices", {}).get("results", [])

@@ -1,4 +1,7 @@
-"""Converts the Secrets of liken's Go operator (its bonds/secret.go, identity.go and evdev.go)."""
+"""Converts the Secrets of liken's Go operator into the format of this operator.
+
+The Go operator defines its format in bonds/secret.go, identity.go and evdev.go.
+"""
 
 from __future__ import annotations
 
@@ -20,14 +23,15 @@ _AXIS = ("minimum", "maximum", "fuzz", "flat", "resolution")
 
 @dataclass(frozen=True)
 class Copy:
-    """A Secret of the operator, without a namespace, and the Secret that it is made from.
+    """A bond or identity key of liken's Go operator, converted into a Secret of this operator."""
 
-    `device` is empty for the identity key of a radio.
-    """
-
+    # The manifest of the new Secret, without a namespace.
     secret: Object
+    # The Go operator's Secret from which the key comes.
     source: Object
+    # The name of the radio's Adapter.
     adapter: str
+    # The name of the device's Peripheral; empty for the identity key of a radio.
     device: str = ""
 
     @property
@@ -37,13 +41,18 @@ class Copy:
 
 
 def copies(secrets: Iterable[Object]) -> list[Copy]:
-    """Return one for each device and identity key. A Secret of one bond wins over others."""
+    """Convert the Go operator's Secrets into one `Copy` for each device and each identity key.
+
+    A Secret of the Go operator can contain several bonds. If a device is in several Secrets, the
+    Secret for that single bond (`bluetooth-bond-ADDRESS`) wins. The result is sorted by name.
+    """
     oldest_first = sorted(secrets, key=lambda item: item["metadata"]["name"].startswith(_BOND))
     by_name = {copy.name: copy for secret in oldest_first for copy in _copies(secret)}
     return [by_name[name] for name in sorted(by_name)]
 
 
 def _copies(secret: Object) -> Iterator[Copy]:
+    """Yield a `Copy` for the identity key and for each bond in one Secret of the Go operator."""
     labels = secret["metadata"].get("labels", {})
     data = secret.get("data") or {}
     if (radio := labels.get(IDENTITY)) and data.get("identity"):
@@ -62,7 +71,12 @@ def _copies(secret: Object) -> Iterator[Copy]:
 
 
 def _nodes(encoded: str) -> str:
-    """Return nodes.json, or nothing: the device reports its nodes when it connects."""
+    """Convert the Go operator's record of a device's input nodes into the file nodes.json.
+
+    The argument and the result are encoded in base64. The result is empty if the record is missing,
+    damaged or of an unknown version. That is harmless, because the device reports its input nodes
+    when it connects.
+    """
     try:
         stored = json.loads(base64.b64decode(encoded))
         nodes = [_snapshot(node) for node in stored["nodes"]] if stored["version"] == 1 else []
@@ -72,7 +86,11 @@ def _nodes(encoded: str) -> str:
 
 
 def _snapshot(node: Object) -> Object:
-    """Without EV_SYN, by which the relay knows that force feedback and repeats are missing too."""
+    """Convert the Go operator's record of one input node into a snapshot of its capabilities.
+
+    The snapshot lacks EV_SYN. From that, the relay knows that force feedback and key repeat are
+    missing from the snapshot too.
+    """
     ids = node["id"]
     codes = node.get("codes", {})
     return {
@@ -85,7 +103,11 @@ def _snapshot(node: Object) -> Object:
 
 
 def _axis(axis: Object) -> list[int]:
-    """The position is not stored. A stick then rests at its centre, and other axes near 0."""
+    """Convert an axis of the Go operator into [position, minimum, maximum, fuzz, flat, resolution].
+
+    The Go operator does not store the position. So a stick is put at its centre, and any other axis
+    at the value in its range that is nearest to 0.
+    """
     minimum, maximum, *others = (int(axis.get(part, 0)) for part in _AXIS)
     is_stick = axis.get("code", 0) in (0, 1, 3, 4)  # ABS_X, ABS_Y, ABS_RX, ABS_RY
     position = (minimum + maximum + 1) // 2 if is_stick else min(max(0, minimum), maximum)

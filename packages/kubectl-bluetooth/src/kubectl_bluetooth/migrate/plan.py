@@ -1,8 +1,10 @@
-"""What is left to do to take an installation of the Go operator over.
+"""Plans the steps that remain to take over an installation of liken's Go operator.
 
-The steps are derived from the cluster, so a run that was interrupted continues where it was. Their
-order keeps every key at each instant: no Secret has an owner any more before anything else changes.
-The finalizer of an Adapter goes last, because the operator leaves its radio alone until then.
+The steps are derived from the cluster's current objects, so an interrupted run continues where it
+stopped. Their order ensures that no key is lost at any point. The owner references of the Secrets
+are removed before any other object changes, so that Kubernetes cannot delete a Secret together with
+its owner. The Go operator's finalizer is removed from the Adapters last, because this operator
+leaves a radio alone until then.
 """
 
 from __future__ import annotations
@@ -17,20 +19,26 @@ from ..shared.text import readable
 from . import go_operator
 from .go_secrets import Copy, copies
 
-# Older versions of the Go operator have this kind instead of Peripheral.
+# Older versions of the Go operator use this kind instead of Peripheral.
 PAIRINGS = f"pairings.{GROUP}"
-# On a Secret of the Go operator, so that a later run does not bring back what was unpaired since.
+# This annotation marks a Secret of the Go operator as copied, so that a later run does not bring
+# back a device that has been unpaired since.
 COPIED = f"{GROUP}/copied"
 
 
 @dataclass(frozen=True)
 class Found:
-    """The objects in the cluster. `stored` are the names of the operator's own Secrets."""
+    """The objects in the cluster from which a migration from liken's Go operator is planned."""
 
+    # The namespace that gets the new Secrets.
     namespace: str
+    # Whether `namespace` exists.
     has_namespace: bool = True
+    # The names of this operator's Secrets that already exist in `namespace`.
     stored: frozenset[str] = frozenset()
+    # The Go operator's Secrets.
     secrets: Sequence[Object] = ()
+    # The Go operator's DaemonSets.
     daemonsets: Sequence[Object] = ()
     adapters: Sequence[Object] = ()
     peripherals: Sequence[Object] = ()
@@ -39,7 +47,7 @@ class Found:
 
 @dataclass(frozen=True)
 class Step:
-    """One write: what it does, and the arguments and the input of kubectl."""
+    """One write of a migration: its description, and the arguments and stdin for kubectl."""
 
     text: str
     arguments: tuple[str, ...]
@@ -47,7 +55,10 @@ class Step:
 
 
 def stops(found: Found) -> Iterator[Step]:
-    """The steps that end the Go operator, which would undo the others."""
+    """Yield a step that stops each DaemonSet of the Go operator that has not been stopped yet.
+
+    These steps have to run first, because the Go operator would undo the other steps.
+    """
     patch = {"spec": {"template": {"spec": {"nodeSelector": {go_operator.STOPPED: "true"}}}}}
     for item in found.daemonsets:
         if not go_operator.is_stopped(item):
@@ -55,7 +66,11 @@ def stops(found: Found) -> Iterator[Step]:
 
 
 def steps(found: Found) -> Iterator[Step]:
-    """All other steps, in order."""
+    """Yield, in order, the remaining steps of the migration after the Go operator has stopped.
+
+    They remove owner references, copy the keys into new Secrets, keep the times of the pairings,
+    and remove the Go operator's finalizers.
+    """
     for secret in found.secrets:
         yield from _without_owners("secrets", secret)
     missing = [copy for copy in copies(found.secrets) if _is_missing(found, copy)]
@@ -78,7 +93,7 @@ def steps(found: Found) -> Iterator[Step]:
 
 
 def notes(found: Found) -> Iterator[str]:
-    """What the steps cannot take over."""
+    """Yield a sentence for the user about each thing that the migration cannot carry over."""
     privacy = {_key(item): item.get("spec", {}).get("privacy") for item in found.adapters}
     for copy in copies(found.secrets):
         if copy.name in found.stored and not _is_copied(copy.source):
@@ -99,6 +114,12 @@ def notes(found: Found) -> Iterator[str]:
 
 
 def _is_missing(found: Found, copy: Copy) -> bool:
+    """Return whether the new Secret of a key has to be created.
+
+    It is not created if it exists, or if its device was unpaired after an earlier run. The latter
+    is assumed if the source is marked as copied and the Adapter exists, but the device has neither
+    a Peripheral nor a Pairing.
+    """
     if copy.name in found.stored:
         return False
     has_radio = copy.adapter in map(_key, found.adapters)
@@ -111,9 +132,11 @@ def _is_copied(secret: Object) -> bool:
 
 
 def _create(namespace: str, copy: Copy) -> Step:
-    """As the operator's field manager, so that its next write can remove an entry.
+    """Return the step that creates the new Secret of a key, and never overwrites a Secret.
 
-    An apply with the resource version 1 only creates, because no object has that version.
+    The step is a server-side apply as the operator's field manager, so that the operator's next
+    write can remove an entry. An apply with the resource version 1 can only create, because no
+    object has that version.
     """
     metadata = {**copy.secret["metadata"], "namespace": namespace, "resourceVersion": "1"}
     what = f"the key of {copy.device}" if copy.device else f"the identity key of {copy.adapter}"
@@ -125,7 +148,11 @@ def _create(namespace: str, copy: Copy) -> Step:
 
 
 def _time_of_pairing(peripheral: Object) -> Iterator[Step]:
-    """The CRD of 0.1.0 hides status.bond, whose time is that of the object's creation."""
+    """Yield a step that sets `status.pairedAt` of a Go operator's Peripheral, if it lacks a time.
+
+    The Go operator stores the time of the pairing in `status.bond`, which the CRD of release 0.1.0
+    hides. That time equals the creation time of the Peripheral, so the step uses the latter.
+    """
     status = peripheral.get("status", {})
     if go_operator.owners(peripheral) and not (status.get("pairedAt") or "bond" in status):
         patch = {"status": {"pairedAt": peripheral["metadata"]["creationTimestamp"]}}
@@ -134,6 +161,7 @@ def _time_of_pairing(peripheral: Object) -> Iterator[Step]:
 
 
 def _without_owners(kind: str, item: Object) -> Iterator[Step]:
+    """Yield a step that removes any owner references to Adapters and Peripherals from `item`."""
     if owners := go_operator.owners(item):
         others = [owner for owner in item["metadata"]["ownerReferences"] if owner not in owners]
         text = f"Let {item['kind']} {_key(item)} outlive its {owners[0]['kind']}"
@@ -141,9 +169,10 @@ def _without_owners(kind: str, item: Object) -> Iterator[Step]:
 
 
 def _without_finalizer(kind: str, item: Object, finalizer: str) -> Iterator[Step]:
+    """Yield a step that removes a finalizer from an object, if the object carries it."""
     finalizers = item["metadata"].get("finalizers", [])
     if finalizer in finalizers:
-        # By its position, so that a finalizer which the operator adds meanwhile stays.
+        # Remove it by its index, so that a finalizer which the operator adds meanwhile stays.
         path = f"/metadata/finalizers/{finalizers.index(finalizer)}"
         patch = [{"op": "test", "path": path, "value": finalizer}, {"op": "remove", "path": path}]
         text = f"Remove the Go operator's finalizer from {item['kind']} {_key(item)}"
@@ -151,6 +180,7 @@ def _without_finalizer(kind: str, item: Object, finalizer: str) -> Iterator[Step
 
 
 def _patch(text: str, kind: str, item: Object, patch: Object | list[Object], *options: str) -> Step:
+    """Return a step that patches an object: a list is a JSON patch, and a dict a merge patch."""
     metadata = item["metadata"]
     type_ = "json" if isinstance(patch, list) else "merge"
     where = [f"--namespace={metadata['namespace']}"] if "namespace" in metadata else []
@@ -159,5 +189,6 @@ def _patch(text: str, kind: str, item: Object, patch: Object | list[Object], *op
 
 
 def _key(item: Object) -> str:
+    """Return namespace/name of an object, or only the name if the object is cluster-scoped."""
     metadata = item["metadata"]
     return "/".join(filter(None, (metadata.get("namespace"), metadata["name"])))

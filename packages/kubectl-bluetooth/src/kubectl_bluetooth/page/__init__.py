@@ -1,1 +1,1 @@
-"""The installation of the web page: its address and its certificate."""
+"""Looks up the URL and the certificate of the web page that is installed in the cluster."""

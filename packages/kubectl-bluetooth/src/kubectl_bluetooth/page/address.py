@@ -1,4 +1,4 @@
-"""Where a phone reaches the page, and how it recognises the page's own certificate."""
+"""Finds the URL at which a phone reaches the web page, and its certificate's fingerprint."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ..shared.logins import CERTIFICATE, NAMESPACE
 
 
 def found(kubectl: Kubectl, *arguments: str) -> Object:
-    """Return an object, or an empty one if it is missing or the user may not read it."""
+    """Run `kubectl get`, and return the object; empty if it is missing or access is forbidden."""
     try:
         return kubectl.get(*arguments)
     except KubectlError as error:
@@ -22,7 +22,11 @@ def found(kubectl: Kubectl, *arguments: str) -> Object:
 
 
 def address(kubectl: Kubectl, settings: Object) -> str:
-    """Return the URL of the settings, or that of the port on the page's node, or nothing."""
+    """Return the URL at which a phone reaches the web page, or an empty string if it is unknown.
+
+    `settings` is the data of the page's ConfigMap. Its entry `URL` wins. Otherwise, if `EXPOSE` is
+    set, the URL consists of the IP address of the page's node and the node port of its Service.
+    """
     if settings.get("URL") or not settings.get("EXPOSE"):
         return str(settings.get("URL", ""))
     ports = found(kubectl, "service", NAMESPACE).get("spec", {}).get("ports", [{}])
@@ -34,7 +38,10 @@ def address(kubectl: Kubectl, settings: Object) -> str:
 
 
 def fingerprint(kubectl: Kubectl) -> str:
-    """Return the SHA-256 of the page's own certificate as browsers show it, or nothing."""
+    """Return the SHA-256 fingerprint of the web page's self-signed certificate.
+
+    It is formatted as browsers show it. The result is empty if the certificate cannot be read.
+    """
     with suppress(KeyError, ValueError):
         text = base64.b64decode(found(kubectl, "secret", CERTIFICATE)["data"]["tls.crt"]).decode()
         return hashlib.sha256(ssl.PEM_cert_to_DER_cert(text)).digest().hex(" ").upper()

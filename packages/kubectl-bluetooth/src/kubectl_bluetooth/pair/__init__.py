@@ -1,1 +1,1 @@
-"""`kubectl bluetooth pair`: the command, its questions, and what it draws."""
+"""`kubectl bluetooth pair`: the command, its questions, and its display in the terminal."""

@@ -40,28 +40,37 @@ if TYPE_CHECKING:
 _Handler = Callable[[int, FrameType | None], Any] | signal.Handlers
 
 _SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP")
-TICK = 0.2  # seconds between two looks at the keyboard
-# Another attempt would end in the same way.
+TICK = 0.2  # seconds between two polls of the keyboard
+# The reasons for a failed request after which another attempt would fail in the same way.
 _FINAL = ("DeviceNotOwned", "InvalidSpec")
-# Seconds after the end of the window in which an operator ends the request.
-# The pairing of an approved device can outlast the window, for example while a passkey is typed.
+# The operator is expected to finish a request within this many seconds after its window closes.
 _OVERDUE = 5.0
+# The pairing of an approved device can outlast the window, for example while a passkey is typed.
 _OVERDUE_WITH_DEVICE = 60.0
 
 
 @dataclass(frozen=True)
 class Options:
-    """The options of the command. `adapter` and `device` are addresses in any spelling."""
+    """The command-line options of `kubectl bluetooth pair`."""
 
+    # The address of the radio, in any spelling. If it is empty, a radio is chosen.
     adapter: str = ""
+    # The address of the device to pair, in any spelling.
     device: str = ""
+    # A shell pattern. The first device whose name matches it is paired.
     pattern: str = ""
+    # How long the pairing window stays open.
     seconds: int = 180
+    # The format in which the PairingRequest is printed after a successful pairing.
     output: str = ""
 
 
 def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
-    """Pair a device and print the next step or a claim. Returns the exit status."""
+    """Create a PairingRequest, and guide the user through the pairing. Return the exit status.
+
+    After a successful pairing, the command prints how to give the device to a workload, or a claim
+    for the device.
+    """
     terminal.wait()
     adapter = name_of(options.adapter) or _choose_adapter(kubectl, terminal)
     if options.device:
@@ -78,7 +87,7 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if options.output:
         write(kubectl.get(REQUESTS, name), options.output)
         return OK
-    from . import next_step  # not before now, so that the first output appears sooner
+    from . import next_step  # imported late, so that the first output appears sooner
 
     paired = find(kubectl, request.peripheral)
     # With --device or --name, a script may be running on this terminal.
@@ -104,16 +113,20 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
 
 
 def _warn_if_used(kubectl: Kubectl, terminal: Terminal, device: str, adapter: str) -> None:
-    """It does not ask, because a script may be running on this terminal."""
+    """Print a warning if a pod is using the device through another radio than `adapter`.
+
+    The function does not ask for confirmation, because a script may be running on this terminal.
+    """
     try:
         known = Peripheral.parse(kubectl.get(PERIPHERALS, name_of(device)))
     except KubectlError:
-        return  # it is new, or the user may only pair
+        return  # the device is new, or the user may not read Peripherals
     if known.claims and known.connected.status == "True" and name_of(known.radio) != adapter:
         terminal.say(in_use(known.address, known.node))
 
 
 def _manifest(name: str, adapter: str, options: Options) -> Object:
+    """Return the manifest of the PairingRequest."""
     spec = {"adapter": adapter, "device": options.device, "windowSeconds": options.seconds}
     return {
         "apiVersion": f"{GROUP}/v1alpha1",
@@ -125,11 +138,15 @@ def _manifest(name: str, adapter: str, options: Options) -> Object:
 
 @contextmanager
 def _closing(kubectl: Kubectl, terminal: Terminal, name: str) -> Iterator[None]:
-    """Delete the request, and so close its window, if the context ends with any exception."""
+    """Delete the PairingRequest `name` if the context ends with an exception, even with Ctrl-C.
+
+    The deletion closes the pairing window. Within the context, SIGTERM and SIGHUP act like Ctrl-C.
+    """
     is_ending = False
 
     def interrupt(*_: object) -> None:
-        # Only once: a second exception would interrupt the cleanup, and can leave a lock held.
+        # Raise only once. A second exception would interrupt the cleanup, and can leave a lock
+        # held.
         nonlocal is_ending
         if not is_ending:
             is_ending = True
@@ -145,7 +162,7 @@ def _closing(kubectl: Kubectl, terminal: Terminal, name: str) -> Iterator[None]:
                 kubectl.delete(REQUESTS, name)
             raise
         except BaseException:
-            # A second Ctrl-C must not end kubectl, which inherits this.
+            # A second Ctrl-C must not end kubectl, which inherits the ignored signals.
             with _handling(signal.SIG_IGN, *_SIGNALS):
                 terminal.say("Closing the pairing window ...")
                 kubectl.delete(REQUESTS, name)
@@ -155,7 +172,10 @@ def _closing(kubectl: Kubectl, terminal: Terminal, name: str) -> Iterator[None]:
 
 @contextmanager
 def _handling(handler: _Handler, *names: str) -> Iterator[None]:
-    """Handle these signals in this way. Windows does not have all of them."""
+    """Install a handler for the named signals within the context, and then restore the old ones.
+
+    Signals that the system lacks, as Windows does for some, are skipped.
+    """
     numbers = [getattr(signal, name) for name in names if hasattr(signal, name)]
     known = [signal.signal(number, handler) for number in numbers]
     try:
@@ -166,7 +186,11 @@ def _handling(handler: _Handler, *names: str) -> Iterator[None]:
 
 
 def _choose_adapter(kubectl: Kubectl, terminal: Terminal) -> str:
-    """Return the name of the only radio, or of the one that the user chooses."""
+    """Return the name of the Adapter to pair with, and ask the user if there are several.
+
+    Radios that are not ready count only if no radio is ready. Raises Problem if there is no radio,
+    or if there are several and no terminal on which to ask.
+    """
     adapters = [Adapter.parse(item) for item in kubectl.items(ADAPTERS)]
     usable = [adapter for adapter in adapters if adapter.ready.status == "True"] or adapters
     if not usable:
@@ -187,7 +211,7 @@ def _choose_adapter(kubectl: Kubectl, terminal: Terminal) -> str:
 
 
 class _Pairing:
-    """Follows one PairingRequest to its end."""
+    """Watches one PairingRequest until it ends, shows its state, and sends the user's answers."""
 
     def __init__(self, kubectl: Kubectl, terminal: Terminal, name: str, options: Options) -> None:
         self._kubectl = kubectl
@@ -201,9 +225,10 @@ class _Pairing:
         self._heard_at: dict[str, float] = {}
 
     def follow(self) -> Request:
-        """Return the request when it has ended.
+        """Watch the PairingRequest and interact with the user, and return the finished request.
 
-        Raises Problem if it was deleted or declined, or if the window does not open.
+        Raises Problem if the request is deleted, if the user declines the number, if the window
+        does not open, or if the operator does not answer.
         """
         request = Request(self._name)
         with self._terminal.live():
@@ -222,7 +247,10 @@ class _Pairing:
         return request
 
     def _check_window(self, request: Request) -> None:
-        """Raise Problem if the window does not open. The reason was printed already."""
+        """Raise Problem if the pairing window does not open, or the operator does not answer.
+
+        The operator's reason for a window that does not open has already been printed.
+        """
         waited = time.monotonic() - self._started_at
         longest = self._seconds + (_OVERDUE_WITH_DEVICE if request.device else _OVERDUE)
         is_over = self._opened_at is not None and time.monotonic() > self._opened_at + longest
@@ -232,7 +260,7 @@ class _Pairing:
             raise Problem("The radio was not available for pairing.", UNFINISHED)
 
     def _report(self, known: Request, request: Request) -> None:
-        """Print what has changed, and note when."""
+        """Print the changes of the request, and record when its window and devices appeared."""
         for line in news(known, request, self._terminal.interactive, self._dialog.pattern):
             self._terminal.say(line)
         now = time.monotonic()
@@ -242,6 +270,7 @@ class _Pairing:
             self._heard_at.setdefault(device.address, now)
 
     def _answer(self, request: Request) -> None:
+        """Read the pressed keys, and write the user's answer, if any, into the request's spec."""
         try:
             answer = self._dialog.answer(request, self._terminal.read())
         except Declined:
@@ -253,7 +282,7 @@ class _Pairing:
     def _view(self, request: Request) -> PairingView:
         from .view import PairingView
 
-        # Not from status.windowClosesAt, because the clocks of cluster and user can differ.
+        # Do not use status.windowClosesAt, because the cluster's clock can differ from the user's.
         now = time.monotonic()
         opened_at = self._opened_at
         remaining = None if opened_at is None else opened_at + self._seconds - now

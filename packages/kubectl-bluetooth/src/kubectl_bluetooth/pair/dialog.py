@@ -17,7 +17,7 @@ _BACKSPACE = "\b\x7f"
 
 
 class Question(Enum):
-    """What the operator waits for."""
+    """A question that the user must answer to continue a pairing. The value is its prompt."""
 
     NOTHING = ""
     DEVICE = "Which device is it? Press its key. If it is not listed, hold its pairing buttons."
@@ -38,11 +38,11 @@ _BY_REASON = {
 
 
 class Declined(Exception):  # noqa: N818 - an answer, not an error
-    """The numbers differ, so this must not be paired."""
+    """The user has said that the device shows another number, so it must not be paired."""
 
 
 def question(request: Request) -> Question:
-    """Return what the operator waits for."""
+    """Return the question that the user must answer to continue a PairingRequest, or NOTHING."""
     if request.phase != OPEN:
         return Question.NOTHING
     if not request.device:
@@ -51,15 +51,15 @@ def question(request: Request) -> Question:
 
 
 def in_use(address: str, node: str) -> str:
-    """Return the warning before the pairing of a device that another radio has."""
+    """Return the warning that pairing a device takes it away from a pod on the given node."""
     return f"A pod on node {node} is using {address}. A pairing here takes the device from it."
 
 
 def news(known: Request, request: Request, interactive: bool, pattern: str = "") -> Iterator[str]:
-    """Yield the lines to print after a change of the request.
+    """Yield the lines to print after a PairingRequest has changed from `known` to `request`.
 
-    An interactive terminal shows the devices and the question itself. With a `pattern`, nobody has
-    to approve a device.
+    If the terminal is `interactive`, the devices and the current question are left out, because the
+    live view shows them. With a name `pattern`, the user is not asked to approve a device.
     """
     if not interactive:
         heard = {device.address for device in known.seen}
@@ -70,7 +70,8 @@ def news(known: Request, request: Request, interactive: bool, pattern: str = "")
     for device in request.seen if pattern else ():
         if device.used_on and device.address not in warned:
             yield in_use(device.address, device.used_on)
-    # The devices stay listed when the search fails, but the message is then no question.
+    # The devices stay listed when discovery fails, but the operator's message is then an error and
+    # not a question, so it has to be printed.
     asked = Question.NOTHING if request.reason == "DiscoveryFailed" else question(request)
     is_replaced = asked is Question.DEVICE and (interactive or pattern)
     if is_replaced and request.likely_cause not in ("", known.likely_cause):
@@ -84,7 +85,10 @@ def news(known: Request, request: Request, interactive: bool, pattern: str = "")
 
 
 def _with_name(request: Request, known: Request) -> str:
-    """The operator names the address, but the user has chosen a name that the radio has heard."""
+    """Return the request's message with the name of the approved device before its address.
+
+    The operator's message contains only the address, but the user chose the device by its name.
+    """
     heard = (device for device in (*request.seen, *known.seen) if device.address == request.device)
     name = next((device.name for device in heard), "")
     if not name or name in request.sentence:
@@ -96,24 +100,32 @@ def _with_name(request: Request, known: Request) -> str:
 
 @dataclass
 class Dialog:
-    """The keys of the listed devices, and the number that the user is typing.
+    """Turns the user's key presses during a pairing into changes of the PairingRequest's spec."""
 
-    `pattern` approves the first device whose name matches it, as in a shell and in any case.
-    """
-
+    # A case-insensitive shell pattern. The first device whose name matches it is approved.
     pattern: str = ""
+    # The digits of the passkey or PIN that the user has typed so far.
     typed: str = ""
+    # Whether a device has been approved.
     approved: bool = False
+    # The keyboard key that selects each listed device, by the device's address.
     keys: dict[str, str] = field(default_factory=dict)
 
     def number(self, devices: Iterable[SeenDevice]) -> None:
-        """Give each new device a key, which it keeps while others appear and disappear."""
+        """Assign to each new device the keyboard key that selects it.
+
+        A device keeps its key while other devices appear and disappear.
+        """
         for device in devices:
             if device.address not in self.keys and len(self.keys) < len(_KEYS):
                 self.keys[device.address] = _KEYS[len(self.keys)]
 
     def answer(self, request: Request, pressed: str) -> Object | None:
-        """Return the fields of the request's spec to change, or None. Raises Declined."""
+        """Interpret the keys in `pressed` as the answer to the request's current question.
+
+        Returns the fields of the request's spec to change, or None if there is no complete answer
+        yet. Raises Declined if the user says that the device shows another number.
+        """
         asked = question(request)
         if asked is Question.DEVICE:
             return self._approve(request.seen, pressed)
@@ -126,7 +138,11 @@ class Dialog:
         return None
 
     def _approve(self, devices: Sequence[SeenDevice], pressed: str) -> Object | None:
-        """Approve one device. The next states of the request can still be without the approval."""
+        """Return the spec that approves the device chosen by the pattern or a key press, or None.
+
+        Only one device is ever approved, even though the next versions of the request from the
+        watch can still lack the approval.
+        """
         self.number(devices)
         address = self._matching(devices) or self._chosen(devices, pressed)
         if not address or self.approved:
@@ -135,16 +151,18 @@ class Dialog:
         return {"device": address}
 
     def _matching(self, devices: Iterable[SeenDevice]) -> str:
+        """Return the address of the first device whose name matches the pattern, or ""."""
         pattern = self.pattern.lower()
         names = ((device.name.lower(), device.address) for device in devices)
         return next((address for name, address in names if name and fnmatchcase(name, pattern)), "")
 
     def _chosen(self, devices: Iterable[SeenDevice], pressed: str) -> str:
+        """Return the address of the device whose key was pressed, or ""."""
         addresses = {self.keys.get(device.address): device.address for device in devices}
         return next((addresses[key] for key in pressed.lower() if key in addresses), "")
 
     def _type(self, pressed: str) -> Object | None:
-        """Add typed digits, until Enter completes the number."""
+        """Collect typed digits. After Enter, return the spec that sends them, and else None."""
         for key in pressed:
             if key in _ENTER and self.typed:
                 typed = self.typed

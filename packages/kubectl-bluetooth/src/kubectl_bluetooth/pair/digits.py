@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-# Rows from top to bottom, in each three pixels.
+# The rows of each digit from top to bottom. Each row is three pixels wide.
 _FONT = {
     "0": ("###", "# #", "# #", "# #", "###"),
     "1": (" # ", "## ", " # ", " # ", "###"),
@@ -19,14 +19,15 @@ _GAP = "  "
 
 
 def large(digits: str, width: int, pixel: str = "#") -> str:
-    """Return the digits as five lines of text.
+    """Draw digits in a large font, and return them as five lines of text.
 
-    If they do not fit into `width` columns, or are not only digits, the result is one line.
+    If they do not fit into `width` columns, or are not all digits, the result is one line with
+    spaces between the characters.
     """
     if not digits.isdecimal() or not digits.isascii() or len(digits) * 8 > width:
         return " ".join(digits)
     rows = zip(*(_FONT[digit] for digit in digits), strict=True)
-    # A character of a terminal is about twice as high as wide.
+    # Each pixel is two characters, because a character is about twice as high as it is wide.
     return "\n".join(
         _GAP.join(
             "".join(2 * (pixel if dot == "#" else " ") for dot in part) for part in row

@@ -1,4 +1,4 @@
-"""What `pair` says on a terminal once an input device is paired: how a program gets it."""
+"""Tells the user, after `pair` has paired an input device, how to give it to a workload."""
 
 from __future__ import annotations
 
@@ -26,7 +26,10 @@ _RESTART_TIMEOUT = 120  # seconds
 
 
 def when_known(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
-    """Return a connected device once the operator reports its input classes, or after a while."""
+    """Wait until the operator reports the input classes of a device, and return the device.
+
+    The wait ends after ten seconds, or as soon as the device is not connected.
+    """
     end = time.monotonic() + _KIND_KNOWN_WITHIN
     while not paired.inputs and paired.connected.status == "True" and time.monotonic() < end:
         time.sleep(_INTERVAL)
@@ -35,7 +38,12 @@ def when_known(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
 
 
 def lead_on(kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask: bool) -> int:
-    """Print the next step, or offer to restart a program. Returns the exit status."""
+    """Tell the user how a workload gets a newly paired device. Return the exit status.
+
+    If a running workload would take the device at its next start and `may_ask` is set, the function
+    offers to restart that workload. Otherwise it prints the commands to run, or the workload that
+    already uses the device.
+    """
     cluster = reading.read_if_used(kubectl)
     controller = controller_of(cluster, paired.name)
     if controller is not None and controller.claim:
@@ -55,7 +63,7 @@ def lead_on(kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask
 
 
 def commands_for(paired: Peripheral, namespace: str) -> tuple[list[str], list[str]]:
-    """Return the lines that tell how to give a device to a Deployment, and to a single pod."""
+    """Return two lists of instructions: how to give a device to a Deployment, and to one pod."""
     place = f" -n {shlex.quote(namespace)}" if namespace else ""
     wish = "--players 4" if paired.is_gamepad else paired.address
     return [
@@ -74,7 +82,7 @@ def _suggest_use(
     paired: Peripheral,
     controller: Controller | None,
 ) -> None:
-    """Print the commands that add the device to a program, and keep what that program has."""
+    """Print the commands that add a device to a workload without taking its other devices away."""
     for program in programs(cluster) if controller else ():
         if not (program.templates and program.item and controller):
             continue
@@ -93,6 +101,7 @@ def _suggest_use(
 
 
 def _restart(kubectl: Kubectl, terminal: Terminal, program: Program, paired: Peripheral) -> int:
+    """Restart a workload, and check that it has taken the new device. Return the exit status."""
     workload = program.workload
     old = {pod["metadata"]["uid"] for pod in program.pods}
     place = kubectl.without_namespace().with_namespace(workload.namespace)

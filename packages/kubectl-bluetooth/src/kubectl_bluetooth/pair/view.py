@@ -1,4 +1,4 @@
-"""What a terminal shows during a pairing: the devices, the question, the passkey, the time left."""
+"""Draws the state of a pairing: the devices, the question, the passkey and the time left."""
 
 from __future__ import annotations
 
@@ -18,18 +18,20 @@ _TITLES = ("KEY", "NAME", "ADDRESS", "KIND", "SIGNAL", "HEARD")
 
 @dataclass(frozen=True)
 class PairingView:
-    """`remaining` is the number of seconds until the window closes, or None before it is open.
-
-    `ages` has the seconds since each address was first heard.
-    """
+    """The live display of a pairing in the terminal, which `rich` can render."""
 
     request: Request
     dialog: Dialog
+    # The seconds until the window closes, or None if it has not opened yet.
     remaining: float | None = None
+    # The seconds since each device was first seen, by address.
     ages: Mapping[str, float] = field(default_factory=dict)
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        """Draw the view. The devices are last, because a low terminal does not show the end."""
+        """Yield the passkey, the question, the time left and the table of devices, as they apply.
+
+        The devices come last, because a terminal with few lines cuts off the end.
+        """
         asked = question(self.request)
         if self.request.digits:
             pixel = "#" if options.ascii_only else "\N{FULL BLOCK}"
@@ -54,6 +56,7 @@ class PairingView:
             yield (self.dialog.keys.get(device.address, ""), *(text or "-" for text in texts))
 
     def _time(self) -> str:
+        """Return the sentence that says how long the pairing window stays open."""
         if self.remaining is None:
             return "The window is not open yet. Ctrl-C cancels."
         if self.remaining < 0:

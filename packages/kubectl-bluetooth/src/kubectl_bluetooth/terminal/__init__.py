@@ -1,6 +1,7 @@
 """Prints progress to stderr and results to stdout, so that `pair > claim.yaml` works.
 
-`rich` is imported when it is needed, because that takes longer than everything before it.
+`rich` is imported only when it is needed, because its import takes longer than all that the plugin
+does before.
 """
 
 from __future__ import annotations
@@ -21,13 +22,16 @@ if TYPE_CHECKING:
     from ..shared.finding import Finding
 
 WAITING = "Asking the cluster ..."
+# A terminal with fewer than NARROW columns gets a narrow layout. Output to a file or a pipe gets
+# UNLIMITED columns.
 NARROW, UNLIMITED = 80, 10_000  # columns
 
 
 class Terminal:
-    """The terminal of the user, or the files and pipes that replace it.
+    """Prints to the user's terminal and reads from it, or uses the files and pipes in its place.
 
-    Each line passes through `runnable`, which adapts its kubectl commands to this user.
+    Each printed line passes through the function `runnable`, which adapts the kubectl commands in
+    the line so that this user can run them, for example by adding --context.
     """
 
     def __init__(self, runnable: Callable[[str], str] = str) -> None:
@@ -39,23 +43,26 @@ class Terminal:
 
     @property
     def interactive(self) -> bool:
-        """Whether the user can see changing text and press keys."""
+        """Whether stdin and stderr are a terminal that can show changing text and read keys."""
         is_terminal = sys.stdin.isatty() and sys.stderr.isatty()
         return is_terminal and not self._console(stderr=True).is_dumb_terminal
 
     @property
     def width(self) -> int:
-        """The columns that `result` has."""
+        """The number of columns that are available for output on stdout."""
         return self._console(stderr=False).width
 
     def wait(self) -> None:
-        """Show at once that the program is running. The next output replaces the text."""
+        """Show "Asking the cluster ..." on a terminal, until the next output replaces it.
+
+        The function returns at once. The text shows the user that the command is running.
+        """
         if sys.stderr.isatty():
             print(WAITING, end="", file=sys.stderr, flush=True)
             self._waiting = True
 
     def ready(self) -> None:
-        """Remove the text of `wait`."""
+        """Erase the text "Asking the cluster ...", if `wait` has printed it."""
         if self._waiting:
             print(f"\r{' ' * len(WAITING)}\r", end="", file=sys.stderr, flush=True)
             self._waiting = False
@@ -83,7 +90,10 @@ class Terminal:
         console.print(adapted, style=style or None, soft_wrap=is_command)
 
     def plain_table(self, rows: Sequence[Sequence[str]]) -> bool:
-        """Print a table without loading `rich`. Returns False unless it is ASCII and fits."""
+        """Print a table without the slow import of `rich`, and return whether it was printed.
+
+        Nothing is printed if the table is not ASCII or does not fit, or if the terminal is narrow.
+        """
         widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
         lines = ["  ".join(map(str.ljust, row, widths)) for row in rows]
         room = shutil.get_terminal_size().columns if sys.stdout.isatty() else UNLIMITED
@@ -94,24 +104,31 @@ class Terminal:
         return fits
 
     def confirm(self, question: str, instead: str) -> bool:
-        """Ask for yes or no. Without a terminal, raise Problem with what to do `instead`."""
+        """Ask a yes-or-no question, and return whether the user has answered yes.
+
+        Without an interactive terminal, raise Problem with the advice `instead`, such as "Add
+        --yes."
+        """
         if not self.interactive:
             raise Problem(f"Nothing was changed. {instead}", UNFINISHED)
         return self.ask(f"{question} [y/N]").lower() in ("y", "yes")
 
     def ask(self, question: str) -> str:
-        """Read a line. The question goes to stderr, because stdout can be a file."""
+        """Print a question, and return the line that the user types.
+
+        The question goes to stderr, because stdout can be a file.
+        """
         self.ready()
         print(question, end=" ", file=sys.stderr, flush=True)
         return sys.stdin.readline().strip()
 
     def show(self, content: RenderableType) -> None:
-        """Replace the changing text below the lines. Does nothing outside of `live`."""
+        """Replace the live display below the printed lines. Outside of `live`, do nothing."""
         if self._live is not None:
             self._live.update(content, refresh=True)
 
     def read(self) -> str:
-        """Return the keys that were pressed since the last call; outside of `live` none."""
+        """Return the keys pressed since the last call, without waiting; empty outside of `live`."""
         return self._keyboard.read() if self._keyboard is not None else ""
 
     def _console(self, *, stderr: bool) -> Console:
@@ -119,7 +136,7 @@ class Terminal:
             from rich.console import Console
 
             stream = sys.stderr if stderr else sys.stdout
-            # Other programs read whole lines, and break them themselves.
+            # Do not wrap lines in a file or a pipe, because other programs read whole lines.
             width = None if stream.isatty() else UNLIMITED
             self._consoles[stderr] = Console(
                 stderr=stderr, width=width, highlight=False, markup=False, emoji=False
@@ -128,7 +145,10 @@ class Terminal:
 
     @contextmanager
     def live(self) -> Iterator[None]:
-        """Within this context `show` and `read` work, if the terminal is interactive."""
+        """Enable the live display (`show`) and single key presses (`read`) within the context.
+
+        The context has no effect if the terminal is not interactive.
+        """
         self.ready()
         if not self.interactive:
             yield

@@ -10,16 +10,16 @@ if sys.platform == "win32":
     import msvcrt
 
     class Keyboard:
-        """Reads keys while it is entered as a context."""
+        """A context manager that reads key presses from the Windows console without Enter."""
 
         def __enter__(self) -> Keyboard:
             return self
 
         def __exit__(self, *_: object) -> None:
-            """Do nothing: the console keeps its mode."""
+            """Do nothing, because entering the context has not changed the console's mode."""
 
         def read(self) -> str:
-            """Return the characters that were typed since the last call."""
+            """Return the characters that were typed since the last call, without waiting."""
             typed = ""
             while msvcrt.kbhit():
                 key = msvcrt.getwch()
@@ -37,7 +37,10 @@ else:
     import tty
 
     class Keyboard:
-        """Reads keys while it is entered as a context. Ctrl-C still interrupts the program."""
+        """A context manager that reads key presses from a Unix terminal without Enter.
+
+        Ctrl-C still interrupts the program.
+        """
 
         def __enter__(self) -> Keyboard:
             self._mode = termios.tcgetattr(sys.stdin)
@@ -53,7 +56,7 @@ else:
             termios.tcsetattr(sys.stdin, termios.TCSADRAIN, self._mode)
 
         def read(self) -> str:
-            """Return the characters that were typed since the last call."""
+            """Return the characters that were typed since the last call, without waiting."""
             if not select.select([sys.stdin], [], [], 0)[0]:
                 return ""
             typed = os.read(sys.stdin.fileno(), 64).decode(errors="ignore")

@@ -9,13 +9,14 @@ from typing import Any
 
 from ..kubectl import Object
 
-# Texts that mean the same with and without quotes in every version of YAML.
+# Strings that mean the same with and without quotes in every version of YAML, unless they are among
+# the reserved words below.
 _PLAIN = re.compile(r"[A-Za-z][A-Za-z0-9_./-]*")
 _NOT_TEXTS = {"true", "false", "null", "yes", "no", "on", "off", "y", "n"}
 
 
 def write(found: Object, format_: str) -> None:
-    """Print an object, or a list of objects as the API server returns it."""
+    """Print a Kubernetes object or list to stdout as "json" or "yaml", or else print only names."""
     if format_ == "json":
         print(json.dumps(found, indent=4, ensure_ascii=False))
     elif format_ == "yaml":
@@ -26,7 +27,10 @@ def write(found: Object, format_: str) -> None:
 
 
 def full_name(item: Object) -> str:
-    """Return the name that kubectl accepts: peripheral.bluetooth.liken.sh/a0-ab-51-33-b7-12."""
+    """Return an object's kind and name as `kubectl get -o name` prints them.
+
+    An example is peripheral.bluetooth.liken.sh/a0-ab-51-33-b7-12.
+    """
     group, _, _ = item["apiVersion"].rpartition("/")
     kind = f"{item['kind']}.{group}" if group else item["kind"]
     return f"{kind.lower()}/{item['metadata']['name']}"
@@ -38,6 +42,7 @@ def to_yaml(value: Any) -> str:
 
 
 def _lines(value: Any) -> Iterator[str]:
+    """Yield the lines of a JSON value as YAML."""
     if isinstance(value, dict) and value:
         for key, member in value.items():
             yield from _member(f"{_scalar(key)}:", member, "  " * isinstance(member, dict))
@@ -51,6 +56,7 @@ def _lines(value: Any) -> Iterator[str]:
 
 
 def _member(key: str, value: Any, indent: str) -> Iterator[str]:
+    """Yield the YAML lines of one entry of a mapping. `key` already ends with its colon."""
     if isinstance(value, dict | list | tuple) and value:
         yield key
         yield from (f"{indent}{line}" for line in _lines(value))
@@ -59,6 +65,7 @@ def _member(key: str, value: Any, indent: str) -> Iterator[str]:
 
 
 def _scalar(value: Any) -> str:
+    """Return a scalar or an empty collection as YAML, with quotes where a string needs them."""
     if isinstance(value, str) and _PLAIN.fullmatch(value) and value.lower() not in _NOT_TEXTS:
         return value
     if isinstance(value, str) and '"' in value and "'" not in value and value.isprintable():

@@ -1,6 +1,6 @@
-"""Tables of devices that are readable in narrow and in wide terminals.
+"""Builds tables of devices that are readable in narrow and in wide terminals.
 
-This module imports `rich`, which takes time, so the others import it when they need it.
+This module imports `rich`, which is slow, so other modules import it only when they need it.
 """
 
 from __future__ import annotations
@@ -13,13 +13,14 @@ from rich.text import Text
 from . import NARROW
 
 _ADDRESS = len("A0:AB:51:33:B7:12")
-_LONG = ("NAME", "KIND", "STATE", "USED BY")  # these columns can have several lines
+_LONG = ("NAME", "KIND", "STATE", "USED BY")  # these columns may wrap onto several lines
 
 
 def device_table(width: int, titles: Sequence[str], rows: Iterable[Sequence[str]]) -> Table:
-    """Return a table for this width in columns. In a narrow one the address is below the name.
+    """Return a `rich` table of devices for a terminal that is `width` columns wide.
 
-    `titles` are those of the columns. ADDRESS has to follow NAME.
+    In a narrow terminal, the address is shown below the name and not in a column of its own. So in
+    the column `titles`, ADDRESS has to follow NAME directly.
     """
     is_narrow = width < NARROW
     name = titles.index("NAME")

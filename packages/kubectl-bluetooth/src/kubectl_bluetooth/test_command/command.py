@@ -1,4 +1,8 @@
-"""Connect the steps of the test with the pod, the Peripheral and the terminal."""
+"""Runs `kubectl bluetooth test`, which lets the user try a controller in a temporary pod.
+
+This module feeds the pod's log, the Peripheral's connection state and the user's key presses into
+the steps of the test.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +30,12 @@ _SHARE = 'Please paste this into an issue of the kind "Controller report", even 
 def try_device(
     kubectl: Kubectl, terminal: Terminal, text: str, image: str, device_class: str, seconds: int
 ) -> int:
-    """Run the test, and print its report even if it ends early. Returns the exit status."""
+    """Let the user test a controller in a temporary pod, and print a report.
+
+    `text` is the address or the name of the device. `image` is the pod's image; if it is empty, the
+    operator's image is used. `seconds` limits the wait for the pod's start. Once the pod has
+    started, the report is printed even if the test ends early. Returns the exit status.
+    """
     if not terminal.interactive:
         raise Problem("The test asks questions, so it needs a terminal. With ssh, add -t.")
     terminal.wait()
@@ -55,7 +64,7 @@ def try_device(
 
 
 def obstacle(device: Peripheral) -> str:
-    """Return why no new pod can get the device, or an empty text."""
+    """Return the reason why a new pod cannot get the device, or an empty string if it can."""
     if not device.has_input:
         return NO_INPUT
     if device.users:
@@ -64,7 +73,7 @@ def obstacle(device: Peripheral) -> str:
 
 
 def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
-    """Yield the commands that free a device, and those that start its program again."""
+    """Yield the commands that stop the workload which uses a device, and start it again later."""
     for namespace, _, name in (user.partition("/") for user in device.pods[:1]):
         place = kubectl.without_namespace().with_namespace(namespace)
         with suppress(KubectlError):  # the user may not see that namespace
@@ -85,6 +94,10 @@ def _converse(
     device_test: DeviceTest,
     lines: queue.SimpleQueue[str],
 ) -> None:
+    """Run the interactive steps of the test until all have a result.
+
+    `lines` receives the log of the test's pod. Raises Problem if that log ends first.
+    """
     shown = ""
     errors = list[str]()
     for event in kubectl.watch(PERIPHERALS, device.name, tick=_TICK):
@@ -98,7 +111,7 @@ def _converse(
             except ValueError:
                 errors.append(readable(line))
         keys = terminal.read()
-        if "model" not in device_test.facts:  # the pod has not opened the nodes yet
+        if "model" not in device_test.facts:  # the pod has not opened the device files yet
             continue
         for key in (*keys, ""):
             device_test.answer(key)

@@ -1,4 +1,4 @@
-"""The test's pod and its claim."""
+"""Creates and deletes the temporary pod and the claim of `kubectl bluetooth test`."""
 
 from __future__ import annotations
 
@@ -14,12 +14,16 @@ from ..problem import UNFINISHED, Problem
 from ..shared.objects import Condition, Peripheral
 from ..shared.text import readable
 
-# Seconds. If the plugin is killed, the pod ends by itself, and that frees the controller.
+# The seconds after which the pod ends by itself. That frees the controller if the plugin is killed.
 _LIFETIME = 1800
 
 
 def operator_image(kubectl: Kubectl, node: str) -> str:
-    """Return the image of the operator on this node, which therefore needs no download."""
+    """Return the image that the operator runs on a node, so that the test needs no download.
+
+    Raises Problem if the user may not list the operator's pods, or if there is not exactly one such
+    image.
+    """
     selectors = (
         "-l=app.kubernetes.io/name=bluetooth-operator",
         f"--field-selector=spec.nodeName={node}",
@@ -46,7 +50,10 @@ def operator_image(kubectl: Kubectl, node: str) -> str:
 
 
 def manifest(name: str, image: str) -> Object:
-    """Return a pod that the Pod Security Standard `restricted` accepts."""
+    """Return the manifest of the pod that runs probe.py with the ResourceClaim of the same name.
+
+    The pod meets the Pod Security Standard `restricted`.
+    """
     amounts = {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"memory": "64Mi"}}
     container = {
         "name": "test",
@@ -68,7 +75,7 @@ def manifest(name: str, image: str) -> Object:
         "activeDeadlineSeconds": _LIFETIME,
         "terminationGracePeriodSeconds": 2,
         "automountServiceAccountToken": False,
-        # The radio decides about the node, which may be reserved for a kiosk.
+        # The pod must run on the radio's node, even if that is tainted, for example for a kiosk.
         "tolerations": [{"operator": "Exists"}],
         "resourceClaims": [{"name": "controller", "resourceClaimName": name}],
         "containers": [container],
@@ -78,7 +85,7 @@ def manifest(name: str, image: str) -> Object:
 
 @contextmanager
 def created(kubectl: Kubectl, device: Peripheral, image: str, device_class: str) -> Iterator[str]:
-    """Create the claim and the pod, yield their name, and delete both."""
+    """Create the test's claim and pod, yield their common name, and delete both afterwards."""
     name = f"bluetooth-test-{secrets.token_hex(3)}"
     inputs = [kind for kind in device.inputs if kind != "accelerometer"]
     wanted = claim(device, name, more={"inputs": inputs, "feedback": ["rumble"]})
@@ -88,19 +95,23 @@ def created(kubectl: Kubectl, device: Peripheral, image: str, device_class: str)
         kubectl.create(manifest(name, image))
         yield name
     except BaseException:
-        with suppress(KubectlError):  # the first error says more
+        with suppress(KubectlError):  # the original error is more useful
             _delete(kubectl, name)
         raise
     _delete(kubectl, name)
 
 
 def _delete(kubectl: Kubectl, name: str) -> None:
-    """Wait for the end, so that the next command finds the controller free."""
+    """Delete the test's pod and claim, and wait, so that the next command finds the device free."""
     kubectl.run("delete", "pod,resourceclaim", name, "--ignore-not-found", "--timeout=90s")
 
 
 def wait_for_start(kubectl: Kubectl, name: str, seconds: float) -> None:
-    """Raise Problem with the reason unless the pod starts in time."""
+    """Wait until a pod is no longer Pending.
+
+    Raises Problem with the scheduler's message and the pod's warnings if that takes more than
+    `seconds`, or if the pod is deleted.
+    """
     end = time.monotonic() + seconds
     pod = Object()
     for event in kubectl.watch("pods", name, tick=1.0):

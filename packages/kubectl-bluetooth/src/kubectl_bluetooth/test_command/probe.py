@@ -1,6 +1,7 @@
-"""The program of the test's pod. It prints what it has read as lines of JSON.
+"""The program in the pod of `kubectl bluetooth test`. It prints input events as lines of JSON.
 
-The plugin sends this file as text, so it has to run in the operator's image of every release.
+The plugin passes this file as text to `python3 -c`, so it has to run in the operator's image of
+every release.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-inputid = importlib.import_module("inputid")  # the image has it, and the plugin does not
+inputid = importlib.import_module("inputid")  # installed in the image, but not with the plugin
 
 # From linux/input.h, on a 64-bit kernel.
 EVENT = struct.Struct("llHHi")
@@ -33,11 +34,11 @@ KEY_UNKNOWN = 240
 EVIOCGNAME = 0x81004506
 EVIOCGABS = 0x80184540
 EVIOCSFF = 0x40304580
-INTERVAL = 0.1  # seconds between two lines
+INTERVAL = 0.1  # seconds of input that one line of output covers
 
 
 def open_nodes() -> dict[int, Any]:
-    """Open all nodes except motion sensors, and return their capabilities by descriptor."""
+    """Open all input devices except motion sensors. Return their capabilities by descriptor."""
     nodes = {}
     for path in sorted(Path("/dev/input").glob("event*")):
         found = inputid.Capabilities.from_node(path)
@@ -47,7 +48,10 @@ def open_nodes() -> dict[int, Any]:
 
 
 def hardware(nodes: dict[int, Any]) -> dict[str, str]:
-    """Describe the controller and the node's radios. Every container can read sysfs."""
+    """Return the controller's model and driver, the node's radios and its kernel, for the report.
+
+    The drivers and radios come from sysfs, which every container can read.
+    """
     names = [fcntl.ioctl(fd, EVIOCGNAME, bytes(256)).partition(b"\0")[0] for fd in nodes]
     name = min(names, key=len).decode(errors="replace")
     first = next(iter(nodes.values()))
@@ -62,7 +66,7 @@ def hardware(nodes: dict[int, Any]) -> dict[str, str]:
 
 
 def uevents(folders: Any) -> str:
-    """Return the drivers and product IDs of these devices."""
+    """Return the drivers and product IDs in the `uevent` files of these sysfs folders, as text."""
     found = set()
     for folder in folders:
         with suppress(OSError):
@@ -76,7 +80,10 @@ def uevents(folders: Any) -> str:
 
 
 def rumble(nodes: dict[int, Any]) -> str:
-    """Run both motors for a second. Returns "sent", "none" or the error."""
+    """Run both motors of the first device that can rumble for one second.
+
+    Returns "sent", "none" if no device can rumble, or the message of the error.
+    """
     for fd in (fd for fd, found in nodes.items() if found.ff >> FF_RUMBLE & 1):
         try:
             effect = fcntl.ioctl(
@@ -90,7 +97,7 @@ def rumble(nodes: dict[int, Any]) -> str:
 
 
 def positions(nodes: dict[int, Any]) -> dict[str, int]:
-    """Return each axis of a gamepad in percent of its range."""
+    """Return the position of each gamepad axis by name, in percent of its range in steps of 5."""
     axes = {}
     for fd in (fd for fd, found in nodes.items() if "joystick" in inputid.classes(found)):
         for code in (code for code in range(64) if nodes[fd].abs >> code & 1):
@@ -101,13 +108,17 @@ def positions(nodes: dict[int, Any]) -> dict[str, int]:
 
 @cache
 def name_of(kind: int, code: int) -> str:
-    """Return the kernel's name for a code, and not that of the range which it starts."""
+    """Return the kernel's name for an event code of the event type `kind`.
+
+    Where a code also begins a range, the result names the button and not the range: BTN_SOUTH
+    instead of BTN_GAMEPAD.
+    """
     name: str = inputid.name_of(kind, code)
     return {"BTN_GAMEPAD": "BTN_SOUTH", "BTN_MOUSE": "BTN_LEFT"}.get(name, name)
 
 
 def events(nodes: dict[int, Any]) -> list[tuple[int, int, int]]:
-    """Collect the types, codes and values of one interval."""
+    """Read input events for `INTERVAL` seconds, and return each as (type, code, value)."""
     end = time.monotonic() + INTERVAL
     data = b""
     while (left := end - time.monotonic()) > 0:
@@ -117,7 +128,10 @@ def events(nodes: dict[int, Any]) -> list[tuple[int, int, int]]:
 
 
 def main() -> None:
-    """Print until the pod is deleted. Rumble at the first press, when the pad is in a hand."""
+    """Print the controller's hardware, and then its input as lines of JSON, until the pod ends.
+
+    The controller rumbles at the first button press, because the user is then holding it.
+    """
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     nodes = open_nodes()
     if not nodes:
@@ -127,7 +141,7 @@ def main() -> None:
     last = None
     while True:
         read = events(nodes)
-        # KEY_UNKNOWN is the operator's own press after a sleep.
+        # KEY_UNKNOWN is the wake press, which the relay sends after the controller has slept.
         keys = [
             (name_of(t, c), v) for t, c, v in read if t == EV_KEY and c != KEY_UNKNOWN and v < 2
         ]

@@ -1,4 +1,4 @@
-"""The steps of the test, what the screen shows, and the report. No input or output."""
+"""The steps, the screen and the report of `kubectl bluetooth test`. This module does no I/O."""
 
 from __future__ import annotations
 
@@ -14,26 +14,33 @@ PROMPTS = {
     "sleep": "Switch the controller off, or let it fall asleep. Press s to skip this.",
     "wake": "Switch it on, and press a button until this text changes. Press n if nothing happens.",
 }
-_MOVED = 25  # percent of an axis; noise is less
-# Some devices have their address in their name.
+# An axis counts as moved beyond this percentage of its range. Noise is smaller.
+_MOVED = 25
+# The report hides addresses, because some devices include their address in their name.
 _ADDRESS = r"(?i)[0-9a-f]{2}([:_-]?[0-9a-f]{2}){5}"
 
 
 @dataclass
 class DeviceTest:
-    """What is known so far. A step is over when it has a result."""
+    """The state of an interactive controller test, with the steps input, rumble, sleep and wake."""
 
+    # The versions and the hardware, for the report.
     facts: dict[str, str] = field(default_factory=dict)
+    # The result of each step that is over, such as "passed".
     results: dict[str, str] = field(default_factory=dict)
     is_connected: bool = False
-    buttons: dict[str, bool] = field(default_factory=dict)  # whether each is down
+    # Each button that has been used, and whether it is down now.
+    buttons: dict[str, bool] = field(default_factory=dict)
+    # The current position of each axis, in percent of its range.
     axes: dict[str, int] = field(default_factory=dict)
+    # The first reported position of each axis.
     rest: dict[str, int] = field(default_factory=dict)
+    # The axes that have moved, and "pointer" if a pointer has.
     moved: set[str] = field(default_factory=set)
 
     @property
     def step(self) -> str:
-        """The present step, or an empty text after the last one."""
+        """The name of the first step without a result, or an empty string if the test is over."""
         return next((step for step in PROMPTS if step not in self.results), "")
 
     @property
@@ -42,7 +49,7 @@ class DeviceTest:
         return not self.step and not any(it.startswith("failed") for it in self.results.values())
 
     def read(self, line: Object) -> None:
-        """Take a line of the pod."""
+        """Update the state of the test from one parsed JSON line of the test pod's log."""
         self.facts |= line.get("hardware", {})
         if (rumble := line.get("rumble", "sent")) != "sent":
             self.results["rumble"] = "not offered" if rumble == "none" else f"failed: {rumble}"
@@ -56,7 +63,11 @@ class DeviceTest:
         self.moved |= {"pointer"} if line.get("pointer") else set()
 
     def answer(self, key: str) -> None:
-        """Take a key of the terminal, or an empty text if only time has passed."""
+        """Finish the current step if a key that the user has pressed in the terminal answers it.
+
+        Pass an empty string if no key was pressed, so that the step "sleep" can notice a
+        disconnection.
+        """
         match self.step, key.lower():
             case "input", "\n" | "\r" if self.buttons:
                 self.results["input"] = "passed"
@@ -72,7 +83,7 @@ class DeviceTest:
                 self.results |= {"sleep": "skipped", "wake": "skipped"}
 
     def screen(self) -> str:
-        """Return the changing text."""
+        """Return the live display: the current prompt, the connection, the buttons and the axes."""
         names = " ".join(f"[{name}]" if is_down else name for name, is_down in self.buttons.items())
         bars = [
             f"{name:10} |{'o'.rjust(min(at, 100) // 5 + 1, '-'):-<21}|"
@@ -84,7 +95,10 @@ class DeviceTest:
         )
 
     def report(self) -> str:
-        """Return the text for an issue. It has no address, no alias, and no typed key."""
+        """Return the hardware and the results of the test as a text to paste into an issue.
+
+        For privacy, the text contains no address, no alias, and only the number of keyboard keys.
+        """
         named = sorted(name for name in self.buttons if name.startswith("BTN_"))
         keys = len(self.buttons) - len(named)
         rows = {

@@ -1,3 +1,6 @@
-"""A web page for pairing controllers. Its modules are no API; see the command `bluetooth-web`."""
+"""A web page for pairing controllers.
+
+The modules of this package are not a public API. Use the command `bluetooth-web`.
+"""
 
 __version__ = "0.4.0"

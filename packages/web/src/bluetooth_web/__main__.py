@@ -1,4 +1,4 @@
-"""The command `bluetooth-web`."""
+"""The command `bluetooth-web`: parses the options, and serves the web page."""
 
 from __future__ import annotations
 
@@ -60,6 +60,11 @@ def parser() -> argparse.ArgumentParser:
 
 
 def _words(pattern: str, expected: str) -> Callable[[str], frozenset[str]]:
+    """Return an argparse type for a list of words that are separated by commas or spaces.
+
+    Each word has to match `pattern`. `expected` describes the valid words in the error message.
+    """
+
     def parse(text: str) -> frozenset[str]:
         words = text.replace(",", " ").split()
         for word in words:
@@ -71,6 +76,7 @@ def _words(pattern: str, expected: str) -> Callable[[str], frozenset[str]]:
 
 
 def _address(text: str) -> tuple[str, int]:
+    """Parse HOST:PORT for argparse. An IPv6 host may be in brackets."""
     match = re.fullmatch(r"\[?(.*?)\]?:([0-9]{1,5})", text)
     if not match or int(match[2]) > 65535:
         raise argparse.ArgumentTypeError(f"{text!r} is not HOST:PORT, such as 127.0.0.1:8080")
@@ -78,6 +84,7 @@ def _address(text: str) -> tuple[str, int]:
 
 
 async def _run(options: argparse.Namespace) -> None:
+    """Connect to the API server, check the account, and serve the page until SIGTERM or SIGINT."""
     stop = asyncio.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         asyncio.get_running_loop().add_signal_handler(number, stop.set)
@@ -104,7 +111,11 @@ async def _run(options: argparse.Namespace) -> None:
 
 
 async def _is_checked(api: Api, settings: Settings) -> bool:
-    """Without the cluster the page starts, to say that."""
+    """Check that the page's account cannot read keys. Return False if the cluster is unreachable.
+
+    In that case the page starts anyway, so that it can tell its users, and the caller repeats the
+    check. Raises ValueError if the account can read the keys.
+    """
     with suppress(Unavailable):
         await check_account(api, settings.namespace)
         return True

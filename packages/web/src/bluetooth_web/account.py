@@ -19,13 +19,16 @@ _MAY = Resource(
 _MAY_OTHERS = Resource(
     "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview", namespaced=False
 )
+# The operator's default namespace.
 _USUAL = "bluetooth-system"
 
 
 async def check_account(api: Api, logins: str) -> None:
-    """Raise ValueError if a service account can read bonds, or ApiError. `logins` is a namespace.
+    """Raise ValueError if the page runs as a service account that can read the Bluetooth keys.
 
-    An administrator who tries the page on a laptop has other rights, and knows that.
+    `logins` is the namespace of the login Secrets. Other kinds of user are not checked: an
+    administrator who tries the page on a laptop has more rights, and knows that. Raises ApiError if
+    a request fails.
     """
     user = (await _ask(api, _WHO, {}))["userInfo"]["username"]
     if not user.startswith("system:serviceaccount:"):
@@ -46,7 +49,10 @@ async def check_account(api: Api, logins: str) -> None:
 
 
 async def _may_every_pod_read(api: Api) -> bool:
-    """Return whether the cluster lacks RBAC. With RBAC, the page may not even ask this."""
+    """Return whether any service account may read Secrets, as in a cluster without RBAC.
+
+    With RBAC, the page is not even allowed to ask this, so an error counts as False.
+    """
     try:
         return bool((await _ask(api, _MAY_OTHERS, authorization.REVIEW))["allowed"])
     except ApiError:
@@ -54,6 +60,7 @@ async def _may_every_pod_read(api: Api) -> bool:
 
 
 async def _may_read(api: Api, namespace: str) -> bool:
+    """Return whether the page's account may get, list or watch the Secrets of a namespace."""
     for verb in ("get", "list", "watch"):
         attributes = {"namespace": namespace, "verb": verb, "resource": "secrets"}
         if (await _ask(api, _MAY, {"spec": {"resourceAttributes": attributes}}))["allowed"]:
@@ -62,6 +69,7 @@ async def _may_read(api: Api, namespace: str) -> bool:
 
 
 async def _ask(api: Api, review: Resource, body: Object) -> Object:
+    """Create an authentication or authorization review, and return its status."""
     head = {"apiVersion": f"{review.group}/v1", "kind": review.kind, "metadata": {}}
     status: Object = (await api.create(review, head | body))["status"]
     return status

@@ -1,4 +1,4 @@
-"""A live copy of the objects that the page shows, and whether cluster and operator answer."""
+"""Caches the objects that the page shows, and notices when the cluster or the operator is down."""
 
 from __future__ import annotations
 
@@ -16,15 +16,21 @@ from .settings import Settings
 ADAPTERS = Resource(GROUP, "v1alpha1", "adapters", "Adapter", namespaced=False)
 PERIPHERALS = Resource(GROUP, "v1alpha1", "peripherals", "Peripheral", namespaced=False)
 REQUESTS = Resource(GROUP, "v1alpha1", "pairingrequests", "PairingRequest", namespaced=True)
-#: The label of the requests that the page has created. Its value says for which login.
+#: The label on the PairingRequests that the page has created. Its value identifies the login.
 OWN = f"{GROUP}/web"
-# Seconds. A watch stays silent for minutes if the server has lost power, so the page asks.
+# The seconds between two health checks of the API server. They are needed because a watch stays
+# silent for minutes if the server has lost power.
 _ASK_EVERY = 3.0
+# The seconds within which a running operator is expected to observe a change.
 _OPERATOR_ANSWERS_IN = 5.0
 
 
 class Cluster:
-    """`clock` gives the seconds since the epoch."""
+    """The page's watch caches of the Adapters, Peripherals, PairingRequests and login Secrets.
+
+    It also tracks whether the API server and the operator answer. `clock` returns the seconds since
+    the epoch.
+    """
 
     def __init__(
         self, api: Api, settings: Settings, clock: Callable[[], float] = time.time
@@ -39,7 +45,8 @@ class Cluster:
             api, SECRETS, settings.namespace, field_selector=f"type={logins.TYPE}"
         )
         self._copies = (self.adapters, self.peripherals, self.requests, self.logins)
-        #: Held from a look at the requests until the copy has what was written because of it.
+        #: A handler holds this lock from reading the cached PairingRequests until the cache
+        #: contains the write that it has based on them.
         self.deciding = asyncio.Lock()
         self._changed = asyncio.Event()
         self._is_silent = False
@@ -47,7 +54,7 @@ class Cluster:
 
     @asynccontextmanager
     async def running(self) -> AsyncIterator[None]:
-        """Keep the copies up to date."""
+        """Run the watches and the health check of the API server within the context."""
         async with AsyncExitStack() as stack:
             for copy in self._copies:
                 copy.subscribe(lambda _: self._notify())
@@ -59,11 +66,15 @@ class Cluster:
 
     @property
     def answers(self) -> bool:
-        """Whether the copies are what the cluster has now."""
+        """Whether the API server answers and all watch caches are up to date."""
         return not self._is_silent and all(it.current and not it.problem for it in self._copies)
 
     def is_waiting_for_operator(self) -> bool:
-        """Whether the operator has not seen a change for some seconds."""
+        """Return whether the operator has left a change unobserved for more than five seconds.
+
+        The changes of PairingRequests and Peripherals on the page's radios count. The time starts
+        at the first call that notices the change.
+        """
         radios = [(it, it["spec"]["adapter"]) for it in self.requests.items.values()]
         radios += [
             (it, it.get("status", {}).get("adapter", "")) for it in self.peripherals.items.values()
@@ -77,26 +88,32 @@ class Cluster:
         return any(self.clock() - at > _OPERATOR_ANSWERS_IN for at in self._seen_at.values())
 
     async def changed(self, timeout: float) -> None:
-        """Return after the next change, or after the timeout."""
+        """Wait until any cached object changes, or until `timeout` seconds have passed."""
         with suppress(TimeoutError):
             await asyncio.wait_for(self._changed.wait(), timeout)
 
     async def until(self, is_reached: Callable[[], object]) -> None:
-        """Give the copies two seconds, so that the next page shows what a write has done."""
+        """Wait until `is_reached()` is true, but at most two seconds. A timeout raises nothing.
+
+        The condition is checked after each change of the caches. Handlers wait like this so that
+        the next page shows the effect of their write.
+        """
         with suppress(TimeoutError):
             async with asyncio.timeout(2):
                 while not is_reached():
                     await self._changed.wait()
 
     async def shown(self, copy: Reflector, written: Object) -> None:
-        """Wait until a copy has an object that was written."""
+        """Wait at most two seconds until the watch cache `copy` contains the write of an object."""
         await self.until(lambda: copy.includes(written["metadata"]["resourceVersion"]))
 
     def _notify(self) -> None:
+        """Wake every task that waits for a change of the caches."""
         self._changed.set()
         self._changed = asyncio.Event()
 
     async def _ask(self) -> None:
+        """Poll the API server forever, and list all objects again after each outage."""
         while True:
             await asyncio.sleep(_ASK_EVERY)
             try:
@@ -110,6 +127,7 @@ class Cluster:
 
 
 def _is_seen(item: Object) -> bool:
+    """Return whether the operator has observed an object's current spec, or has finished it."""
     status = item.get("status", {})
     has_ended = "finishedAt" in status
     return has_ended or status.get("observedGeneration", 0) >= item["metadata"]["generation"]

@@ -1,4 +1,7 @@
-"""What every request passes: the origin, the login, the limits, and the headers of the answer."""
+"""The middleware that checks the origin, the login and the rate limits of each HTTP request.
+
+The module also defines the security headers of each response.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,8 @@ from .origins import check_origin, encrypted_address
 from .pages import CLUSTER, Refusal, page
 
 COOKIE = "bluetooth-login"
-# Without TLS a page cannot replace a cookie that it has set with TLS (RFC 6265bis, 5.7).
+# A second cookie for logins over plain HTTP. Without TLS, a page cannot replace a cookie that it
+# has set with TLS (RFC 6265bis, 5.7).
 PLAIN_COOKIE = f"{COOKIE}-plain"
 MAX_BODY = 4096  # bytes
 HEADERS = {
@@ -34,14 +38,14 @@ _log = logging.getLogger(__name__)
 
 @dataclass
 class Limit:
-    """At most `each` events in a minute for one key, and `total` for all keys together."""
+    """A rate limiter that allows `each` events a minute for one key, and `total` for all keys."""
 
     each: int
     total: int
     _events: deque[tuple[float, str]] = field(default_factory=deque)
 
     def count(self, key: str, now: float) -> None:
-        """Count an event, or raise Refusal."""
+        """Record an event for a key, or raise Refusal with status 429 if a limit is reached."""
         while self._events and not 0 <= now - self._events[0][0] < 60:
             self._events.popleft()
         own = sum(other == key for _, other in self._events)
@@ -50,23 +54,29 @@ class Limit:
         self._events.append((now, key))
 
 
+# Limits the attempts to log in, by the client's IP address.
 ATTEMPTS = web.AppKey("attempts", Limit)
+# Limits the changes, by login.
 WRITES = web.AppKey("writes", Limit)
 
 
 def _session(request: web.Request) -> str:
+    """Return the value of the request's login cookie, or an empty string."""
     return request.cookies.get(COOKIE) or request.cookies.get(PLAIN_COOKIE, "")
 
 
 def login_of(request: web.Request) -> Object | None:
-    """Return the Secret of the request's cookie, as long as it exists."""
+    """Return the cached login Secret that matches the request's cookie, or None if none does."""
     known = request.app[CLUSTER].logins.items.values()
     return logins.find(known, "session", _session(request))
 
 
 @web.middleware
 async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
-    """Let a request through, and turn each error into a page."""
+    """Check an HTTP request, pass it to its handler, and turn expected errors into error pages.
+
+    A request over plain HTTP is redirected instead if the page is available over HTTPS.
+    """
     address = encrypted_address(request, request.app[CLUSTER].settings)
     if address and request.path != "/healthz":
         return web.Response(status=303, headers={"Location": address})
@@ -84,6 +94,11 @@ async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
 
 
 async def _check(request: web.Request) -> None:
+    """Raise Refusal unless a request passes the checks of its origin, login and rate limit.
+
+    Routes whose name begins with `public` need no login. For a write, the login is verified with
+    the API server and not only with the cache.
+    """
     cluster = request.app[CLUSTER]
     is_write = request.method not in ("GET", "HEAD")
     if is_write:
@@ -106,6 +121,7 @@ async def _check(request: web.Request) -> None:
 
 
 def _explained(error: ApiError) -> Refusal:
+    """Return the error page for an error of the API server."""
     if isinstance(error, NotFound):
         return Refusal(404, "It is gone", "Somebody has removed it in the meantime.")
     if isinstance(error, Forbidden | Invalid):

@@ -1,4 +1,8 @@
-"""Finds the login of a browser, and turns an invitation of `kubectl bluetooth invite` into one."""
+"""Finds the login of a browser, and exchanges an invitation for a login.
+
+`kubectl bluetooth invite` creates a Secret with the hash of an invitation code. When a browser
+presents that code, the page replaces the hash with the hash of a new session cookie.
+"""
 
 from __future__ import annotations
 
@@ -24,18 +28,26 @@ _NONCE_LENGTH = 32
 
 
 def find(logins: Iterable[Object], key: str, value: str) -> Object | None:
-    """Return the Secret with the hash of this value, unless it is being deleted or unreadable."""
+    """Return the login Secret whose entry `key` stores the hash of `value`, or None.
+
+    `value` is an invitation code or a session cookie. Secrets that are being deleted, or are in the
+    format of a later release, are ignored.
+    """
     return _matching(filter(is_readable, logins), key, value)
 
 
 def refuse_later_format(logins: Iterable[Object], key: str, value: str) -> None:
-    """Raise Refusal if this value belongs to a Secret that only a later release reads."""
+    """Raise Refusal if a code or cookie belongs to a login that only a later release can read.
+
+    `key` is the entry of the Secrets that is compared with the hash of `value`.
+    """
     if _matching((login for login in logins if not is_readable(login)), key, value):
         text = "A later release has stored this login. Ask the administrator to update the page."
         raise Refusal(409, "This page needs an update", text)
 
 
 def _matching(logins: Iterable[Object], key: str, value: str) -> Object | None:
+    """Return the Secret whose entry `key` is the hash of `value`, unless it is being deleted."""
     wanted = stored(value)
     for login in logins if value else ():
         is_same = hmac.compare_digest(login.get("data", {}).get(key, ""), wanted)
@@ -45,17 +57,22 @@ def _matching(logins: Iterable[Object], key: str, value: str) -> Object | None:
 
 
 def mark_of(login: Object | None) -> str:
-    """Return a value for a label that stands for one login."""
+    """Return the label value that marks a PairingRequest as created by this login.
+
+    The value is a short hash of the name of the login's Secret.
+    """
     name = login["metadata"]["name"] if login else ""
     return hashlib.sha256(name.encode()).hexdigest()[:16]
 
 
 async def exchange(cluster: Cluster, code: str, nonce: str = "") -> str | None:
-    """Use an invitation up, and return the value of the cookie; None if it is not valid.
+    """Redeem an invitation code, and return the new session cookie; None if the code is invalid.
 
-    The browser drops the answer to its first tap when it sends a second one. So the cookie follows
-    from the code and the random `nonce` of the form, and only that form gets it again.
-    Raises Refusal if the invitation has a later format.
+    An invitation works only once. But if the user taps twice, the browser discards the response to
+    the first tap. So the cookie is derived from the code and the form's random `nonce`. The same
+    form then gets the same cookie again, and no other form does.
+
+    Raises Refusal if the invitation is in the format of a later release.
     """
     session = secrets.token_urlsafe(32)
     if len(nonce) >= _NONCE_LENGTH:
@@ -64,7 +81,8 @@ async def exchange(cluster: Cluster, code: str, nonce: str = "") -> str | None:
     known = await _read(cluster)
     if (login := find(known, INVITATION, code)) and not has_expired(login, cluster.clock()):
         try:
-            # With its resourceVersion, so that only one of two simultaneous attempts succeeds.
+            # The write includes the resourceVersion, so only one of two simultaneous attempts
+            # succeeds.
             used = {**login, "data": {SESSION: stored(session)}}
             await cluster.shown(cluster.logins, await cluster.api.replace(SECRETS, used))
         except (Conflict, NotFound):
@@ -80,12 +98,16 @@ async def exchange(cluster: Cluster, code: str, nonce: str = "") -> str | None:
 
 
 async def _read(cluster: Cluster) -> list[Object]:
+    """List the login Secrets from the API server, bypassing the cache."""
     namespace = cluster.settings.namespace
     return await cluster.api.list(SECRETS, namespace, field_selector=f"type={TYPE}")
 
 
 async def is_still_valid(cluster: Cluster, login: Object, session: str) -> bool:
-    """Ask the API server itself, because the copy can be behind."""
+    """Return whether a login Secret still exists and matches the session cookie.
+
+    The Secret is read from the API server, because the watch cache can lag behind a revocation.
+    """
     try:
         fresh = await cluster.api.get(
             SECRETS, login["metadata"]["name"], cluster.settings.namespace

@@ -1,4 +1,4 @@
-"""Where a request comes from, and whether it was encrypted, also behind a proxy."""
+"""Determines which site sent an HTTP request and whether it used TLS, even behind a proxy."""
 
 from __future__ import annotations
 
@@ -10,18 +10,23 @@ from aiohttp import web
 from .pages import Refusal
 from .settings import Settings
 
+# The query parameter that marks a request as already redirected to HTTPS.
 _MARK = "tls"
 _LOOPBACK = ("localhost", "127.0.0.1", "::1")  # kubectl port-forward encrypts by itself
 
 
 def _split(url: str) -> SplitResult:
+    """Parse a URL, and return empty parts if it is not valid."""
     with suppress(ValueError):
         return urlsplit(url)
     return urlsplit("")
 
 
 def _forwarded(request: web.Request, name: str) -> str:
-    """Each proxy can add a value. The first is that of the browser."""
+    """Return the first value of the header X-Forwarded-`name` in lower case; empty without it.
+
+    Each proxy can append a value. The first value describes the browser's own request.
+    """
     return request.headers.get(f"X-Forwarded-{name}", "").partition(",")[0].strip().lower()
 
 
@@ -30,16 +35,20 @@ def _origin(request: web.Request) -> SplitResult:
 
 
 def _has_tls(request: web.Request) -> bool:
+    """Return whether a request used TLS, either directly or according to a proxy."""
     return request.secure or _forwarded(request, "Proto") == "https"
 
 
 def is_encrypted(request: web.Request) -> bool:
-    """Whether the browser has sent this form with TLS."""
+    """Return whether the browser submitted this form over HTTPS, directly or through a proxy."""
     return _has_tls(request) or _origin(request).scheme == "https"
 
 
 def check_origin(request: web.Request, settings: Settings) -> None:
-    """Raise Refusal unless a form is the page's own. No other site can set these headers."""
+    """Raise Refusal unless a form was submitted from the page itself, to prevent CSRF.
+
+    The check uses the header Sec-Fetch-Site, or else Origin. Another site cannot set these headers.
+    """
     origin = _origin(request)
     site = request.headers.get("Sec-Fetch-Site")
     hosts = {request.host.lower(), _forwarded(request, "Host"), _split(settings.url.lower()).netloc}
@@ -61,7 +70,11 @@ def check_origin(request: web.Request, settings: Settings) -> None:
 
 
 def encrypted_address(request: web.Request, settings: Settings) -> str:
-    """Return where to send a request that has come without TLS, if the page has it; or nothing."""
+    """Return the HTTPS URL to which a plain HTTP request should be redirected.
+
+    The result is empty if the request is already encrypted, if it goes to localhost, or if the page
+    is not known to be available over HTTPS at that host. A form is redirected to the start page.
+    """
     protocol = _forwarded(request, "Proto")
     url = _split(settings.url.lower())
     host = _split(f"//{_forwarded(request, 'Host') or request.host}").hostname
@@ -71,8 +84,9 @@ def encrypted_address(request: web.Request, settings: Settings) -> str:
         is_plain = _origin(request).scheme == "http"
         target = target.with_path("/")
     else:
-        # The second of two proxies can say "http" about a request with TLS, which would then go
-        # round in circles. A header of the browser shows that, or else a mark after one round.
+        # The second of two proxies can report "http" for a request that used TLS, which would cause
+        # a redirect loop. The header Sec-Fetch-Mode reveals that the browser used TLS. Without that
+        # header, the query parameter `_MARK` stops the loop after one redirect.
         has_tls = "Sec-Fetch-Mode" in request.headers or _MARK in request.query
         is_plain = (is_direct or protocol == "http") and not has_tls
         target = target.update_query({_MARK: ""})

@@ -1,4 +1,7 @@
-"""Render the pages. A block whose name begins with `live_` is sent again when it changes."""
+"""Renders the HTML pages from their templates.
+
+A template block whose name begins with `live_` is sent to the browser again whenever it changes.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,11 @@ _TEMPLATES = Environment(
 
 @dataclass
 class Refusal(Exception):  # noqa: N818 - an answer
-    """A page that says why a request has failed. `detail` is for the administrator."""
+    """An exception that ends an HTTP request with an error page.
+
+    `status` is the HTTP status. `title` and `text` explain the error to the user, and `detail`
+    explains it to the administrator.
+    """
 
     status: int
     title: str
@@ -36,13 +43,17 @@ class Refusal(Exception):  # noqa: N818 - an answer
 
 
 def household(cluster: Cluster, mark: str) -> dict[str, Any]:
-    """Return everything that the login with this mark may see, by the templates' names."""
+    """Return the template variables with the radios, controllers and pairings that a login sees.
+
+    `mark` identifies the login (see `logins.mark_of`), which sees only its own pairings. The
+    variables also say which actions are allowed, and whether the cluster and the operator answer.
+    """
     has_radio = cluster.settings.has_radio
     now = cluster.clock()
     controllers = sorted(Controller.all_of(cluster.peripherals.items.values(), now), key=_order)
     radios = sorted(map(Radio.of, cluster.adapters.items.values()), key=_order)
     requests = cluster.requests.items.values()
-    # A request of 0.2.0 has no mark.
+    # On a request that release 0.2.0 created, the label is empty. Every login sees such a request.
     own = (item for item in requests if item["metadata"]["labels"][OWN] in (mark, ""))
     pairings = (Pairing.of(item, now, taken_by_others(item, requests)) for item in own)
     return {
@@ -60,13 +71,16 @@ def _order(item: Radio | Controller) -> tuple[str, str]:
 
 
 def page(request: web.Request, name: str, values: Values, status: int = 200) -> web.Response:
-    """Return a whole page."""
+    """Render the template `name` with these values, and return it as an HTML response."""
     text = _TEMPLATES.get_template(f"{name}.html").render(values, is_read=request.method == "GET")
     return web.Response(text=text, status=status, content_type="text/html")
 
 
 def live_parts(name: str, values: Values) -> dict[str, str]:
-    """Return the HTML of the parts that can change, by the id of their element."""
+    """Render the `live_` blocks of a page, and return their HTML by the id of their element.
+
+    `name` is the page's template. The blocks of the common layout household.html are included.
+    """
     templates = [_TEMPLATES.get_template(f"{it}.html") for it in ("household", name)]
     parts: dict[str, str] = {}
     for template in templates:

@@ -1,7 +1,7 @@
-"""The workloads that have got controllers from `kubectl bluetooth use`.
+"""Reads and restarts the workloads that `kubectl bluetooth use` has given controllers to.
 
-The page may list their templates. It can read and restart a workload only if `use` has granted
-that.
+The page calls such a workload a program. It may list the ResourceClaimTemplates of all programs. It
+can read and restart a workload only if `use` has granted it that right.
 """
 
 from __future__ import annotations
@@ -35,7 +35,8 @@ _RESTARTED = "kubectl.kubernetes.io/restartedAt"  # what `kubectl rollout restar
 _READ_EVERY = 2.0  # seconds
 _DOUBLE_TAP = 10.0  # seconds
 _SET_UP = "{name} is set up in a way that keeps its controllers from it. Ask the administrator."
-# The first step that fails -> what the household reads. The diagnosis itself is for administrators.
+# The notice that the page shows for the first failing step of a diagnosis. The text of the
+# diagnosis itself is written for administrators.
 _NOTICES = {
     Step.REQUEST: _SET_UP,
     Step.MATCH: "{name} cannot get a controller. It asks for {selection}.",
@@ -49,15 +50,18 @@ _log = logging.getLogger(__name__)
 
 @dataclass(frozen=True)
 class Program:
-    """One workload, and the part of the cluster that the page sees. `now` is the page's clock."""
+    """A workload that `kubectl bluetooth use` has given controllers to, as the web page sees it."""
 
+    # The part of the cluster's objects that the page may read.
     objects: Objects
+    # The workload with its ResourceClaimTemplates.
     known: shared.Program
+    # The page's current time, in seconds since the epoch.
     now: float
 
     @property
     def workload(self) -> Workload:
-        """Its namespace, kind and name."""
+        """The namespace, kind and name of the workload."""
         return self.known.workload
 
     @property
@@ -67,66 +71,79 @@ class Program:
 
     @property
     def key(self) -> str:
-        """Its part of an address. A namespace has no dot."""
+        """The identifier of the workload in the page's URLs: namespace.kind.name.
+
+        It is unambiguous, because a namespace cannot contain a dot.
+        """
         return ".".join(self.workload)
 
     @property
     def may_restart(self) -> bool:
-        """Whether the page has the right to restart it, and a restart would work."""
+        """Whether the page has the right to restart the workload, and a restart would work."""
         return changes.can_restart(self.known)
 
     @property
     def has_just_restarted(self) -> bool:
-        """Whether it was restarted so recently that another tap is probably the same wish."""
+        """Whether the workload was restarted within the last ten seconds.
+
+        Another request to restart it in that time is probably a double tap.
+        """
         return 0 <= self.now - _restarted_at(self.known.item or {}) < _DOUBLE_TAP
 
     @cached_property
     def failed_step(self) -> Step | None:
-        """The first step on the way from a controller to the program that fails, if any does."""
+        """The first step that fails in the diagnosis of the workload's controllers, or None."""
         diagnosis = diagnose(self.objects, self.known)
         return diagnosis.step if diagnosis else Step.REQUEST
 
     @property
     def is_starting(self) -> bool:
-        """Whether its pod is not ready, although nothing is known to be wrong."""
+        """Whether the workload's pod is not ready yet, although nothing is known to be wrong."""
         return self.failed_step is Step.RUNNING
 
     @property
     def notice(self) -> str:
-        """What is wrong, in words for the household, or an empty text."""
+        """A sentence for non-technical users about the workload's problem; empty without one."""
         text = _NOTICES.get(self.failed_step, "") if self.failed_step else ""
         return text.format(name=self.name, selection=Selection.of(self.known.templates[0]))
 
     def concerns(self, controller: Controller) -> bool:
-        """Whether its notice belongs on the page of a controller.
+        """Return whether this workload's problem should be shown on the page of a controller.
 
-        A program that finds no controller may be waiting for the old name of a free one.
+        That is the case if the workload uses the controller. It is also the case if the controller
+        is free and the workload's claim matches nothing, because the claim may still select the
+        controller's old name.
         """
         return self.has(controller) or (controller.is_free and self.failed_step is Step.MATCH)
 
     def wants(self, controller: Controller) -> bool:
-        """Whether its claim may match. The scheduler has the last word."""
+        """Return whether the workload's claim may match a controller. The scheduler decides."""
         device = changes.controller_of(self.objects, controller.name)
         return device is not None and changes.wants(self.objects, self.known, device)
 
     def has_room_for(self, controller: Controller) -> bool:
-        """Whether it would get a free controller at its next start."""
+        """Return whether the workload would get this free controller at its next start."""
         device = changes.controller_of(self.objects, controller.name)
         return device is not None and self.known in changes.with_room_for(self.objects, device)
 
     def has(self, controller: Controller) -> bool:
-        """Whether one of its pods has the controller."""
+        """Return whether a pod of the workload is using the controller."""
         return any(map(self.workload.has_pod, controller.pods))
 
     def needs_name(self, controller: Controller, new_name: str) -> bool:
-        """Whether it would no longer find the controller under a new name."""
+        """Return whether renaming a controller would stop the workload's claim from matching it."""
         return self.known in changes.broken_by_rename(self.objects, controller.name, new_name)
 
 
 def next_steps(
     programs: Iterable[Program], controller: Controller
 ) -> tuple[list[Program], list[Program]]:
-    """Return the programs to offer for a controller, and those that the page may not restart."""
+    """Return two lists of the workloads that could take a free controller after a restart.
+
+    The page offers to restart the workloads in the first list, whose claims match the controller.
+    The workloads in the second list have room for it, but the page cannot restart them. Both lists
+    are empty if the controller is not free.
+    """
     known = list(programs) if controller.is_free else []
     offered = [program for program in known if program.may_restart and program.wants(controller)]
     others = [it for it in known if not it.may_restart and it.has_room_for(controller)]
@@ -134,6 +151,7 @@ def next_steps(
 
 
 def _restarted_at(item: Object) -> float:
+    """Return when `kubectl rollout restart` last restarted a workload, as a Unix time, or 0."""
     pod = item.get("spec", {}).get("template", {})
     with suppress(ValueError):
         text = pod.get("metadata", {}).get("annotations", {}).get(_RESTARTED, "")
@@ -142,7 +160,11 @@ def _restarted_at(item: Object) -> float:
 
 
 class Programs:
-    """Reads them only while a page shows them: a right by name allows no common watch."""
+    """Reads, caches and restarts the workloads that `kubectl bluetooth use` has set up.
+
+    The workloads are polled, and only while a page shows them. The page's RBAC rights name single
+    workloads, which does not allow one watch for all of them.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -154,7 +176,11 @@ class Programs:
         self.restarting = asyncio.Lock()
 
     async def read(self, *, is_fresh: bool = False) -> Mapping[str, Program]:
-        """Return them by their keys. Only with `is_fresh` this raises ApiError."""
+        """Return the workloads by `Program.key`, from a cache that is refreshed every two seconds.
+
+        If the refresh fails, the cached workloads are returned. With `is_fresh`, they are always
+        read from the API server, and a failure raises ApiError.
+        """
         cluster = self._cluster
         async with self._reading:
             is_old = not 0 <= cluster.clock() - self._read_at < _READ_EVERY
@@ -173,7 +199,7 @@ class Programs:
         return {program.key: program for program in found if program.known.templates}
 
     async def restart(self, program: Program) -> None:
-        """Do what `kubectl rollout restart` does. Raises ApiError."""
+        """Restart a workload as `kubectl rollout restart` does. Raises ApiError."""
         now = datetime.fromtimestamp(self._cluster.clock(), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
         patch = {"spec": {"template": {"metadata": {"annotations": {_RESTARTED: now}}}}}
         namespace, kind, name = program.workload
@@ -181,6 +207,7 @@ class Programs:
         await self.read(is_fresh=True)
 
     async def _refresh(self) -> None:
+        """Read the claim templates of `use` and, if restarts are allowed, their workloads."""
         listed = await self._cluster.api.list(RESOURCECLAIMTEMPLATES, label_selector=LABEL)
         templates = [item for item in listed if _is_of_use(item)]
         workloads: dict[Workload, Object] = {}
@@ -193,7 +220,7 @@ class Programs:
             except NotFound:
                 deleted.add(workload)
             except Forbidden:
-                pass  # `use` has not granted it, so only its template is known
+                pass  # `use` has not granted access, so only the workload's template is known
 
         if "restart" in self._cluster.settings.allowed:
             await asyncio.gather(*map(get, {*map(Workload.of_template, templates)}))
@@ -202,7 +229,10 @@ class Programs:
 
 
 def _is_of_use(template: Object) -> bool:
-    """Return whether a template has the marks of `use`. Any tenant can give one the label."""
+    """Return whether a ResourceClaimTemplate names a Deployment or StatefulSet, as `use` does.
+
+    The label alone is not enough, because any tenant can put it on a template.
+    """
     workload = Workload.of_template(template)
     return workload.kind in _KINDS and bool(workload.name)
 

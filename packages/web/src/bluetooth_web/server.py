@@ -1,4 +1,4 @@
-"""Put the parts together, and listen."""
+"""Assembles the aiohttp application of the web page, and serves it."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from .streams import STREAMS
 
 
 def application(cluster: Cluster) -> web.Application:
-    """Return every route behind the guard."""
+    """Return the aiohttp application with all routes, behind the middleware that checks logins."""
     app = web.Application(middlewares=[guard], client_max_size=MAX_BODY)
     app[CLUSTER], app[PROGRAMS] = cluster, Programs(cluster)
     app[ATTEMPTS], app[WRITES], app[STREAMS] = Limit(10, 100), Limit(60, 300), {}
@@ -32,7 +32,10 @@ def application(cluster: Cluster) -> web.Application:
 async def serve(
     api: Api, settings: Settings, host: str, port: int, clock: Callable[[], float] = time.time
 ) -> AsyncIterator[str]:
-    """Serve the page within this context, and yield its URL. An empty host is every address."""
+    """Serve the web page within this context, and yield its URL.
+
+    With an empty `host`, the server listens on all addresses.
+    """
     cluster = Cluster(api, settings, clock)
     app = application(cluster)
     runner = web.AppRunner(app, access_log=None, shutdown_timeout=0.2, keepalive_timeout=75)

@@ -1,4 +1,7 @@
-"""What the administrator allows. In a cluster, the admission policies have the same values."""
+"""The administrator's settings for the web page.
+
+In a cluster, the admission policies are configured with the same values.
+"""
 
 from __future__ import annotations
 
@@ -10,16 +13,19 @@ ACTIONS = ("block", "unpair", "restart")
 
 @dataclass(frozen=True, kw_only=True)
 class Settings:
-    """`namespace` has the logins, and `household` the PairingRequests.
+    """The configuration of the web page: its namespaces, radios, allowed actions and address."""
 
-    `url` is where a phone reaches the page, if that is known.
-    """
-
+    # The namespace in which the page creates PairingRequests.
     household: str
+    # The namespace of the login Secrets.
     namespace: str = "bluetooth-web"
+    # The names of the Adapters that the page offers. "*" and "all" stand for every Adapter.
     radios: frozenset[str] = frozenset({ALL_RADIOS})
+    # The optional `ACTIONS` that users may take.
     allowed: frozenset[str] = frozenset()
+    # The URL at which a phone reaches the page, or empty if it is unknown.
     url: str = ""
+    # Whether the page serves TLS itself, with a self-signed certificate.
     has_own_tls: bool = False
 
     def __post_init__(self) -> None:
@@ -28,5 +34,5 @@ class Settings:
             raise ValueError("the household needs another namespace than the page")
 
     def has_radio(self, name: str) -> bool:
-        """Whether the page may show and use the Adapter with this name."""
+        """Return whether the page may show and use the Adapter with this name."""
         return bool(self.radios & {name, ALL_RADIOS, "all"})

@@ -1,4 +1,4 @@
-"""Server-sent events with the parts of a page that have changed."""
+"""Sends the changed parts of an open page to the browser as server-sent events."""
 
 from __future__ import annotations
 
@@ -14,17 +14,24 @@ from .pages import CLUSTER
 MAX_STREAMS = 6  # for each login
 #: The open streams of each login, the oldest first.
 STREAMS = web.AppKey("streams", dict[str, list[object]])
-# Seconds. An event without parts shows the browser that the connection is alive.
+# The longest pause between two events, in seconds. An empty event shows the browser that the
+# connection is alive.
 _TICK = 1.0
 
 
 async def stream(
     request: web.Request, parts: Callable[[], Awaitable[Mapping[str, str]]]
 ) -> web.StreamResponse:
-    """Send events until the browser leaves, the login ends, or it has too many newer streams."""
+    """Answer a request with server-sent events that contain the changed parts of a page.
+
+    `parts` renders the current HTML of each part, by the id of its element. The stream ends when
+    the browser disconnects, when the login ends, or when the same login has opened `MAX_STREAMS`
+    newer streams.
+    """
     login = login_of(request)
     assert login is not None
-    # The oldest gives way, because a phone that locks its screen does not close its connection.
+    # End the oldest stream instead of refusing the new one, because a phone that locks its screen
+    # does not close its connection.
     streams = request.app[STREAMS].setdefault(login["metadata"]["name"], [])
     own = object()
     streams[:] = [*streams, own][-MAX_STREAMS:]

@@ -1,4 +1,7 @@
-"""TLS for a home without a name or a certificate for the page."""
+"""Serves the page over TLS with a self-signed certificate.
+
+This is for a home network that has neither a host name nor a certificate for the page.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +29,12 @@ _PATIENCE = 10.0  # seconds
 
 
 async def own_certificate(api: Api, namespace: str, now: float) -> ssl.SSLContext:
-    """Use the stored one, so that a browser warns only once. Raises ApiError."""
+    """Return a TLS server context with the page's self-signed certificate.
+
+    The certificate is stored in a Secret and reused, so that a browser warns only once. A new
+    certificate is created and stored if the Secret contains no usable one, or if it expires within
+    30 days. The Secret itself must exist. Raises ApiError.
+    """
     secret = await api.get(SECRETS, CERTIFICATE, namespace)
     today = datetime.fromtimestamp(now, UTC)
     stored = secret.get("data", {})
@@ -47,6 +55,7 @@ async def own_certificate(api: Api, namespace: str, now: float) -> ssl.SSLContex
 
 
 def _self_signed(today: datetime) -> tuple[bytes, bytes]:
+    """Create a self-signed certificate, and return it and its private key in PEM format."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "bluetooth-web")])
     serial = x509.random_serial_number()
@@ -65,7 +74,11 @@ def _self_signed(today: datetime) -> tuple[bytes, bytes]:
 
 
 def _context(certificate: bytes, key: bytes) -> ssl.SSLContext:
-    """Python reads a key only from a file, and a pod can write only to /dev/shm."""
+    """Return a TLS server context for a certificate and a private key in PEM format.
+
+    Python loads a key only from a file, and the page's pod can write only to /dev/shm. So both go
+    through a temporary file there.
+    """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     memory = Path("/dev/shm")  # noqa: S108 - the file has a random name and the mode 600
     with tempfile.NamedTemporaryFile(dir=memory if memory.is_dir() else None) as file:
@@ -79,7 +92,10 @@ def _context(certificate: bytes, key: bytes) -> ssl.SSLContext:
 async def listen(
     host: str, port: int, protocol: Callable[[], asyncio.Protocol], context: ssl.SSLContext
 ) -> AsyncIterator[int]:
-    """Serve TLS and plain HTTP on one port, which is yielded, so that http:// can be redirected."""
+    """Accept both TLS and plain HTTP on one port within the context, and yield the port number.
+
+    Plain HTTP is accepted so that the page can redirect an http:// URL to https://.
+    """
     is_dual = not host and socket.has_dualstack_ipv6()
     family = socket.AF_INET6 if is_dual or ":" in host else socket.AF_INET
     with socket.create_server((host, port), family=family, dualstack_ipv6=is_dual) as server:
@@ -95,6 +111,7 @@ async def listen(
 async def _accept(
     server: socket.socket, protocol: Callable[[], asyncio.Protocol], context: ssl.SSLContext
 ) -> None:
+    """Accept connections forever, and start a task that sets up each of them."""
     async with asyncio.TaskGroup() as group:
         while True:
             try:
@@ -108,9 +125,10 @@ async def _accept(
 async def _hand_over(
     client: socket.socket, protocol: Callable[[], asyncio.Protocol], context: ssl.SSLContext
 ) -> None:
+    """Pass a new connection to the HTTP server, with TLS if its first byte begins a handshake."""
     loop = asyncio.get_running_loop()
     has_spoken = asyncio.Event()
-    # A browser that distrusts the certificate ends the handshake, so that is not logged.
+    # Errors are not logged, because a browser that distrusts the certificate aborts the handshake.
     with client, suppress(OSError):
         async with asyncio.timeout(_PATIENCE):
             loop.add_reader(client, has_spoken.set)

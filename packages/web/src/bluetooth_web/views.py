@@ -1,4 +1,7 @@
-"""What the page says about a radio, a controller and a pairing. These functions are pure."""
+"""Converts Adapters, Peripherals and PairingRequests into the values that the templates show.
+
+The functions do no I/O.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,8 @@ from kubectl_bluetooth.shared.text import folded
 
 from .words import for_household
 
-# The first input class that a device has -> its picture, if the operator reports no input kind.
+# The picture for each input class. It is used if the input kind that the operator reports is
+# missing or has no picture. The first class in this table that a device has decides.
 _PICTURES = {
     "joystick": "gamepad",
     "keyboard": "keyboard",
@@ -23,7 +27,7 @@ _PICTURES = {
     "mouse": "mouse",
     "touchpad": "mouse",
 }
-# A part of the kind that a device announces -> its picture.
+# The picture for a discovered device, by a word in the kind that the device announces.
 _KINDS = {
     **dict.fromkeys(("gamepad", "joystick"), "gamepad"),
     **{word: word for word in ("keyboard", "remote", "mouse", "speaker")},
@@ -32,7 +36,8 @@ _KINDS = {
 }
 # The kinds of input devices that have no picture.
 _OTHER_INPUT = ("hid", "input", "peripheral", "barcode-scanner", "card-reader", "digit")
-# The operator's reason -> the step. For the others, the page shows the operator's own message.
+# The step that the page shows for each reason of an open PairingRequest. For any other reason, the
+# page shows the operator's own message.
 _STEPS = {
     "WindowOpen": "choose",
     "Pairing": "pairing",
@@ -45,54 +50,70 @@ _STEPS = {
 
 @dataclass(frozen=True)
 class Radio:
-    """`label` is its alias, or the name of its node."""
+    """A Bluetooth radio (an Adapter) as the web page shows it."""
 
     name: str
+    # The Adapter's alias, or else the name of its node.
     label: str
+    # What is wrong with the radio, or empty if it is ready.
     problem: str
 
     @classmethod
     def of(cls, item: Object) -> Radio:
-        """Describe an Adapter."""
+        """Return the values to show for an Adapter object."""
         known = Adapter.parse(item)
         return cls(known.name, known.label, for_household(known.ready.reason, known.advice))
 
 
 @dataclass(frozen=True)
 class Controller:
-    """`look` is the class for the style sheet: connected, quiet or attention."""
+    """A paired device (a Peripheral) as the web page shows it."""
 
+    # The name of the Peripheral.
     name: str
+    # The name to show: the alias, or else the name that the device reports.
     label: str
     alias: str
     address: str
     picture: str
+    # A few words, such as "connected" or "asleep".
     state: str
+    # The CSS class: connected, quiet or attention.
     look: str
+    # The last known charge, in percent.
     battery: int | None
+    # The name of the Adapter.
     radio: str
+    # The workloads that use the device, or its claims if the operator reports no pods.
     users: tuple[str, ...]
     problem: str
+    # The charge as a text, such as "4 % (low, 3 h ago)".
     charge: str = ""
     is_low: bool = False
     last_seen: str = ""
     pods: tuple[str, ...] = ()
+    # The name that the device reports.
     own_name: str = ""
     player: int | None = None
+    # Whether it is an input device without a claim and without a problem.
     is_free: bool = False
     can_switch_off: bool = False
+    # Whether another device goes by this device's alias.
     is_name_taken: bool = False
 
     @classmethod
     def all_of(cls, items: Iterable[Object], now: float) -> list[Controller]:
-        """Describe these Peripherals. A claim selects by name on all radios."""
+        """Return the values to show for all Peripherals, and mark each alias that is not unique.
+
+        Names are compared across all radios, because a claim selects by name on all radios.
+        """
         known = [cls.of(item, now) for item in items]
         count = Counter(folded(it.label) for it in known)
         return [replace(it, is_name_taken=count[folded(it.alias)] > 1) for it in known]
 
     @classmethod
     def of(cls, item: Object, now: float | None = None) -> Controller:
-        """Describe a Peripheral."""
+        """Return the values to show for one Peripheral object."""
         known = Peripheral.parse(item)
         now = time.time() if now is None else now
         is_on = known.connected.status == "True"
@@ -129,25 +150,32 @@ def _picture(known: Peripheral) -> str:
 
 
 def _seconds(text: str) -> float:
+    """Convert an ISO 8601 timestamp into seconds since the epoch."""
     return datetime.fromisoformat(text).timestamp()
 
 
 @dataclass(frozen=True)
 class Heard:
-    """A device in pairing mode. `is_taken`: another phone has chosen it."""
+    """A device in pairing mode that the radio has discovered, as the web page lists it."""
 
     address: str
     label: str
     kind: str
     picture: str
     signal: str
+    # Whether a pod is using the device through another radio.
     is_used: bool = False
+    # Whether the device announces itself as an input device.
     is_controller: bool = False
+    # Whether another PairingRequest of the page has chosen the device.
     is_taken: bool = False
 
     @classmethod
     def of(cls, seen: SeenDevice, taken: Collection[str] = ()) -> Heard:
-        """Describe an item of status.seen."""
+        """Return the values to show for one device in `status.seen` of a PairingRequest.
+
+        `taken` contains the addresses of the devices that other requests have chosen.
+        """
         picture = next((it for word, it in _KINDS.items() if word in seen.kind), "other")
         label = seen.name or "A device without a name"
         kind = seen.kind.replace("-", " ")
@@ -158,28 +186,37 @@ class Heard:
 
 @dataclass(frozen=True)
 class Pairing:
-    """`step` is opening, choose, waiting, paired, failed, or one of the questions."""
+    """A PairingRequest as the web page shows it."""
 
     name: str
     radio: str
+    # The screen to show: opening, waiting, paired, failed, or a value of `_STEPS`.
     step: str
     message: str
+    # The devices that the radio has discovered.
     heard: tuple[Heard, ...]
+    # The name or else the address of the approved device; empty before the approval.
     chosen: str
+    # The passkey or PIN to show.
     digits: str
+    # How many digits have been typed on the device, if the device reports that.
     entered: int | None
+    # The seconds until the window closes, if that is known.
     seconds: int | None
     peripheral: str
     likely_cause: str = ""
 
     @property
     def has_ended(self) -> bool:
-        """Whether the window is closed."""
+        """Whether the pairing has ended, successfully or not."""
         return self.step in ("paired", "failed")
 
     @classmethod
     def of(cls, item: Object, now: float, taken: Collection[str] = ()) -> Pairing:
-        """Describe a PairingRequest."""
+        """Return the values to show for a PairingRequest object.
+
+        `taken` contains the addresses of the devices that other requests have chosen.
+        """
         known = Request.parse(item)
         heard = tuple(Heard.of(it, taken) for it in known.seen)
         closes = known.closes_at
@@ -200,7 +237,11 @@ class Pairing:
 
 
 def taken_by_others(item: Object, requests: Iterable[Object]) -> set[str]:
-    """Return the devices that other requests are pairing, or have paired since this one began."""
+    """Return the addresses of the devices that PairingRequests other than `item` have chosen.
+
+    A device counts while the other request is unfinished, or if that request has paired it since
+    `item` was created.
+    """
     began = item["metadata"]["creationTimestamp"]
     taken = set()
     for other in requests:
@@ -213,6 +254,7 @@ def taken_by_others(item: Object, requests: Iterable[Object]) -> set[str]:
 
 
 def _step(request: Request) -> str:
+    """Return the name of the screen that the page shows for the state of a PairingRequest."""
     if request.phase != "Open":
         return {"": "opening", "Pending": "opening", "Paired": "paired"}.get(
             request.phase, "failed"

@@ -1,4 +1,4 @@
-"""The addresses of the page. Only those whose name begins with `public` need no login."""
+"""The HTTP routes of the page. Each needs a login, unless its name begins with `public`."""
 
 from . import controllers, pairings, programs, sessions
 from .common import routes

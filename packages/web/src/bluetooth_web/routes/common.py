@@ -1,4 +1,4 @@
-"""The table of routes, and what their handlers share."""
+"""The route table of the web page, and helper functions for its request handlers."""
 
 from __future__ import annotations
 
@@ -19,17 +19,23 @@ routes.static("/static", Path(__file__).parent.with_name("static"), name="public
 
 @routes.get("/healthz", name="public-health")
 async def _health(_: web.Request) -> web.Response:
-    """Also without the cluster, because the page has to say that."""
+    """Answer the health probe with "ok", even if the API server is unreachable.
+
+    The page has to stay available then, so that it can tell its users about the outage.
+    """
     return web.Response(text="ok")
 
 
 def go(location: str) -> web.Response:
-    """Send the browser to another address of the page."""
+    """Return a response that redirects the browser to `location`, with status 303."""
     return web.Response(status=303, headers={"Location": location})
 
 
 async def field(request: web.Request, name: str) -> str:
-    """Return a field of the form, or an empty text."""
+    """Return a field of the submitted form without surrounding spaces; empty if it is missing.
+
+    Raises an HTTP client error if the body is not a valid URL-encoded form.
+    """
     if request.content_type != "application/x-www-form-urlencoded":
         raise web.HTTPUnsupportedMediaType
     try:
@@ -39,12 +45,16 @@ async def field(request: web.Request, name: str) -> str:
 
 
 def visible(request: web.Request) -> dict[str, Any]:
-    """Return what the browser of this request may see."""
+    """Return the template variables with everything that the request's login may see."""
     return household(request.app[CLUSTER], mark_of(login_of(request)))
 
 
 def named(request: web.Request, kind: str) -> Any:
-    """Return the controller or the pairing of the address, if the page may show it."""
+    """Return the controller or the pairing whose name is in the request's URL.
+
+    `kind` is "controllers" or "pairings". Raises Refusal with status 404 if the object does not
+    exist or the login may not see it.
+    """
     found = visible(request)[kind].get(request.match_info["name"])
     if found is None:
         raise Refusal(404, "It is gone", "Somebody has removed it in the meantime.")
@@ -52,7 +62,7 @@ def named(request: web.Request, kind: str) -> Any:
 
 
 def require(request: web.Request, action: str) -> None:
-    """Raise Refusal unless the administrator allows this."""
+    """Raise Refusal unless the administrator has allowed an action such as "unpair"."""
     if action not in request.app[CLUSTER].settings.allowed:
         raise Refusal(403, "This is not allowed here", "Ask the administrator of the cluster.")
 
@@ -60,7 +70,10 @@ def require(request: web.Request, action: str) -> None:
 async def show(
     request: web.Request, template: str, *, with_programs: bool = False
 ) -> web.StreamResponse:
-    """Answer with the page, or with its changes if the browser asks for them."""
+    """Respond with a rendered template or, for a URL with `?live`, with a stream of its changes.
+
+    With `with_programs`, the workloads are read as well and passed to the template.
+    """
 
     async def values() -> dict[str, Any]:
         programs = await request.app[PROGRAMS].read() if with_programs else {}

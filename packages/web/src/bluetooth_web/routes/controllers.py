@@ -1,4 +1,4 @@
-"""The paired controllers."""
+"""The routes that show, rename, block, unpair and switch off the paired controllers."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ _ALIAS_BYTES = 248
 
 
 def _action(request: web.Request) -> str:
+    """Return the action in the request's URL. Raises Refusal if it is not allowed."""
     action = request.match_info["action"]
     if action != "switch-off":
         require(request, "block" if action == "unblock" else action)
@@ -35,6 +36,7 @@ async def _controller(request: web.Request) -> web.StreamResponse:
 
 @routes.post("/controllers/{name}/name")
 async def _rename(request: web.Request) -> web.Response:
+    """Set a controller's alias. Ask first if a workload selects the controller by its old name."""
     controller = named(request, "controllers")
     alias = await field(request, "alias")
     name = controller.name
@@ -48,7 +50,8 @@ async def _rename(request: web.Request) -> web.Response:
         question = {"it": controller, "alias": alias, "affected": affected}
         return page(request, "rename", visible(request) | question)
     await _change(request, name, {"spec": {"alias": alias or None}})
-    # Its own page warns of a name that is taken, and says how a program gets the controller.
+    # The controller's own page warns if the name is taken, and says how a program gets the
+    # controller. Go there if the user needs either.
     known = visible(request)
     is_new = await field(request, "new")
     is_taken = name in known["controllers"] and known["controllers"][name].is_name_taken
@@ -58,12 +61,14 @@ async def _rename(request: web.Request) -> web.Response:
 
 @routes.get("/controllers/{name}/{action:block|unpair|switch-off}")
 async def _question(request: web.Request) -> web.StreamResponse:
+    """Show the page that asks the user to confirm blocking, unpairing or switching off."""
     _action(request)
     return await show(request, "question")
 
 
 @routes.post("/controllers/{name}/{action:block|unblock|unpair}")
 async def _act(request: web.Request) -> web.Response:
+    """Block, unblock or unpair a controller, and redirect to the start page."""
     cluster = request.app[CLUSTER]
     name = named(request, "controllers").name
     if (action := _action(request)) != "unpair":
@@ -87,5 +92,6 @@ async def _switch_off(request: web.Request) -> web.Response:
 
 
 async def _change(request: web.Request, name: str, patch: dict[str, Any]) -> None:
+    """Patch a Peripheral, and wait briefly until the watch cache contains the change."""
     cluster = request.app[CLUSTER]
     await cluster.shown(cluster.peripherals, await cluster.api.patch(PERIPHERALS, name, patch))

@@ -1,4 +1,7 @@
-"""Pairing. Each login has its own window, so that several people can pair at once."""
+"""The routes for pairing a device.
+
+Each login gets its own PairingRequest, so that several people can pair at once.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +31,7 @@ async def _open_window(request: web.Request) -> web.Response:
         known = visible(request)
         if radio not in known["radios"]:
             raise Refusal(404, "This radio is not there", "Go back, and choose another one.")
-        # A second tap joins the window that is open.
+        # After a second tap, go to the window that this login has already opened.
         for pairing in known["pairings"].values():
             if pairing.radio == radio and not pairing.has_ended:
                 return go(f"/pair/{pairing.name}")
@@ -51,6 +54,11 @@ async def _pairing(request: web.Request) -> web.StreamResponse:
 
 @routes.post("/pair/{name}/{field:device|confirm}")
 async def _answer(request: web.Request) -> web.Response:
+    """Write the user's chosen device, or a passkey or PIN, into the spec of the PairingRequest.
+
+    The answer is ignored if the request has ended. A device is also ignored if the user has already
+    chosen one, or if somebody else has chosen this device.
+    """
     cluster = request.app[CLUSTER]
     key = request.match_info["field"]
     value = await field(request, "value")

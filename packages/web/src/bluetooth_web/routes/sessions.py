@@ -1,4 +1,4 @@
-"""Logging in and out."""
+"""The routes for logging in with an invitation, and for logging out."""
 
 from __future__ import annotations
 
@@ -18,7 +18,11 @@ _COOKIE_SECONDS = 400 * 24 * 3600  # the most that browsers accept (RFC 6265bis)
 
 @routes.get("/login", name="public-login")
 async def _login_page(request: web.Request) -> web.Response:
-    """Also for a browser that is logged in, because only its script sees an invitation."""
+    """Show the login page, even to a browser that is already logged in.
+
+    The invitation code is in the URL's fragment, so only the page's script can see whether there is
+    one.
+    """
     return page(request, "login", {"nonce": secrets.token_urlsafe(32)})
 
 
@@ -48,6 +52,7 @@ async def _log_in(request: web.Request) -> web.Response:
 
 @routes.get("/logout")
 async def _question(request: web.Request) -> web.StreamResponse:
+    """Show the page that asks the user to confirm logging out."""
     return await show(request, "logout")
 
 

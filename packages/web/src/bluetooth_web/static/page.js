@@ -1,10 +1,12 @@
-// The server renders everything. This takes the code from an invitation, and swaps changed parts.
+// The server renders all HTML. This script reads the code from an invitation link, and replaces the
+// parts of the page that the server reports as changed.
 import { guarded, merge } from "./rows.js";
 
 const byId = (id) => document.getElementById(id);
 
 function readInvitation() {
-  // The code is in the fragment, which no server or proxy sees. It leaves the history too.
+  // The code is in the URL's fragment, which no server or proxy sees. Remove it from the browser's
+  // history too.
   const code = location.hash.slice(1);
   if (code || location.search) history.replaceState(null, "", location.pathname);
   if (!code || !byId("code")) return;
@@ -13,12 +15,15 @@ function readInvitation() {
   byId("uninvited").hidden = true;
 }
 
-// After a link from another site the browser keeps its cookie back (SameSite), but not from us.
+// Check whether the browser is already logged in, and go to `path` if so and there is no
+// invitation. After a link from another site, the browser withholds its cookie (SameSite), but it
+// does send the cookie with a request from this script.
 async function findLogin(path) {
   const answer = await fetch("/", { method: "HEAD" }).catch(() => null);
   if (!answer?.ok) return;
   if (!byId("code")?.value) return location.replace(path);
-  // The invitation may be its own old one, or a new one for somebody else.
+  // Let the user choose: the invitation may be this browser's old one, or a new one for somebody
+  // else.
   byId("invited").hidden = true;
   byId("known").hidden = false;
 }
@@ -37,7 +42,8 @@ function swap(part, html) {
 
 let source, timer;
 
-// The server sends an event each second. A hidden page needs no connection.
+// Open the stream of changes, unless the page is hidden. The server sends an event each second, so
+// six seconds of silence mean that the connection is lost.
 function connect() {
   source?.close();
   clearTimeout(timer);

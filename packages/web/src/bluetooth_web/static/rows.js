@@ -1,11 +1,13 @@
-// The devices that the radio hears. A tap pairs one, so no row may move under a finger.
-const SETTLING = 700; // milliseconds in which a row that is new at its place ignores taps
+// Updates the list of devices that the radio has discovered. A tap on a row pairs that device, so
+// no row may move while the user is about to tap it.
+const SETTLING = 700; // milliseconds for which a new or moved row ignores taps
 const rows = (list) => [...list.querySelectorAll("button")];
 const since = new WeakMap();
 let latest;
 
-// A row keeps its place even if it is gone or has become a controller. While the fold is open,
-// nothing is added above it.
+// Update `list` from the newly rendered `fresh` without moving a row. A row keeps its place even if
+// its device is gone or turns out to be a controller. While the section "Other devices" is open, no
+// row is added above it.
 export function merge(list, fresh) {
   const fold = list.querySelector("details");
   latest = fresh;
@@ -27,7 +29,8 @@ export function merge(list, fresh) {
   fold.querySelector("summary").textContent = hasController ? "New controller: tap here" : usual;
 }
 
-// Whatever else has changed the page, such as a notice at its top.
+// Run `change`, and note which device rows and Cancel button it has moved or added, so that they
+// ignore taps for a moment. Any change can move them, such as a notice at the top of the page.
 export function guarded(change) {
   const controls = () => [...document.querySelectorAll("#live_heard button, #cancel")];
   const before = new Map(controls().map((it) => [it.id, it.getBoundingClientRect().top]));
@@ -43,7 +46,7 @@ addEventListener("click", (event) => {
   if (isTap && performance.now() - since.get(button) < SETTLING) event.preventDefault();
 });
 
-// Closing the fold brings the controllers in it to the top.
+// When the user closes "Other devices", move the controllers in that section to the top.
 addEventListener("toggle", ({ target }) => {
   if (target.open || !latest || !target.isConnected) return;
   guarded(() => target.closest("form").replaceChildren(...latest.cloneNode(true).childNodes));

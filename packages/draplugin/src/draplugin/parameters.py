@@ -1,6 +1,6 @@
 """Select the opaque parameters of a claim for a request, and decode them.
 
-The parameter blocks of device classes come first, then those of the claim, in the order of the
+The parameter blocks of device classes come first, then the claim's blocks, in the order of the
 allocation; a later block overrides an earlier one. A block for a request also applies to its
 subrequests. Parameters from users are decoded strictly. Data that the driver has stored itself can
 be decoded with `lenient=True`, so that a new version of the driver can remove fields.
@@ -26,7 +26,7 @@ _ORDER = {"FromClass": 0, "FromClaim": 1}
 
 
 def configs_for(claim: Claim, request: str, driver: str) -> tuple[OpaqueConfig, ...]:
-    """Return the driver's parameter blocks for a request, those with the lowest priority first.
+    """Return the driver's parameter blocks for a request, in order of rising priority.
 
     `request` is the name of a request, or `request/subrequest`. Blocks without requests apply to
     all requests. Servers before Kubernetes 1.35 also store blocks of a class without requests; the

@@ -12,12 +12,13 @@ class Model(Protocol):
     """An object of `kubernetes.client` or `kubernetes.aio.client`."""
 
     def to_json(self) -> str:
-        """Return it as the API has it."""
+        """Return the object as JSON text with the API's field names."""
 
 
 Readable = Mapping[str, Any] | Model
 
-# Such as V1DeviceClass. A pod has a V1ResourceClaim too, so that of DRA has a prefix.
+# Matches the names of model classes, such as V1DeviceClass. A pod's spec has a class
+# V1ResourceClaim too, so the class for DRA has the prefix `Resource`.
 _CLASS = (
     r"(?:Resource)?(V1(?:(?:alpha|beta)\d)?)"
     r"((?:DeviceClass|ResourceClaim|ResourceClaimTemplate|ResourceSlice)(?:List)?)"

@@ -1,7 +1,8 @@
 """Convert YAML to the JSON values that kubectl makes of it.
 
 kubectl uses go.yaml.in/yaml/v2, a port of libyaml with its own rules for scalars (resolve.go) and
-for merge keys (decode.go). So libyaml gives the events, and this module the values.
+for merge keys (decode.go). This module therefore takes only the parser events from libyaml, and
+builds the values itself.
 """
 
 from __future__ import annotations
@@ -15,10 +16,10 @@ from typing import Any
 
 import yaml
 
-#: Levels of objects and lists. The deepest field of a pod has 12.
+#: The maximum nesting depth of objects and lists. The deepest field of a pod is at level 12.
 MAX_DEPTH = 100
 TOO_DEEP = f"it is nested more than {MAX_DEPTH} levels deep"
-#: Values that the aliases of a document stand for.
+#: The maximum number of values to which the aliases of one document may expand.
 MAX_ALIASED = 100_000
 JOINED = "there is a byte order mark inside the file; save the joined files as UTF-8 without BOM"
 _PARSER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
@@ -34,7 +35,7 @@ _WORDS: dict[str, Any] = {
     **dict.fromkeys(("", "~", "null", "Null", "NULL")),
 }
 _NOT_FINITE = re.compile(r"[-+]?\.(inf|Inf|INF)|\.(nan|NaN|NAN)")
-# Longer ones do not fit into 64 bits.
+# The number of digits is limited, because longer integers do not fit into 64 bits.
 _INTEGER = re.compile(
     r"([-+]?)(0[xX][0-9a-fA-F]{1,64}|0[oO]?[0-7]{1,64}|0[bB][01]{1,64}|[1-9][0-9]{0,19}|0)"
 )
@@ -52,7 +53,12 @@ class YamlError(ValueError):
 
 @dataclass(slots=True)
 class Parsed:
-    """A document, its first line and those of its `items`, and each repeated key with its line."""
+    """A parsed document with its line numbers.
+
+    `line` is the first line of the document, and `item_lines` the first line of each entry of its
+    `items`. `duplicates` lists each repeated key with its line. `has_ignored_rest` is true if text
+    follows that kubectl ignores.
+    """
 
     value: Any = None
     line: int = 0
@@ -70,7 +76,10 @@ def dump(value: Any, *, inline: bool = False) -> str:
 
 
 class _Dumper(yaml.SafeDumper):
-    """PyYAML leaves `y` and `1e3` without quotes, which are no strings for kubectl."""
+    """A YAML dumper that quotes every string that kubectl would read as another type.
+
+    PyYAML leaves `y` and `1e3` without quotes, and kubectl reads them as a boolean and a number.
+    """
 
     def represent_data(self, data: Any) -> Any:
         if isinstance(data, str) and (_plain(data) != data or "\n" in data):
@@ -79,7 +88,10 @@ class _Dumper(yaml.SafeDumper):
 
 
 def first_document(text: str) -> Parsed:
-    """Read the text between two lines `---`. kubectl ignores all after its first document."""
+    """Parse the first document in a text that stood between two `---` lines.
+
+    kubectl ignores whatever follows that document; `has_ignored_rest` says whether anything does.
+    """
     found = documents(text)
     first = next(found, Parsed())
     try:
@@ -91,7 +103,8 @@ def first_document(text: str) -> Parsed:
 
 def documents(text: str) -> Iterator[Parsed]:
     """Iterate over the documents of a text; raises YamlError."""
-    # libyaml skips a byte order mark at the start of any line. In Go only the first one is no text.
+    # libyaml skips a byte order mark at the start of any line. Go skips only the first mark of the
+    # text and treats the others as content, so they are hidden from libyaml.
     text = text.removeprefix(BOM).replace(BOM, _INNER_BOM)
     try:
         events = yaml.parse(text, Loader=_PARSER)
@@ -122,7 +135,7 @@ class _Builder:
     def __init__(self, events: Iterator[Any]) -> None:
         self._events = events
         self._parsed = Parsed()
-        # Name -> its value, the number of values in that, and its depth.
+        # For each anchor name: its value, the number of values that it contains, and its depth.
         self._anchors: dict[str, tuple[Any, int, int]] = {}
         self._count = self._aliased = self._deepest = 0
 
@@ -184,7 +197,8 @@ class _Builder:
             lines = self._parsed.item_lines if (key, depth) == ("items", 1) else None
             value = self._value(next(self._events), depth, lines)
             if key == "<<" and isinstance(event, yaml.ScalarEvent) and not event.style:
-                members |= _merged(value, line)  # it also replaces the keys before it
+                # As in Go, a merge also overwrites the keys that were written before it.
+                members |= _merged(value, line)
                 continue
             if key in written:
                 self._parsed.duplicates.append((key, line))

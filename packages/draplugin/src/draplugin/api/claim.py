@@ -35,7 +35,7 @@ class DeviceToleration:
     toleration_seconds: int | None = None
 
     def tolerates(self, taint: DeviceTaint) -> bool:
-        """Whether the toleration covers a taint (resourceclaim.ToleratesTaint)."""
+        """Return whether the toleration covers a taint (resourceclaim.ToleratesTaint)."""
         if self.effect not in ("", taint.effect) or self.key not in ("", taint.key):
             return False
         if self.operator == "Exists":
@@ -62,7 +62,8 @@ class DeviceDerivedAttribute:
 class RequestSpec:
     """The devices that a request needs.
 
-    `allocation_mode` is ExactCount, for `count` devices, or All. `selectors` add to the class.
+    `allocation_mode` is ExactCount, for `count` devices, or All. A device must match `selectors` in
+    addition to the selectors of the class.
     """
 
     device_class_name: str = required(default="")
@@ -93,7 +94,7 @@ class DeviceSubRequest(RequestSpec):
 class RequestOption(NamedTuple):
     """One way to satisfy a request: its `exactly`, or one item of its `firstAvailable`.
 
-    `name` is the one that allocation results use: `request` or `request/subrequest`.
+    `name` is the name that allocation results use: `request` or `request/subrequest`.
     """
 
     name: str
@@ -153,7 +154,10 @@ class DeviceClaim:
 
 @dataclass(frozen=True, slots=True)
 class ResourceClaimSpec:
-    """The requested, immutable devices; `controller` (only v1alpha3 of 1.31) allocates them."""
+    """The immutable spec of a claim, which lists the requested devices.
+
+    `controller` exists only in v1alpha3 of 1.31, and names the controller that allocates them.
+    """
 
     devices: DeviceClaim = field(default_factory=DeviceClaim, metadata=REQUIRED)
     controller: str = ""
@@ -179,9 +183,10 @@ class DeviceRequestAllocationResult:
     def tolerates(self, taint: DeviceTaint) -> bool:
         """Return whether the claim tolerates the taint.
 
-        A driver can call this in `prepare()`: eviction does not cover API servers that ignore
-        taints, nor extended resources before 1.37. Against eviction, a toleration must name the
-        effect.
+        A driver can call this in `prepare()` to enforce a taint itself. Kubernetes does not evict
+        pods if the API server ignores taints, nor for extended resources before 1.37. A toleration
+        without an effect counts here, but only a toleration that names the effect prevents an
+        eviction.
         """
         return any(toleration.tolerates(taint) for toleration in self.tolerations)
 

@@ -38,7 +38,7 @@ class RawJson:
 
 @dataclass(frozen=True, slots=True)
 class DecodeProblem:
-    """An unknown field (`unknown` is true) or a value of the wrong type."""
+    """A problem found while decoding: an unknown field (`unknown` is true) or an invalid value."""
 
     path: str
     message: str
@@ -110,8 +110,9 @@ def decode(
 ) -> tuple[T, list[DecodeProblem]]:
     """Convert a JSON value to a dataclass; return it with the problems found.
 
-    The rules are those of the API server or, with `strict`, those for values that only a driver
-    interprets: null is no object, and `4.0` is an integer. The result can be incomplete.
+    By default, the API server's rules apply. `strict` selects the rules for values that only a
+    driver interprets: null is not accepted as an object, and `4.0` is accepted as an integer. If
+    there are problems, the result can be incomplete.
     """
     decoder = _Decoder(strict, null_is_unset)
     decoded: T = decoder.value(annotation, value, path)
@@ -160,14 +161,17 @@ class _Decoder:
         return self._from_text(kind, value, path)
 
     def _member_of(self, kind: type[enum.Enum], value: Any, path: str) -> Any:
-        # Python finds the member 1 for True.
+        # Python's enum lookup would return the member with the value 1 for True.
         with contextlib.suppress(ValueError):
             if isinstance(kind(value).value, bool) == isinstance(value, bool):
                 return kind(value)
         return self._literal(tuple(member.value for member in kind), value, path)
 
     def _key(self, kind: Any, name: str, path: str) -> Any:
-        """JSON has only text as keys, also for numbers."""
+        """Convert the key of a JSON object to the type `kind`.
+
+        Keys in JSON are always strings, even if they stand for numbers.
+        """
         if kind in (str, Any, object) or not isinstance(kind, type):
             return name
         key: Any = name
@@ -204,7 +208,10 @@ class _Decoder:
         self.problems.append(DecodeProblem(path, message, unknown))
 
     def _union(self, members: tuple[Any, ...], value: Any, path: str) -> Any:
-        """Return the value as the first member that it fits, or with the problems of the first."""
+        """Decode the value as the first type of the union that accepts it.
+
+        If no type accepts it, the problems of the first type are reported.
+        """
         if value is None and self.null_is_unset:
             return None
         first, *others = (member for member in members if member is not type(None))
@@ -236,7 +243,8 @@ class _Decoder:
         missing = [f for f in fields.values() if not f.default and f.name not in arguments]
         for item in missing:
             self._add(_join(path, item.json), "is required")
-        # The rules of a class expect values of the right types.
+        # Do not create the object from values of wrong types, because its own checks rely on the
+        # types.
         wrong = self.strict and any(not problem.unknown for problem in self.problems)
         try:
             return None if missing or wrong else cls(**arguments)

@@ -16,7 +16,7 @@ from .nodes import NodeSelector
 
 @dataclass(frozen=True, slots=True)
 class CELDeviceSelector:
-    """A CEL expression (see draplugin.cel), true for matching devices, of at most 10 KiB."""
+    """A CEL expression of at most 10 KiB that is true for matching devices; see draplugin.cel."""
 
     expression: str = required(default="")
 

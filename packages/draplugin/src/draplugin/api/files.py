@@ -1,7 +1,7 @@
 """Read objects from YAML and JSON files, with the values that kubectl reads.
 
-So `yes`, `on` and `n` are booleans, dates are strings, and of two equal keys the second counts.
-The rules are those of k8s.io/apimachinery pkg/util/yaml and k8s.io/cli-runtime pkg/resource.
+For example, `yes`, `on` and `n` are booleans, dates are strings, and the last of two equal keys
+wins. The rules are from k8s.io/apimachinery pkg/util/yaml and k8s.io/cli-runtime pkg/resource.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from . import _yaml
 from ._yaml import MAX_DEPTH, Parsed, YamlError
 from .codec import json_type
 
-#: The slices of 1,000 nodes have about 10 MB.
+#: The maximum size of a file. For comparison, the slices of 1,000 nodes take about 10 MB.
 MAX_BYTES = 64 * 2**20
 _SEPARATOR = re.compile(r"^---(.*)\n?", re.MULTILINE)
 _SPACE = re.compile(r"[ \t\r\n]*")
@@ -46,7 +46,10 @@ class Document:
 
 
 def read_text(file: IO[bytes]) -> str:
-    """Read a file as UTF-8, or as UTF-16 if it begins so. Raises FileError."""
+    """Read a file as UTF-8, or as UTF-16 if it begins with that byte order mark.
+
+    Raises FileError if the file is too large or is not text.
+    """
     data = file.read(MAX_BYTES + 1)
     if len(data) > MAX_BYTES:
         raise FileError(f"has more than {MAX_BYTES >> 20} MiB")
@@ -58,7 +61,7 @@ def read_text(file: IO[bytes]) -> str:
 
 
 def read_documents(text: str, file: str = "") -> Iterator[Document]:
-    """Iterate over the objects in a text and over the items of lists."""
+    """Yield a Document for each object in a YAML or JSON text; a list yields each of its items."""
     for start, parsed in _values(_SURROGATE.sub("\ufffd", text.removeprefix("\ufeff"))):
         if isinstance(parsed, YamlError):
             yield Document(file, start + parsed.line, problem=str(parsed))
@@ -79,7 +82,7 @@ def read_documents(text: str, file: str = "") -> Iterator[Document]:
 
 
 def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
-    """Iterate over the documents with the line from which their own lines count.
+    """Yield each parsed document or its error, with the line that its line numbers are relative to.
 
     As long as the text is JSON, one object can follow another. YAML in flow style also begins with
     a brace, and YAML can follow the first object.
@@ -117,12 +120,17 @@ def _skip_space(text: str, position: int) -> int:
 
 
 def _yaml_values(text: str, line: int) -> Iterator[tuple[int, Parsed | YamlError]]:
-    """Split the text at the lines `---` first, so that an error in one part hides no other."""
+    """Yield each YAML document or its error, with the line that its line numbers are relative to.
+
+    The text is first split at the `---` lines, so that an error in one part does not hide the other
+    parts.
+    """
     start = 0
     for match in (*_SEPARATOR.finditer(text), None):
         is_wrong = match and match[1].strip()[:1] not in ("", "#")
         if match and match.start() == start and not is_wrong:
-            continue  # YAMLReader keeps a separator that ends no text
+            # Like Go's YAMLReader, keep a separator that has no text before it.
+            continue
         part = text[start : match.start() if match else None]
         try:
             yield line, _yaml.first_document(part) if part.strip() else Parsed()
@@ -167,7 +175,10 @@ def _number(text: str) -> float | int:
 
 
 def _checked(value: Any, depth: int) -> Any:
-    """Replace the halves of characters that an escape such as \\ud800 gives, as Go does."""
+    """Return the JSON value with lone surrogates, such as \\ud800, replaced by U+FFFD as in Go.
+
+    Raises YamlError if the value is nested too deeply.
+    """
     if depth > MAX_DEPTH:
         raise _too_deep()
     if isinstance(value, dict):

@@ -1,6 +1,6 @@
 """Limits of the Kubernetes API on ResourceSlices and their devices.
 
-Each constant names the one it copies from k8s.io/api/resource/v1/types.go at v1.37.
+Each constant has a comment that names its original in k8s.io/api/resource/v1/types.go at v1.37.
 """
 
 #: ResourceSliceMaxDevices.
@@ -16,5 +16,5 @@ MAX_TAINTS = 16
 MAX_VALUE_BYTES = 64
 #: DeviceMaxDomainLength: the domain in the name of an attribute or capacity, `<domain>/<ID>`.
 MAX_DOMAIN_BYTES = 63
-#: DeviceMaxIDLength: the identifier in such a name.
+#: DeviceMaxIDLength: the ID in the name of an attribute or capacity.
 MAX_ID_BYTES = 32

@@ -18,8 +18,9 @@ _INTEGER = re.compile(r"[+-]?[0-9]+\Z", re.ASCII)
 class NodeSelectorRequirement:
     """A condition on a label, with the operator In, NotIn, Exists, DoesNotExist, Gt or Lt.
 
-    A node without the label matches `NotIn`. `Exists` and `DoesNotExist` have no values, `Gt` and
-    `Lt` one integer. The only field is `metadata.name`, with `In` or `NotIn` and one value.
+    A node without the label matches `NotIn`. `Exists` and `DoesNotExist` take no values, and `Gt`
+    and `Lt` take one integer. In `matchFields`, the only allowed key is `metadata.name`, with `In`
+    or `NotIn` and one value.
     """
 
     key: str = required(default="")
@@ -27,7 +28,7 @@ class NodeSelectorRequirement:
     values: tuple[str, ...] = ()
 
     def matches(self, labels: Mapping[str, str]) -> bool:
-        """Whether the labels meet the requirement; false for an unknown operator."""
+        """Return whether the labels meet the requirement; false for an unknown operator."""
         value = labels.get(self.key)
         if self.operator == "In":
             return value is not None and value in self.values
@@ -60,7 +61,7 @@ class NodeSelectorTerm:
     match_fields: tuple[NodeSelectorRequirement, ...] = ()
 
     def matches(self, name: str, labels: Mapping[str, str]) -> bool:
-        """Whether a node with this name and these labels meets all requirements."""
+        """Return whether a node with this name and these labels meets all requirements."""
         if not self.match_expressions and not self.match_fields:
             return False
         return all(r.matches(labels) for r in self.match_expressions) and all(
@@ -75,5 +76,5 @@ class NodeSelector:
     node_selector_terms: tuple[NodeSelectorTerm, ...] = field(default=(), metadata=REQUIRED)
 
     def matches(self, name: str, labels: Mapping[str, str]) -> bool:
-        """Whether a node with this name and these labels is selected."""
+        """Return whether a node with this name and these labels is selected."""
         return any(term.matches(name, labels) for term in self.node_selector_terms)

@@ -24,9 +24,10 @@ _INT64 = range(-(2**63), 2**63)
 _MAX = 2**63 - 1
 _MAX_DECIMAL_DIGITS = 18  # decimal digits that always fit into 64 bits
 _NANO = -9
-# Quantities whose exponents differ by more can be compared, but not added.
+# Quantities whose exponents differ by more than this can be compared, but not added.
 _MAX_EXPONENT_DIFFERENCE = 20_000
-#: The API server has no limit, but the time of a calculation grows with the digits.
+#: The maximum number of digits of a quantity. The API server has no limit, but the time of a
+#: calculation grows with the number of digits.
 MAX_DIGITS = 1000
 
 
@@ -36,10 +37,12 @@ class QuantityError(ValueError):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Quantity:
-    """The number `unscaled` * 10 ** `exponent`; `small` if it is stored in 64 bits.
+    """A Kubernetes quantity with the value `unscaled` * 10 ** `exponent`.
 
-    `derived` marks the result of an addition or subtraction, which is an error on the right side of
-    `==` (apiserver/pkg/cel/library, quantity.go: `add` returns a pointer, `Equal` expects none).
+    `small` is true if Kubernetes stores the quantity as a 64-bit integer. `derived` marks the
+    result of an addition or subtraction, which is an error on the right side of `==` in a selector
+    (apiserver/pkg/cel/library, quantity.go: `add` returns a pointer, `Equal` does not expect a
+    pointer).
     """
 
     unscaled: int
@@ -83,7 +86,7 @@ class Quantity:
         return Quantity(total, exponent, small, derived=True)
 
     def _decimal(self) -> Decimal:
-        # Unlike arithmetic with decimals, this is exact.
+        # Building the Decimal from its digits is exact, whereas arithmetic with decimals rounds.
         sign, digits, _ = Decimal(self.unscaled).as_tuple()
         return Decimal((sign, digits, self.exponent))
 
@@ -145,7 +148,7 @@ def _suffix(suffix: str) -> tuple[int, int]:
 
 
 def _round_up(unscaled: int, digits: int) -> int:
-    """Divide by a power of ten, which can be much larger than the number."""
+    """Return `unscaled` / 10 ** `digits`, rounded up, without computing a huge power of ten."""
     return 1 if digits > len(str(unscaled)) else int(-(-unscaled // 10**digits))
 
 

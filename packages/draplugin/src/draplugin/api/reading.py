@@ -38,7 +38,8 @@ def read(obj: Readable) -> Any:
 def read_lenient(obj: Readable) -> tuple[Any, list[DecodeProblem]]:
     """Read an object like `read`, but return the problems instead of raising `DecodeError`.
 
-    An object that an API server sent can have unknown fields, which a newer API has.
+    An object that an API server sent can have unknown fields, if the server is newer than this
+    package.
     """
     obj = dict(plain(obj))
     version = versions.version_of(obj)
@@ -47,7 +48,7 @@ def read_lenient(obj: Readable) -> tuple[Any, list[DecodeProblem]]:
         raise ValueError(f"kind {obj.get('kind')!r} is not one of {', '.join(KINDS)}")
     canonical = versions.to_v1(obj, version)
     value, problems = decode(kind, canonical)
-    # Fields that exist in other API versions, but not in that of the object.
+    # Report fields that exist in other API versions, but not in the object's version.
     misplaced = [
         DecodeProblem(path, "unknown field", unknown=True)
         for path in versions.convert(obj, version).lost
@@ -57,7 +58,7 @@ def read_lenient(obj: Readable) -> tuple[Any, list[DecodeProblem]]:
 
 
 def write(value: Any, version: str = "v1", *, strict: bool = False) -> Converted:
-    """Convert a value to a plain dict in an API version, without the fields that it lacks.
+    """Convert a typed value to a plain dict in `version`, omitting fields that the version lacks.
 
     With `strict`, such fields raise `ConversionError`.
     """
@@ -67,8 +68,8 @@ def write(value: Any, version: str = "v1", *, strict: bool = False) -> Converted
 def to_model(value: Any, version: str = "v1") -> Any:
     """Convert a class, claim, template, slice or list of them to its model in `kubernetes.client`.
 
-    Raises ValueError if that package lacks the API version or the object a required field, and
-    `ConversionError` for fields that the version lacks.
+    Raises ValueError if that package lacks the API version or if the object lacks a required field,
+    and `ConversionError` for fields that the version lacks.
     """
     from kubernetes import client
 
@@ -101,7 +102,7 @@ def _with_defaults(value: Any, version: str) -> Any:
 def _request(request: claim.DeviceRequest, version: str) -> claim.DeviceRequest:
     exactly = request.exactly
     if version == "v1beta1" and exactly is not None and not exactly.device_class_name:
-        # Such a request could have `firstAvailable` instead, so it gets no defaults.
+        # A request without a class could have `firstAvailable` instead, so it gets no defaults.
         return request
     exactly = None if exactly is None else _options(exactly)
     return replace(

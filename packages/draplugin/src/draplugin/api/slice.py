@@ -33,7 +33,10 @@ class ResourcePool:
 
 @dataclass(frozen=True, slots=True)
 class DeviceAttribute:
-    """Exactly one value; lists need the feature gate DRAListTypeAttributes (alpha in 1.36)."""
+    """The value of a device attribute. Exactly one field is set.
+
+    Lists need the feature gate DRAListTypeAttributes (alpha in 1.36).
+    """
 
     int_value: int | None = named("int", default=None)
     bool_value: bool | None = named("bool", default=None)
@@ -101,8 +104,8 @@ class DeviceTaint:
     """A taint, which excludes a device from claims that do not tolerate it.
 
     With the effect NoSchedule, new claims do not get the device. With NoExecute, pods that use the
-    device are deleted as well. Since Kubernetes 1.35, `None` only informs. If `time_added`, an RFC
-    3339 timestamp, is None, the server sets the time when the taint is added.
+    device are deleted as well. Since Kubernetes 1.35, the effect `None` is only informational. If
+    `time_added`, an RFC 3339 timestamp, is None, the server sets the time when the taint is added.
     """
 
     key: str = required(default="")

@@ -23,7 +23,7 @@ from draplugin._deprecated import old_names
 from ._models import Readable, plain
 
 GROUP = "resource.k8s.io"
-#: In order of preference.
+#: The supported API versions, in order of preference.
 VERSIONS = ("v1", "v1beta2", "v1beta1", "v1alpha3")
 # Versions with `basic` devices and without `exactly`.
 _OLD_FORM = frozenset({"v1alpha3", "v1beta1"})
@@ -106,9 +106,10 @@ def newest(served: Iterable[str]) -> str | None:
 
 
 def convert(obj: Readable, version: str, *, strict: bool = False) -> Converted:
-    """Return a copy of an object in another API version, without the fields that it lacks.
+    """Return a copy of an object in `version`, without the fields that this version lacks.
 
-    With `strict`, such fields raise `ConversionError`. Another group or version is a ValueError.
+    With `strict`, such fields raise `ConversionError`. An unknown group or version raises
+    ValueError.
     """
     if version not in VERSIONS:
         raise ValueError(f"version {version!r} is not one of {', '.join(VERSIONS)}")
@@ -120,7 +121,10 @@ def convert(obj: Readable, version: str, *, strict: bool = False) -> Converted:
 
 
 def _take_unsupported(obj: Object, version: str) -> Iterator[str]:
-    """Remove the fields that a version does not have; iterate over the paths of non-empty ones."""
+    """Remove the fields that `version` lacks from `obj`.
+
+    Yields the path of each removed field that was not empty.
+    """
     table = _NOT_IN_V1ALPHA3 if version == "v1alpha3" else _ONLY_IN_V1ALPHA3
     kind = str(obj.get("kind", ""))
     items = ["items", "[]"] * kind.endswith("List")
@@ -135,7 +139,10 @@ def _take_unsupported(obj: Object, version: str) -> Iterator[str]:
 
 
 def _take(node: Any, steps: list[str], path: str) -> Iterator[str]:
-    """Remove the fields that the steps lead to; iterate over the paths of non-empty ones."""
+    """Remove the fields at the path `steps` below `node`.
+
+    Yields the path of each removed field that was not empty.
+    """
     step, *rest = steps
     if step == "[]":
         for index, item in enumerate(node if isinstance(node, list) else ()):
@@ -164,7 +171,7 @@ def to_v1(obj: Object, version: str) -> Object:
 
 
 def from_v1(obj: Object, version: str) -> Object:
-    """Convert an object from v1 form to `version`; fields that it lacks are not removed."""
+    """Convert an object from v1 form to `version`, keeping fields that this version lacks."""
     converters = {"devices": _device_from_v1, "requests": lambda it, _: _unwrapped(it, "exactly")}
     return _converted(_with_list_items(obj, from_v1, version), version, version, converters)
 
@@ -243,7 +250,7 @@ def _request_to_v1(request: Mapping[str, Any], version: str) -> Object:
 
 
 def _unwrapped(item: Mapping[str, Any], name: str) -> Object:
-    """Replace a field by the fields in it."""
+    """Return a copy of `item` in which the field `name` is replaced by the fields inside it."""
     inner = item.get(name)
     flat = {**item, **(inner if isinstance(inner, Mapping) else {})}
     flat.pop(name, None)

@@ -1,11 +1,11 @@
 """The API server's estimate of what an expression can cost.
 
-The API server refuses a new expression whose estimate exceeds the limit. Sizes are ranges: what is
-written in the expression has one size, what a device holds the range that its declaration allows,
-anything else is unbounded. A path (`device.attributes.@values.x`) leads from an expression back to
-the declaration.
-Rules: cel-go checker/cost.go, ext/lists.go, ext/sets.go at v0.29; k8s.io/apiserver/pkg/cel/library
-cost.go (`EstimateCallCost`) at v0.37.
+The API server refuses a new expression whose estimate exceeds the limit. The cost depends on the
+sizes of strings, lists and maps, and each size is a range. A literal has an exact size. A value of
+the device has the range that its declaration allows. Any other size is unbounded. A path
+(`device.attributes.@values.x`) leads from an expression back to the declaration. Rules: cel-go
+checker/cost.go, ext/lists.go, ext/sets.go at v0.29; k8s.io/apiserver/pkg/cel/library cost.go
+(`EstimateCallCost`) at v0.37.
 """
 
 from __future__ import annotations
@@ -34,31 +34,32 @@ PER_PATTERN_CHARACTER = 0.25
 NEW_LIST = 10
 NEW_MAP = 30
 MAX = 2**64 - 1
-_NAME_PATTERN = 128  # length that a format's pattern is taken to have
+# The length that the estimate assumes for the regular expression of a named format.
+_NAME_PATTERN = 128
 _SCALARS = frozenset({"bool", "double", "duration", "int", "timestamp", "uint"})
 _TEXTS = frozenset({"string", "bytes"})
 
 
 class Range(NamedTuple):
-    """From least to most; sums and products stop at 64 bits."""
+    """A range of sizes or costs from `least` to `most`; sums and products saturate at 2**64 - 1."""
 
     least: int
     most: int
 
     def plus(self, other: Range) -> Range:
-        """The sum of two ranges."""
+        """Return the sum of two ranges."""
         return Range(min(self.least + other.least, MAX), min(self.most + other.most, MAX))
 
     def times(self, other: Range) -> Range:
-        """The product of two ranges."""
+        """Return the product of two ranges."""
         return Range(min(self.least * other.least, MAX), min(self.most * other.most, MAX))
 
     def scaled(self, factor: float) -> Range:
-        """The range times a factor, rounded up."""
+        """Return the range multiplied by a factor, rounded up."""
         return Range(_scaled(self.least, factor), _scaled(self.most, factor))
 
     def union(self, other: Range) -> Range:
-        """The range that covers both."""
+        """Return the smallest range that covers both ranges."""
         return Range(min(self.least, other.least), max(self.most, other.most))
 
 
@@ -68,7 +69,7 @@ def _scaled(number: int, factor: float) -> int:
 
 
 def fixed(number: int) -> Range:
-    """A range of one number."""
+    """Return the range that contains only this number."""
     return Range(number, number)
 
 
@@ -96,7 +97,7 @@ _DECLARED = {
 
 
 def size_of(path: Path) -> Range | None:
-    """The size that the declaration at the end of a path allows, None where there is none."""
+    """Return the size range that the API allows for the part of `device` at `path`, or None."""
     if path[:1] != ("device",):
         return None
     # The server's estimator does not tell the items of a list from the values of a map.
@@ -125,7 +126,7 @@ class _Local:
 
 @dataclass(frozen=True, slots=True)
 class _Arg:
-    """What the price of a function may look at: path, type and size of an argument."""
+    """The facts about an argument on which the cost of a call can depend: path, type and size."""
 
     node: Node | None
     path: Path
@@ -140,7 +141,7 @@ class _Price:
 
 
 def worst_case(root: Node) -> int:
-    """The most units that a checked expression can cost."""
+    """Return the highest cost that the API server estimates for a type-checked expression."""
     return _Estimator().cost(root).most
 
 
@@ -272,7 +273,7 @@ class _Estimator:
             self._push(node.var, value if is_list else key)
 
     def size_or_unknown(self, node: Node) -> Range:
-        """The size of an expression, unbounded where nothing is known."""
+        """Return the size range of an expression, or an unbounded range if it is not known."""
         return self.size(node) or UNKNOWN
 
     def size(self, node: Node) -> Range | None:
@@ -329,7 +330,7 @@ class _Estimator:
     def _over_overloads(
         self, node: Call, target: _Arg | None, args: list[_Arg], costs: list[Range]
     ) -> _Price:
-        """The range over all variants that may run."""
+        """Return the ranges of cost and result size over all overloads that the call may run."""
         total: Range | None = None
         found: Range | None = None
         for overload in map(_identifier, node.overloads) if node.overloads else [node.function]:
@@ -385,18 +386,18 @@ class _Estimator:
         return _Price(ONE)
 
     def known(self, arg: _Arg) -> Range:
-        """The size of an argument by its expression or its declaration."""
+        """Return the size range of an argument from its expression or declaration, or unbounded."""
         return arg.size or size_of(arg.path) or UNKNOWN
 
     def items(self, arg: _Arg) -> _Arg | None:
-        """What a list holds, as an argument of its own; None where it is no typed container."""
+        """Return an argument that stands for the items of a list, or None if they have no type."""
         if not arg.type.params:
             return None
         path = (*arg.path, "@items") if arg.path else ()
         return _Arg(None, path, arg.type.params[0], None)
 
     def joined(self, node: Call) -> None:
-        """Remember what a sum of two lists holds."""
+        """Record the size range of the items of a concatenation of two lists."""
         left = self._entries(node.args[0])
         right = self._entries(node.args[1])
         if left is not None and right is not None:
@@ -423,7 +424,11 @@ def _is_scalar(t: Type) -> bool:
 
 
 def _identifier(overload: Overload) -> str:
-    """The name of an overload in the tables below: with its first or last parameter, if needed."""
+    """Return the key of an overload in this module's cost tables.
+
+    The key is the function's name, followed by the type of its first or last parameter if the
+    tables distinguish them.
+    """
     is_sort = overload.name in ("sort", "@sortByAssociatedKeys")
     if is_sort and overload.params[-1].params[0].kind in _TEXTS:
         return "sort texts"
@@ -538,7 +543,7 @@ def _search(
     length = estimator.known(target)
     item = estimator.items(target)
     if item is None:
-        # A string, or for includes() a value that may turn out to be a list.
+        # The target is a string or, for includes(), a value that may turn out to be a list.
         return _Price(length.times(ONE) if includes else _scan(length))
     each = ONE
     if item.type.kind in _TEXTS:
@@ -674,7 +679,8 @@ def _equality(_: _Estimator, __: _Arg | None, args: list[_Arg], ___: str) -> _Pr
     return None
 
 
-#: Functions that Kubernetes prices by name; None leaves it to the tables of CEL itself.
+#: The cost rules that Kubernetes defines by function name. If a rule returns None, the standard
+#: rules of CEL apply.
 _KUBERNETES: dict[str, Callable[..., _Price | None]] = {
     **dict.fromkeys(("find", "findAll"), _find),
     **dict.fromkeys(("isSorted", "sum", "max", "min", "indexOf", "lastIndexOf"), _search),

@@ -35,7 +35,7 @@ class Node:
 
 @dataclass(slots=True, eq=False)
 class Literal(Node):
-    """A literal."""
+    """A literal value in an expression, such as `1` or `"text"`."""
 
     value: Value
 
@@ -49,7 +49,7 @@ class Ident(Node):
 
 @dataclass(slots=True, eq=False)
 class Select(Node):
-    """`operand.field` or, if `test` is set, `has(operand.field)`."""
+    """A field selection `operand.field` or, if `test` is set, the test `has(operand.field)`."""
 
     operand: Node
     field: str
@@ -73,7 +73,10 @@ class Call(Node):
 
 @dataclass(slots=True, eq=False)
 class Entry:
-    """`value` in a list literal or `key: value` in a map literal, both with an optional `?`."""
+    """One entry of a list literal (`value`) or of a map literal (`key: value`).
+
+    `optional` is true if the entry is written with a leading `?`.
+    """
 
     value: Node
     optional: bool = False
@@ -82,7 +85,7 @@ class Entry:
 
 @dataclass(slots=True, eq=False)
 class Aggregate(Node):
-    """`[a, ?b]` or `{key: value, ?key: value}`."""
+    """A list literal such as `[a, ?b]`, or a map literal such as `{key: value, ?key: value}`."""
 
     entries: list[Entry]
     is_map: bool = False

@@ -21,7 +21,10 @@ _LOGIC = frozenset({"_&&_", "_||_"})
 
 
 def check(root: Node, functions: Functions, device: Mapping[str, Type]) -> list[Problem]:
-    """Set the types of all nodes and return the problems; `device` has the types of its fields."""
+    """Set the type of every node in the tree, and return the type errors.
+
+    `device` maps each field of the variable `device` to its type.
+    """
     checker = _Checker(functions, device)
     checker.check(root)
     for node in walk(root):
@@ -232,7 +235,7 @@ class _Checker:
         return fits
 
     def _item_types(self, node: ast.Comprehension, over: Type) -> tuple[Type, Type]:
-        """Return the types of the key (or index) and the value."""
+        """Return the types of the key (or index) and the value in a loop over the type `over`."""
         if over.kind == "list":
             return INT, over.params[0]
         if over.kind == "map":

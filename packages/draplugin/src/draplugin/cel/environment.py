@@ -27,7 +27,7 @@ COST_LIMIT = 1_000_000
 #: The maximum length of a new expression in bytes.
 LENGTH_LIMIT = 10 * 1024
 
-# The first version that supports a library or macros, for those that not all versions have.
+# The libraries and macros that were added over time, each with its first Kubernetes version.
 _LIBRARIES: tuple[tuple[Version, Library], ...] = (
     ((1, 31), functions.FORMATS),
     ((1, 32), functions.MAP_INSERT),
@@ -72,12 +72,16 @@ def parse_version(text: str) -> Version:
 def environment(
     *, stored: bool, server: Version = NEWEST, list_attributes: bool = False
 ) -> Environment:
-    """Return an environment of a Kubernetes version; see `compile_new` for `list_attributes`."""
+    """Return the functions, macros and device fields that a Kubernetes version offers to selectors.
+
+    `stored` selects the rules for an existing selector instead of a new one. `list_attributes` is
+    the server's feature gate DRAListTypeAttributes.
+    """
     supported = server if stored else (server[0], server[1] - 1)
     libraries = [functions.STANDARD]
     libraries += [library for since, library in _LIBRARIES if since <= supported]
     if (stored or list_attributes) and server >= (1, 36) and functions.INCLUDES not in libraries:
-        # Selectors can use this function earlier than other expressions can.
+        # Selectors can use includes() in an earlier version than other expressions can.
         libraries.append(functions.INCLUDES)
     overloads: dict[str, tuple[Overload, ...]] = {}
     for signature, function in chain.from_iterable(library.items() for library in libraries):

@@ -45,7 +45,10 @@ _PRIMITIVES = (bool, int, float, str)
 
 @dataclass(slots=True)
 class Deferred:
-    """A value that is computed on first use, so that an error in an unused one has no effect."""
+    """A value that is computed on first use.
+
+    An error in the value therefore has no effect if the value is never used.
+    """
 
     node: Node
     frame: Frame
@@ -60,7 +63,7 @@ class Deferred:
 
 @dataclass(frozen=True, slots=True)
 class Frame:
-    """The meter and the variables in scope."""
+    """The state of an evaluation: the cost meter and the variables that are in scope."""
 
     meter: Meter
     variables: Mapping[str, Value]
@@ -155,9 +158,10 @@ def _is_present(operand: Node, name: str, frame: Frame) -> bool:
 
 
 def _member(operand: Node, key: Node | str, frame: Frame, *, optional: bool = False) -> Value:
-    """Evaluate `operand.name` and `operand[key]`; with `optional`, also with a question mark.
+    """Evaluate `operand.name` or `operand[key]`.
 
-    A member of an optional value is optional too.
+    With `optional`, evaluate `operand.?name` or `operand[?key]` instead. A member of an optional
+    value is optional too.
     """
     value = evaluate(operand, frame)
     if isinstance(value, Optional):
@@ -256,7 +260,10 @@ def _or_else(optional: Node, other: Node, frame: Frame, *, unwrap: bool) -> Valu
 
 
 def _call(node: ast.Call, frame: Frame) -> Value:
-    """Call a function. Of at most two arguments, all are evaluated even if one is an error."""
+    """Evaluate the operands of a call, and run the overload that accepts them.
+
+    If there are at most two operands, both are evaluated even if the first is an error.
+    """
     read = evaluate if len(node.operands) > 2 else _value_or_error
     values = [read(operand, frame) for operand in node.operands]
     for index, value in enumerate(values):
@@ -274,7 +281,7 @@ def _call(node: ast.Call, frame: Frame) -> Value:
 
 
 def _is_type_dependent(function: str, index: int) -> bool:
-    """Whether cel-go aborts the evaluation if this argument is an error.
+    """Return whether cel-go aborts the evaluation if this argument is an error.
 
     To determine the cost of these functions, it needs the type of the argument (ext/lists.go).
     """
@@ -285,14 +292,18 @@ def _is_type_dependent(function: str, index: int) -> bool:
 
 
 def _check_membership(item: Value, items: Value | Missing) -> None:
-    """Refuse what cannot be the key of a Go map: cel-go looks up `x in [constants]` in one."""
+    """Raise EvaluationError if cel-go cannot look up `item` in the constant list `items`.
+
+    cel-go evaluates `x in [constants]` with a Go map, and some types cannot be the key of such a
+    map.
+    """
     is_lookup = isinstance(items, tuple) and all(isinstance(i, _PRIMITIVES) for i in items)
     if is_lookup and isinstance(item, (bytes, Version, Format)):
         raise EvaluationError(f"a value of type {type_name(item)} cannot be looked up in a list")
 
 
 def _pairs_of(node: ast.Aggregate, frame: Frame) -> list[tuple[Value, Value]]:
-    """Return the keys and values of a map; in a list, the keys are None."""
+    """Evaluate a map or list literal to (key, value) pairs; for a list, the keys are None."""
     pairs: list[tuple[Value, Value]] = []
     for entry in node.entries:
         key = None if entry.key is None else evaluate(entry.key, frame)

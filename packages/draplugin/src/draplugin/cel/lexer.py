@@ -44,7 +44,10 @@ KEYWORDS = frozenset({"in", "true", "false", "null"})
 
 @dataclass(frozen=True, slots=True)
 class Token:
-    """A token at an offset in code points; `kind` is a rule, the operator or keyword, or `end`."""
+    """A token of an expression, at an `offset` in code points.
+
+    `kind` is the name of a lexer rule such as `int`, the text of an operator or keyword, or `end`.
+    """
 
     kind: str
     text: str

@@ -26,7 +26,7 @@ class Factory:
 
     @property
     def result(self) -> Node:
-        """The accumulator of a loop."""
+        """A new node that reads the accumulator of a loop."""
         return Ident(ACCUMULATOR, offset=self.offset)
 
     def literal(self, value: Value) -> Node:
@@ -125,7 +125,10 @@ def _collect_entries(new: Factory, _: list[Node], rest: list[Node]) -> tuple[Nod
 
 
 def _if(new: Factory, condition: list[Node], step: Node) -> Node:
-    """Return the step of a loop that ignores items for which the optional condition is false."""
+    """Return a loop step that runs `step` only for items for which the condition is true.
+
+    `condition` contains one node, or is empty if the step always runs.
+    """
     return new.call("_?_:_", *condition, step, new.result) if condition else step
 
 

@@ -2,8 +2,9 @@
 
 Every step costs one unit, and a function costs in addition what it reads or creates: one unit for
 each item of a list that it visits, and for each ten characters or copied items. The cost is checked
-before the function is called, so that no expression can occupy much memory or time. Kubernetes has
-a price for every function instead, and the same limit, which no practical selector comes near.
+before the function is called, so that no expression can occupy much memory or time. Kubernetes
+instead defines a separate cost for every function. It uses the same limit, which no practical
+selector comes near.
 """
 
 from __future__ import annotations

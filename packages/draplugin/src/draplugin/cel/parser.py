@@ -201,7 +201,7 @@ class _Parser:
         offset = self._take().offset
         entries = list[Entry]()
         if self._token.kind == "," and self._stream[self._next + 1].kind == closing:
-            # Also without any item.
+            # A trailing comma is allowed even if there is no item, as in `[,]`.
             self._take()
         while not self._accept(closing):
             optional = self._accept("?") is not None

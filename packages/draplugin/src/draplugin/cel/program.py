@@ -38,9 +38,10 @@ class Selector:
     _environment: Environment | None = field(default=None, kw_only=True, repr=False)
 
     def matches(self, device: Mapping[str, Any] | Map) -> bool:
-        """Whether the selector matches the device, a mapping as in a ResourceSlice with its driver.
+        """Return whether the selector matches the device.
 
-        Raises `EvaluationError` or `AbortedError` if the scheduler would abort the allocation.
+        `device` is a mapping as in a ResourceSlice, with the additional key `driver`. Raises
+        `EvaluationError` or `AbortedError` if the scheduler would abort the allocation.
         """
         return self._matches(device, Meter(COST_LIMIT))
 
@@ -78,8 +79,8 @@ def compile_new(
 ) -> Selector:
     """Compile a selector of a new object, as the API server of this version does.
 
-    Raises `CompileError`, also if the expression is too long or its cost could be too high.
-    `list_attributes` is the server's feature gate DRAListTypeAttributes.
+    Raises `CompileError` if the expression is invalid or too long, or if its cost could be too
+    high. `list_attributes` is the server's feature gate DRAListTypeAttributes.
     """
     if server >= (1, 32) and len(expression.encode()) > LENGTH_LIMIT:
         raise CompileError([Issue(-1, 0, f"longer than {LENGTH_LIMIT} bytes")])
@@ -91,7 +92,8 @@ def compile_new(
 
 
 def _check_cost(selector: Selector) -> None:
-    from ._cost import worst_case  # stored selectors do not need it
+    # This is imported here because stored selectors do not need it.
+    from ._cost import worst_case
 
     with _deep_recursion():
         cost = worst_case(selector.root)

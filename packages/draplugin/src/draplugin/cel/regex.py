@@ -1,7 +1,7 @@
 """Regular expressions with RE2, which Kubernetes uses.
 
-Python's `re` is no replacement: it accepts what RE2 refuses (look-around, back-references), and a
-malicious pattern can make it run forever. So these functions need google-re2.
+Python's `re` is not a replacement: it accepts what RE2 refuses (look-around, back-references), and
+a malicious pattern can make it run forever. So these functions need google-re2.
 """
 
 from __future__ import annotations

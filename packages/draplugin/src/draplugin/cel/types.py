@@ -126,7 +126,10 @@ def assignable(
 
 
 def substitute(bound: Bindings, t: Type, free_to_dyn: bool = False) -> Type:
-    """Replace bound parameters in a type and, with `free_to_dyn`, the other ones by dyn."""
+    """Replace the bound type parameters in `t` with their bindings.
+
+    With `free_to_dyn`, unbound parameters are replaced with dyn.
+    """
     if t in bound:
         return substitute(bound, bound[t], free_to_dyn)
     if t.kind == "param":
@@ -137,7 +140,10 @@ def substitute(bound: Bindings, t: Type, free_to_dyn: bool = False) -> Type:
 
 
 def with_new_names(t: Type, number: int) -> Type:
-    """Give the parameters in a type names that only the call with this number uses."""
+    """Return the type with `number` appended to its parameter names.
+
+    This gives each call its own type parameters.
+    """
     name = f"{t.name}{number}" if t.kind == "param" else t.name
     return Type(t.kind, name, tuple(with_new_names(inner, number) for inner in t.params))
 

@@ -17,7 +17,7 @@ _FIXED_SIZE = frozenset({"bool", "double", "duration", "int", "timestamp", "uint
 
 
 def find_problems(root: Node) -> list[Problem]:
-    """Return the errors in a checked tree."""
+    """Return the errors in format strings and in list and map literals of a type-checked tree."""
     problems: list[Problem] = []
     for node in walk(root):
         match node:
@@ -31,7 +31,8 @@ def find_problems(root: Node) -> list[Problem]:
 def find_unbounded(root: Node) -> list[Problem]:
     """Return the comparisons that the API server refuses in a new expression.
 
-    In its estimate of the cost, types and most optional values have no limit (checker/cost.go).
+    In the server's cost estimate, the size of types and of most optional values is unbounded
+    (checker/cost.go).
     """
     return [
         (node.offset, "too complex: the size of the compared values is not limited")
@@ -56,7 +57,7 @@ def _outside_format(node: Node) -> Iterator[Node]:
 
 
 def _check_member_types(node: Node) -> Iterator[Problem]:
-    """Find keys and values whose type differs from that of the first."""
+    """Yield the errors of a list or map literal whose keys or values are of mixed types."""
     if not isinstance(node, Aggregate):
         return
     keys = [(entry.key, entry.key.type) for entry in node.entries if entry.key is not None]

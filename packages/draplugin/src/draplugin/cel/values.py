@@ -109,7 +109,7 @@ class Map:
         return self.default if entry is None else entry[1]
 
     def has(self, key: Value) -> bool:
-        """Whether the map contains the key; the default does not count."""
+        """Return whether the map contains the key; the default does not count."""
         return self._entry(key) is not None
 
     def with_entry(self, key: Value, value: Value) -> Map:
@@ -133,7 +133,7 @@ class Map:
 
 
 def is_key(value: Value) -> bool:
-    """Whether a value can be the key of a map."""
+    """Return whether a value can be the key of a map."""
     return isinstance(value, (bool, int, float, str))
 
 
@@ -182,15 +182,15 @@ def no_overload(function: str = "") -> EvaluationError:
 
 
 def is_number(value: Value) -> TypeGuard[int | float]:
-    """Whether the value is an int, uint or double."""
+    """Return whether the value is an int, uint or double."""
     return isinstance(value, (int, float)) and not isinstance(value, bool)
 
 
 def equal(a: Value, b: Value) -> bool:
-    """Whether two values are equal in CEL.
+    """Return whether two values are equal in CEL.
 
-    Of values with different types, only numbers can be equal. If the left value has a type that
-    Kubernetes defines, another type on the right is an error (apiserver/pkg/cel, quantity.go).
+    Values of different types can be equal only if both are numbers. If the left value has a type
+    that Kubernetes defines, another type on the right is an error (apiserver/pkg/cel, quantity.go).
     """
     if a is None or b is None:
         return a is None and b is None
@@ -216,7 +216,10 @@ def _lists_equal(a: tuple[Value, ...], b: Value) -> bool:
 
 
 def members_equal(a: Value, b: Value) -> bool:
-    """Whether two members of a list or map count as equal, as they do if comparing them fails."""
+    """Return whether two members of a list or map are equal.
+
+    They also count as equal if comparing them is an error.
+    """
     try:
         return equal(a, b)
     except EvaluationError:
@@ -259,7 +262,7 @@ _EQUAL: tuple[tuple[type | tuple[type, ...], Callable[..., bool]], ...] = (
 
 
 def contains(items: tuple[Value, ...], item: Value) -> bool:
-    """Whether a list contains an item; items that cannot be compared with it are ignored."""
+    """Return whether a list contains an item; items that cannot be compared with it are ignored."""
     for other in items:
         try:
             if equal(item, other):
@@ -270,7 +273,10 @@ def contains(items: tuple[Value, ...], item: Value) -> bool:
 
 
 def compare(a: Value, b: Value) -> int:
-    """Return -1, 0 or 1; raises `EvaluationError` for values without an order."""
+    """Return -1, 0 or 1 if `a` is less than, equal to or greater than `b`.
+
+    Raises `EvaluationError` for values without an order.
+    """
     if is_number(a) and is_number(b):
         return _compare_numbers(a, b)
     if type(a) is not type(b) or not isinstance(a, (bool, str, bytes, Duration, Timestamp)):

@@ -31,7 +31,8 @@ def main(argv: Sequence[str] | None = None) -> int:
     """Run the command and return its exit status."""
     arguments = sys.argv[1:] if argv is None else list(argv)
     for stream in (sys.stdout, sys.stderr):
-        if isinstance(stream, io.TextIOWrapper):  # as kubectl writes, whatever the locale is
+        # Write UTF-8 whatever the locale is, as kubectl does.
+        if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(encoding="utf-8", errors="replace")
     try:
         options = _parser(arguments).parse_args(arguments)
@@ -74,7 +75,10 @@ def _parser(arguments: Sequence[str]) -> argparse.ArgumentParser:
 
 
 def _input_errors() -> tuple[type[Exception], ...]:
-    """Return the exceptions that mean wrong input; called only if there is an exception."""
+    """Return the exception classes that mean wrong input.
+
+    The imports take time, so this is called only after an exception was raised.
+    """
     from draplugin.api import DecodeError
     from draplugin.api.quantity import QuantityError
     from draplugin.cel import UnavailableError

@@ -1,4 +1,4 @@
-"""Read the objects that `draplugin explain` needs from a cluster, as far as the user may."""
+"""Read the objects that `draplugin explain` needs from a cluster, as far as RBAC allows."""
 
 from __future__ import annotations
 
@@ -19,7 +19,11 @@ Objects = list[dict[str, Any]]
 
 
 def read(kubeconfig: str | None, context: str | None, namespace: str | None) -> tuple[Objects, str]:
-    """Return the objects, and the namespace: the given one, or that of the context."""
+    """Read the cluster's objects that an explanation needs, and return them with the namespace.
+
+    The namespace is `namespace` if that is given, or else the default of the kubeconfig's context
+    or of the pod.
+    """
     if kubeconfig is not None and not Path(kubeconfig).is_file():
         raise UsageError(f"{kubeconfig} is not a kubeconfig file")
     try:
@@ -33,7 +37,8 @@ def read(kubeconfig: str | None, context: str | None, namespace: str | None) -> 
 async def _read(
     kubeconfig: str | None, context: str | None, namespace: str | None
 ) -> tuple[Objects, str]:
-    # kubectl prefers a kubeconfig to the service account of a pod, and a context selects one.
+    # kubectl prefers a kubeconfig to the service account of a pod. Passing a context, even "",
+    # makes `Api.connect` do the same.
     if kubeconfig is None and paths(None):
         context = context or ""
     async with await Api.connect(kubeconfig, context=context) as api:

@@ -90,7 +90,7 @@ def _queries(options: argparse.Namespace) -> Iterator[Mapping[str, Any]]:
 
 
 def _lines() -> Iterator[str]:
-    """Iterate over standard input as it arrives, unless it is UTF-16."""
+    """Yield the lines of standard input as they arrive. UTF-16 input is read to its end first."""
     stream = common.standard_input()
     while line := stream.readline(files.MAX_BYTES + 1):
         if line.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):

@@ -77,12 +77,15 @@ def _paths(name: str) -> list[Path]:
 
 
 def place(item: Document | Report) -> str:
-    """Return the file and, if it could be read, the line where an object begins."""
+    """Return `file:line` of an object for a message, or only the file if the line is unknown."""
     return f"{item.file}:{item.line}" if item.line else item.file
 
 
 def _has_colour() -> bool:
-    """Whether standard output is a terminal and colour is not switched off (no-color.org)."""
+    """Return whether standard output is a terminal and colour is not switched off.
+
+    The variable NO_COLOR (no-color.org) or TERM=dumb switches colour off.
+    """
     return sys.stdout.isatty() and "NO_COLOR" not in os.environ and os.environ.get("TERM") != "dumb"
 
 

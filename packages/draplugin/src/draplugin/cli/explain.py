@@ -94,7 +94,7 @@ def run(options: argparse.Namespace) -> int:
                 options.kubeconfig, options.context, options.namespace
             )
         except UsageError as error:
-            # The file that cannot be read may be the one with the slices.
+            # Also report the unreadable files, because one of them may contain the missing slices.
             raise UsageError("; ".join([*map(clean, problems), str(error)])) from None
     if options.namespace:
         objects = [_in_namespace(obj, options.namespace) for obj in objects]
@@ -126,7 +126,7 @@ def run(options: argparse.Namespace) -> int:
 
 
 def _readable(documents: Sequence[Document]) -> tuple[list[dict[str, Any]], list[str]]:
-    """Return the objects that can be read, and a message for each of the others."""
+    """Return the objects that can be read, and an error message for each other document."""
     objects = []
     problems = []
     for document in documents:
@@ -143,7 +143,7 @@ def _readable(documents: Sequence[Document]) -> tuple[list[dict[str, Any]], list
 
 
 def _in_namespace(obj: dict[str, Any], namespace: str) -> dict[str, Any]:
-    """An object of a file is for the namespace into which kubectl would put it."""
+    """Return the object with `namespace` filled in if it names none, as kubectl would apply it."""
     metadata = mapping_at(obj, "metadata")
     return {**obj, "metadata": {**metadata, "namespace": metadata.get("namespace") or namespace}}
 
@@ -206,7 +206,11 @@ def _not_found(kind: str, options: argparse.Namespace, namespaces: list[str]) ->
 
 
 def _queries_in_files(files: ClusterState, cluster: ClusterState) -> list[_Query]:
-    """Select the pods or, without any, the pending claims, all claims or the templates."""
+    """Choose what to explain from the files.
+
+    The first of these that exists is chosen: pods with claims, pending claims, any claims,
+    templates.
+    """
     of_pods = [_Query(list(_claims_of(cluster, pod)), pod) for pod in files.pods]
     if any(query.claims for query in of_pods):
         return of_pods
@@ -237,7 +241,10 @@ def _claims_of(cluster: ClusterState, pod: Pod) -> Iterator[ResourceClaim]:
 
 
 def _only_pod(cluster: ClusterState, claim: ResourceClaim) -> Pod | None:
-    """Find the pod that uses the claim, because it limits the nodes; None if there are several."""
+    """Return the pod that uses the claim, or None unless there is exactly one.
+
+    The pod matters because it limits the nodes on which the claim can be allocated.
+    """
     namespace = claim.metadata.namespace or "default"
     name = claim.metadata.name
     pods = [

@@ -46,7 +46,8 @@ def run(options: argparse.Namespace) -> int:
     others = [document for name in options.slices for document in common.read_documents(name)]
     context = Context.of((document.object for document in [*documents, *others]), server)
     with limited_cost():
-        # Of --slices only what is wrong is reported, so that no file is ignored silently.
+        # For the files of --slices, report only refused objects, so that no file is ignored
+        # silently.
         refused = (report for report in check(others, Context(server)) if not report.accepted)
         reports = [*check(documents, context), *refused]
     if not reports:
@@ -58,7 +59,10 @@ def run(options: argparse.Namespace) -> int:
 
 
 def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
-    """Check the documents that have checks. `draplugin explain` prints these reports too."""
+    """Yield a report for each document that is unreadable or that `lint` can check.
+
+    `draplugin explain` prints these reports too.
+    """
     for document in documents:
         file = document.file
         line = document.line
@@ -78,7 +82,8 @@ def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
 
 def _json(report: Report) -> str:
     members = report.as_json()
-    return json.dumps(members | {"causes": members["errors"]}, ensure_ascii=False)  # deprecated
+    # The key "causes" is a deprecated name for "errors".
+    return json.dumps(members | {"causes": members["errors"]}, ensure_ascii=False)
 
 
 def render(report: Report) -> str:

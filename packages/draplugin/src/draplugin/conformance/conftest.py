@@ -33,7 +33,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 @pytest.fixture(scope="session")
 def make(pytestconfig: pytest.Config) -> DriverFactory:
-    """The driver's `make`, from the option `--driver`."""
+    """Return the factory that runs the driver under test, which the option `--driver` names."""
     name = pytestconfig.getoption("--driver", default=None)
     if not name:
         pytest.exit("the option --driver module:make is missing", pytest.ExitCode.USAGE_ERROR)
@@ -47,7 +47,7 @@ def make(pytestconfig: pytest.Config) -> DriverFactory:
 
 @pytest.fixture(scope="session")
 def kubeconfig(request: pytest.FixtureRequest) -> Path:
-    """A kubeconfig with administrator rights for a real API server."""
+    """Return the path of a kubeconfig with administrator rights for a real API server."""
     path = request.config.getoption("--driver-kubeconfig", default=None)
     if path:
         return Path(path)
@@ -63,7 +63,7 @@ def kubeconfig(request: pytest.FixtureRequest) -> Path:
 async def harness(
     make: DriverFactory, kubeconfig: Path, kubelet_root: Path
 ) -> AsyncIterator[Harness]:
-    """A node with a kubelet, on which the test starts the driver."""
+    """Provide a node with a fake kubelet, on which the test starts the driver."""
     async with start_harness(kubeconfig, kubelet_root, make) as ready:
         yield ready
 

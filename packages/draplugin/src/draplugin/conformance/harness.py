@@ -27,14 +27,18 @@ T = TypeVar("T")
 DriverFactory = Callable[[NodeEnvironment], contextlib.AbstractAsyncContextManager[object]]
 TIMEOUT = 20.0
 POLL = 0.05
-# Not a pod, because a controller manager removes the reservations of pods that do not exist.
+# The consumer for which test claims are reserved. It is not a pod, because a controller manager
+# removes the reservations of pods that do not exist.
 CONSUMER = {"apiGroup": "draplugin.invalid", "resource": "consumers", "name": "c", "uid": "c"}
 _LABEL = "draplugin.invalid/conformance"
 _numbers = itertools.count(1)
 
 
 async def eventually(condition: Callable[[], Awaitable[T]], failure: str) -> T:
-    """Return the first true value of `condition`; AssertionError with `failure` after a timeout."""
+    """Poll `condition` until it returns a true value, and return that value.
+
+    Raises AssertionError with the text `failure` after `TIMEOUT` seconds.
+    """
     try:
         async with asyncio.timeout(TIMEOUT):
             while not (value := await condition()):  # noqa: ASYNC110 - there is no event to wait for
@@ -45,7 +49,7 @@ async def eventually(condition: Callable[[], Awaitable[T]], failure: str) -> T:
 
 
 class BlockableCredentials(Kubeconfig):
-    """The driver's credentials, without which it can send no request."""
+    """Credentials for the driver that a test can block, to simulate an unreachable API server."""
 
     _blocked = False
 
@@ -59,7 +63,7 @@ class BlockableCredentials(Kubeconfig):
             self._blocked = False
 
     async def endpoint(self, refused: Endpoint | None = None, /) -> Endpoint:
-        """Return the endpoint; see Credentials."""
+        """Return the kubeconfig's endpoint, or raise ConnectionError while blocked."""
         if self._blocked:
             raise ConnectionError("this test runs without the API server")
         return await super().endpoint(refused)
@@ -113,7 +117,7 @@ class Harness:
     async def create_claim(
         self, driver: str, device: tuple[str, str] | None = None, request: str = "device"
     ) -> ClaimRef:
-        """Create a claim that has a device allocated, by default the first one."""
+        """Create a claim with `device` allocated, by default the first published device."""
         pool, name = device or (await self.devices())[0]
         base, slash, sub = request.partition("/")
         device_class: Object = {"deviceClassName": "conformance"}
@@ -130,7 +134,8 @@ class Harness:
         }
         created = await self.admin.create(RESOURCECLAIMS, body)
         result = {"request": request, "driver": driver, "pool": pool, "device": name}
-        # Without the node, the server lets no driver on a node write the status of a device.
+        # Unless the allocation selects the node, the server does not let a driver on that node
+        # write the status of a device.
         on_node = {"key": "metadata.name", "operator": "In", "values": [self.node]}
         selector = {"nodeSelectorTerms": [{"matchFields": [on_node]}]}
         created["status"] = {
@@ -158,7 +163,10 @@ class Harness:
 async def start_harness(
     kubeconfig: Path, root: Path, make: DriverFactory, admin: Api | None = None
 ) -> AsyncIterator[Harness]:
-    """Create a Node object, a kubelet in `root`, and clients; `admin` is an existing client."""
+    """Yield a Harness with a new Node object, a fake kubelet in `root`, and API clients.
+
+    `admin` is an existing client with administrator rights to use instead of a new client.
+    """
     node = f"conformance-{secrets.token_hex(4)}"
     namespace = "default"
     async with contextlib.AsyncExitStack() as stack:

@@ -1,4 +1,7 @@
-"""Refuse a value of the wrong type in the constructor, so that the traceback shows its origin."""
+"""Check the types of dataclass fields when a driver creates a value such as a DeviceNode.
+
+A wrong type is refused in the constructor, so that the traceback shows where the value came from.
+"""
 
 from __future__ import annotations
 
@@ -9,18 +12,26 @@ from typing import Any
 
 from draplugin.api.codec import decode, encode, fields_of
 
-# In JSON an absent field has the meaning that CDI gives it, and not the default of our classes.
+# The values that CDI assumes for fields that are absent in JSON. They differ from the defaults of
+# the classes DeviceNode and Mount.
 _ABSENT = {"options": [], "permissions": ""}
 
 
 def check_type(label: str, value: object, kind: type) -> None:
-    """Raise TypeError unless the value has this type. A bool is no number in JSON."""
+    """Raise TypeError unless `value` is an instance of `kind`.
+
+    A bool is always refused, because it is not a number in JSON. `label` names the value in the
+    error message.
+    """
     if not isinstance(value, kind) or isinstance(value, bool):
         raise TypeError(f"{label} must be {kind.__name__}, not {type(value).__name__}")
 
 
 def check_fields(owner: object, kind: type, *names: str) -> None:
-    """Check those of these fields that are set, and store paths as text."""
+    """Raise TypeError unless each named field of the dataclass `owner` is None or a `kind`.
+
+    A field that contains a path object is first replaced with the path as a string.
+    """
     for name in names:
         value = getattr(owner, name)
         if isinstance(value, os.PathLike):
@@ -30,7 +41,10 @@ def check_fields(owner: object, kind: type, *names: str) -> None:
 
 
 def check_items(owner: object, **kinds: type) -> None:
-    """Check the items of these fields, and store them as tuples."""
+    """Check the item types of list fields of the dataclass `owner`, and store them as tuples.
+
+    Each keyword names a field and the type of its items. Raises TypeError for another type.
+    """
     for name, kind in kinds.items():
         label = f"{type(owner).__name__}.{name}"
         items = getattr(owner, name) or ()
@@ -47,7 +61,11 @@ def completed(kind: type, item: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _item(label: str, item: Any, kind: type) -> Any:
-    """Releases up to 0.2.0 also accept the JSON form of a device node or a mount."""
+    """Return the item as an instance of `kind`, or raise TypeError.
+
+    A device node or a mount can also be given in its JSON form, which releases up to 0.2.0 accept.
+    It is then decoded.
+    """
     if isinstance(item, Mapping) and is_dataclass(kind):
         item, problems = decode(kind, completed(kind, item))
         if problems:

@@ -14,12 +14,16 @@ import os
 from pathlib import Path
 
 _log = logging.getLogger(__name__)
-# Seconds. A thread that waits in flock() could not be cancelled.
+# Seconds between two attempts to take the lock. The lock is polled, because a thread that waits in
+# flock() could not be cancelled.
 _POLL = 0.02
 
 
 class InstanceLock:
-    """An exclusive lock on the driver's directory. It ends with the process."""
+    """An exclusive lock on the driver's directory, which the calls of one process share.
+
+    The kernel releases the lock when the process ends.
+    """
 
     def __init__(self, directory: Path) -> None:
         self._directory = directory
@@ -36,7 +40,7 @@ class InstanceLock:
     async def __aexit__(self, *exc: object) -> None:
         self._users -= 1
         if not self._users and self._descriptor is not None:
-            # Closing is not enough if the handler has forked a process.
+            # Closing the descriptor would not release the lock if the handler has forked a process.
             fcntl.flock(self._descriptor, fcntl.LOCK_UN)
             os.close(self._descriptor)
             self._descriptor = None
@@ -47,7 +51,9 @@ class InstanceLock:
         try:
             descriptor = os.open(self._directory, os.O_RDONLY | os.O_DIRECTORY)
         except (FileNotFoundError, NotADirectoryError):
-            return True  # no instance has a socket there, so the kubelet calls none
+            # Without the directory no instance has a socket, so the kubelet cannot call any
+            # instance.
+            return True
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError as error:

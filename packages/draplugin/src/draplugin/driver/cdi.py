@@ -33,11 +33,11 @@ from .model import ClaimRef, DeviceNode, Mount, Prepared, PreparedClaim
 CDI_VERSION = "0.6.0"
 DEFAULT_DIRECTORY = Path("/var/run/cdi")
 UNPREPARING = ".unpreparing"
-# The marker in each file. It rises only if an earlier release would misread the file. Files without
-# one are of format 1 or 2, which have the same content.
+# The format number that is written into each file. It is increased only if an earlier release would
+# misread the file. Files without a number are of format 1 or 2, which have the same content.
 _FORMAT = 2
-# The ends of the names of files that the container runtime ignores. Format 1 had another word for
-# UNPREPARING, and renamed the files that it could not parse.
+# The suffixes after `.json` that hide a file from the container runtime. Format 1 used `.releasing`
+# instead of UNPREPARING, and added `.unreadable` to files that it could not parse.
 _HIDDEN = (UNPREPARING, ".releasing", ".unreadable", ".releasing.unreadable")
 
 # The container runtime rejects a file with a device that has no edits. Such a device gets this
@@ -59,15 +59,15 @@ class CorruptFile(CdiError):  # noqa: N818 - describes the file
 
 
 def is_claim_uid(uid: str) -> bool:
-    """Whether a claim with this UID can have a file."""
+    """Return whether the text is a claim UID that can be used in the name of a CDI file."""
     return re.fullmatch(_UID, uid) is not None
 
 
 def runtime_problem(runtime: str) -> str:
     """Return why a container runtime may ignore CDI devices; empty if it does not.
 
-    `runtime` is the node's `status.nodeInfo.containerRuntimeVersion`. containerd has CDI since 1.7,
-    but switched off by default before 2.0 (`enable_cdi` in its docs/cri/config.md).
+    `runtime` is the node's `status.nodeInfo.containerRuntimeVersion`. containerd supports CDI since
+    1.7, but it is switched off by default before 2.0 (`enable_cdi` in its docs/cri/config.md).
     """
     if runtime.startswith("docker://"):
         return (  # Mirantis/cri-dockerd, PR 522 and issue 558
@@ -96,8 +96,8 @@ class Store:
     form `<vendor>/<class>=<claim uid>-<device>`, followed by `-<share id>` for a share of a device.
     All methods do blocking file I/O of a few hundred microseconds.
 
-    Any thread can read at any time. The methods that change a claim's file belong to the claim's
-    queue in the Plugin; a driver calls `Plugin.update_claim()` instead.
+    Any thread can read at any time. The methods that change a claim's file may only run in the
+    claim's queue in the Plugin; a driver calls `Plugin.update_claim()` instead.
     """
 
     def __init__(self, directory: Path | str, kind: str) -> None:
@@ -111,7 +111,10 @@ class Store:
         self._skipped: set[Path] = set()
 
     def path(self, uid: str) -> Path:
-        """Return the path of the claim's file; raises ValueError if the UID is no valid name."""
+        """Return the path of the claim's CDI file.
+
+        Raises ValueError if the UID cannot be used in a file name.
+        """
         if not is_claim_uid(uid):
             raise ValueError(f"claim UID {uid!r} is not usable as a file name")
         return self.directory / f"{self.vendor}-{uid}.json"
@@ -144,7 +147,11 @@ class Store:
         return prepared
 
     def read(self, uid: str) -> PreparedClaim | None:
-        """Return the prepared claim, or None if unknown or being unprepared; raises CorruptFile."""
+        """Return the prepared claim with this UID from its CDI file.
+
+        Returns None if the claim is unknown or being unprepared. Raises CorruptFile if the file
+        cannot be parsed.
+        """
         path = self.path(uid)
         try:
             return self._parse(path)
@@ -159,14 +166,14 @@ class Store:
         return next((claim.devices for claim in self.prepared() if claim.ref.uid == uid), ())
 
     def claims(self) -> Iterator[PreparedClaim]:
-        """Return all prepared claims by UID, without those being unprepared.
+        """Yield all prepared claims, sorted by UID, except claims that are being unprepared.
 
         Files that cannot be parsed are logged and left out; see `corrupt_files()`.
         """
         yield from (claim for _, claim in self._scan("") if claim is not None)
 
     def prepared(self) -> Iterator[PreparedClaim]:
-        """Return all claims whose devices are in use: `claims()` and those being unprepared."""
+        """Yield every claim whose devices are in use, even if it is being unprepared."""
         yield from self.claims()
         for _, claim in self._scan(*_HIDDEN):
             if claim is not None and not self.path(claim.ref.uid).exists():
@@ -185,10 +192,11 @@ class Store:
         }
 
     def foreign_devices(self, uid: str) -> frozenset[str]:
-        """Return the devices in a claim's file that another driver of this name has written.
+        """Return the device names in a claim's file that another driver of this name has written.
 
-        Such a file is among `corrupt_files()`. Drivers in Go name each entry `<uid>-<device>`, as
-        dra-example-driver does. The result is empty for any other file.
+        Such a file is among `corrupt_files()`, because this class cannot parse it. Drivers in Go
+        name each entry `<uid>-<device>`, as dra-example-driver does. The result is empty for any
+        other file.
         """
         path = self.path(uid)
         try:
@@ -315,9 +323,10 @@ class Store:
         return [path for path in paths if name_format.fullmatch(path.name)]
 
     def _scan(self, *suffixes: str) -> Iterator[tuple[Path, PreparedClaim | None]]:
-        """Read all files with one of these suffixes after `.json`; corrupt ones have no claim.
+        """Yield the path and the claim of each file whose name has one of `suffixes` after `.json`.
 
-        Files that cannot be read are left out, because that does not make them corrupt.
+        The claim is None if the file is corrupt. A file that cannot be read because of an OSError
+        is left out, because that does not make it corrupt.
         """
         for path in self._files(suffixes):
             try:
@@ -364,7 +373,10 @@ def _edits(device: Prepared) -> dict[str, Any]:
 
 
 def _check_edits(device: Prepared) -> None:
-    """Raise ValueError for what makes a runtime reject the file (CDI, container-edits.go)."""
+    """Raise ValueError if the device's edits would make a container runtime reject the CDI file.
+
+    The rules are from container-edits.go of CDI.
+    """
     for name, value in device.env.items():
         if not name or "=" in name or value is None:
             raise ValueError(f"the environment variable {name!r} needs a plain name and a value")

@@ -30,7 +30,10 @@ class _Job:
 
 
 class ClaimQueue:
-    """A queue of tasks for each claim, identified by the claim's UID. Each runs within `lock`."""
+    """Runs the work for each claim in order, with a separate queue for each claim UID.
+
+    Each piece of work runs in a task of its own, inside the context manager `lock`.
+    """
 
     def __init__(self, lock: AbstractAsyncContextManager[None] | None = None) -> None:
         self._lock = lock or nullcontext()
@@ -41,8 +44,9 @@ class ClaimQueue:
         """Queue `work` for the claim and return its result.
 
         `kind` is the kubelet's call that the work serves, or None for other work, which is always
-        started. If the claim's last call is of the same kind and has not finished, wait for it
-        instead. Cancelling the caller does not cancel the work. Raises ShuttingDown after `stop()`.
+        started. If the claim's last call is of the same kind and has not finished, `work` is not
+        queued, and the result of that call is returned. Cancelling the caller does not cancel the
+        work. Raises ShuttingDown after `stop()`.
         """
         if self._stopped:
             raise ShuttingDown
@@ -97,7 +101,7 @@ class ClaimQueue:
         self._stopped = False
 
     async def stop(self, grace: float) -> None:
-        """Refuse new work, and cancel the rest after `grace` seconds."""
+        """Refuse new work, and cancel any work that has not finished after `grace` seconds."""
         self._stopped = True
         if tasks := self._tasks():
             await asyncio.wait(tasks, timeout=grace)

@@ -1,8 +1,8 @@
 """Convert a ResourceClaim from the API server to the Claim that a driver gets.
 
 An allocation can contain devices and parameters for several drivers (KEP-4381); a driver gets only
-its own. Before Kubernetes 1.35, it does not record for which requests a parameter block of a class
-is; `with_class_requests` restores them.
+its own. Before Kubernetes 1.35, an allocation does not record the requests to which a parameter
+block of a class applies; `with_class_requests` restores them.
 """
 
 from __future__ import annotations
@@ -24,9 +24,10 @@ _CONFIG = "status.allocation.devices.config"
 
 
 def from_object(obj: Readable, driver: str) -> Claim:
-    """Return the part of the claim that concerns `driver`.
+    """Convert a ResourceClaim object to a Claim with only the devices and parameters of `driver`.
 
-    Ignores unknown fields. Refuses wrong types, and configurations of an unknown kind.
+    Unknown fields are ignored. Raises Refused for values of a wrong type, and for configurations of
+    an unknown kind.
     """
     value, unknown = _read(RESOURCECLAIMS, obj)
     assert isinstance(value, ResourceClaim)
@@ -77,10 +78,11 @@ def check(claim: Claim, uid: str, driver: str) -> None:
 
 
 def ambiguous_classes(claim: Claim) -> frozenset[str]:
-    """Return the device classes that `with_class_requests` needs; often none.
+    """Return the names of the DeviceClasses that must be fetched for `with_class_requests`.
 
-    They are needed if a claim with several classes has a block of a class without requests. Since
-    1.37 a block for all requests names none either (kubernetes #139731); it has only one class.
+    The result is empty unless the claim uses several classes and contains a parameter block that
+    comes from a class and names no requests. Since 1.37, a block that applies to all requests names
+    no requests either (kubernetes #139731), but such a claim uses only one class.
     """
     names = _used_classes(claim)
     unknown = any(c.source == "FromClass" and not c.requests for c in claim.configs)
@@ -88,7 +90,10 @@ def ambiguous_classes(claim: Claim) -> frozenset[str]:
 
 
 def _used_classes(claim: Claim) -> frozenset[str]:
-    """The classes of the requests, without those of subrequests that the scheduler passed over."""
+    """Return the class names of the claim's requests.
+
+    Subrequests that the scheduler did not choose are left out.
+    """
     allocation = claim.resource_claim.status.allocation if claim.resource_claim else None
     chosen = {result.request for result in allocation.devices.results} if allocation else set()
     decided = {request.partition("/")[0] for request in chosen}
@@ -103,8 +108,9 @@ def with_class_requests(claim: Claim, classes: Mapping[str, Object]) -> Claim:
     """Fill in the requests of parameter blocks that come from a class and name none.
 
     Each block is compared with the configuration in `classes` to find its class. If no class
-    contains the block, its class was edited or deleted since the claim was allocated. This can only
-    be a class without any block in the claim; Refused is raised if there are several of them.
+    contains the block, its class was edited or deleted since the claim was allocated. The block is
+    then assigned to the class that matches no block of the claim. Raises Refused unless there is
+    exactly one such class.
     """
     values = {name: _read(DEVICECLASSES, obj)[0] for name, obj in classes.items()}
     configs = tuple(_with_requests(claim, config, values) for config in claim.configs)

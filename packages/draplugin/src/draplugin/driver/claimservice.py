@@ -5,8 +5,8 @@ written after the driver has prepared the devices; if it is missing, the kubelet
 unprepares the claim again. The file is hidden from the container runtime before the driver
 unprepares the devices, so that no container gets them. Unprepare works without the API server.
 
-All of this runs in the claim's queue. A change beside it could write the file of a claim that was
-unprepared in the meantime, and the device would then be refused to every other claim.
+All of this runs in the claim's queue. A change outside of the queue could write the file of a claim
+that was unprepared in the meantime, and the device would then be refused to every other claim.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from .wire import PreparedDevice, PrepareResult
 
 _log = logging.getLogger(__name__)
 
-# The reason if the API server does not return the claim or its class.
+# The reason of a refusal if the request for the claim or its class to the API server fails.
 _UNAVAILABLE = "ApiUnavailable"
 _Operation = Callable[[ClaimRef], Awaitable[tuple[PreparedDevice, ...]]]
 T = TypeVar("T")
@@ -38,11 +38,12 @@ P = ParamSpec("P")
 
 
 class ClaimService:
-    """Implements the kubelet's prepare and unprepare calls, and the driver's updates.
+    """Implements the kubelet's prepare and unprepare calls, and the driver's updates of claims.
 
-    All of them run in `queue`, and raise ShuttingDown if it is stopped. `on_refused` is called with
-    each refused claim and the message, `on_prepared` with each prepared or updated claim and its
-    devices. `lock` keeps other instances of the driver out.
+    All of this work runs in `queue`. If the queue is stopped, `update` returns False and the other
+    methods raise ShuttingDown. `on_refused` is called with each refused claim and the message.
+    `on_prepared` is called with each prepared or updated claim and its devices. `lock` prevents
+    other instances of the driver from changing claims at the same time.
     """
 
     def __init__(
@@ -78,8 +79,9 @@ class ClaimService:
     async def update(self, uid: str, change: Callable[[Prepared], Prepared]) -> bool:
         """Replace each device of a prepared claim with `change(device)`.
 
-        Returns whether the file has changed: not if the claim is unknown or being unprepared, nor
-        after the queue was stopped, when the next instance of the driver may already own the file.
+        Returns whether the CDI file has changed. The result is False if the claim is unknown or
+        being unprepared. It is also False after the queue was stopped, because the next instance of
+        the driver may already own the file.
         """
 
         def rewrite() -> tuple[PreparedClaim | None, tuple[Prepared, ...]]:
@@ -93,7 +95,8 @@ class ClaimService:
             before, devices = await _in_thread(rewrite)
             if before is None:
                 return False
-            # The status is not in the file, and can change alone.
+            # A device's status is not stored in the file, so it can change even if the file does
+            # not.
             self._on_prepared(Claim(before.ref.namespace, before.ref.name, uid), devices)
             return devices != before.devices
 
@@ -107,7 +110,7 @@ class ClaimService:
     ) -> bool:
         """Unprepare the claim if `condition(ref)` is true, and return whether it is unprepared.
 
-        The kubelet cannot prepare the claim again between the two.
+        The kubelet cannot prepare the claim again between the check and the unprepare step.
         """
 
         async def work() -> bool:
@@ -144,13 +147,14 @@ class ClaimService:
             await _in_thread(self._store.begin_unprepare, ref.uid)
             await self._handler.unprepare(ref)
             await _in_thread(self._store.finish_unprepare, ref.uid)
-        # A claim with another UID was never prepared. An error would keep its pod Terminating.
+        # A claim whose UID is not valid in a file name was never prepared. An error would keep its
+        # pod Terminating.
         return ()
 
     async def _call(
         self, operation: str, step: _Operation, refs: Sequence[ClaimRef]
     ) -> Mapping[str, PrepareResult]:
-        """Run a call of the kubelet for each claim in the claim's queue."""
+        """Run `step` for all claims concurrently, each in its queue; return the results by UID."""
         works = {ref.uid: partial(self._run, operation, step, ref) for ref in refs}
         results = await asyncio.gather(
             *(self.queue.run(uid, operation, work) for uid, work in works.items())
@@ -158,7 +162,10 @@ class ClaimService:
         return dict(zip(works, results, strict=True))
 
     async def _run(self, operation: str, step: _Operation, ref: ClaimRef) -> PrepareResult:
-        """Run a step; log and count its result, and return an exception as the claim's error."""
+        """Run the prepare or unprepare `step` for one claim, and log and count its result.
+
+        An exception is not raised, but returned as the error of the result.
+        """
         started = time.monotonic()
         about = {"claim": str(ref)}
         try:
@@ -191,7 +198,10 @@ class ClaimService:
         return claims.from_object(obj, self._driver)
 
     async def _with_class_requests(self, claim: Claim) -> Claim:
-        """Find the requests of the parameters that come from a class, if the claim lacks them."""
+        """Return the claim with the requests filled in for parameter blocks that come from a class.
+
+        The DeviceClasses are fetched only if the allocation leaves these requests ambiguous.
+        """
         classes: dict[str, Object] = {}
         names = claims.ambiguous_classes(claim)
         for name in sorted(names):
@@ -207,7 +217,8 @@ class ClaimService:
         overlap.refuse_overlap(claim, {**prepared, **preparing, **self._preparing})
 
     def _prepared_devices(self, claim: Claim) -> dict[ClaimRef, Sequence[overlap.DeviceUse]]:
-        # Also for the claim itself: a running container has the devices that the file had named.
+        # A corrupt file blocks even its own claim, because a running container has the devices that
+        # the file had named.
         for uid, path in self._store.corrupt_files().items():
             devices = self._store.foreign_devices(uid)
             if not devices:
@@ -238,7 +249,8 @@ async def _read(request: Awaitable[Object], text: str) -> Object | None:
 async def _in_thread(function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
     """Run `function` in a thread, and wait for its end even if the caller is cancelled.
 
-    A thread cannot be cancelled, and would change the claim's file beside the claim's next work.
+    A thread cannot be cancelled, and would otherwise change the claim's file while the next work
+    for the claim is already running.
     """
     thread = asyncio.ensure_future(asyncio.to_thread(function, *args, **kwargs))
     try:

@@ -19,7 +19,7 @@ KUBELET_ROOT = Path("/var/lib/kubelet")
 
 @dataclass(frozen=True, slots=True)
 class NodeEnvironment:
-    """The API client, the node's name, and its directories.
+    """The API client of a driver, and the name and the directories of the node that it runs on.
 
     `kubelet_root` is the kubelet's option `--root-dir`. Its directories `plugins` and
     `plugins_registry` must have the same paths in the driver's container as on the host. With
@@ -56,9 +56,8 @@ class NodeEnvironment:
         A DaemonSet sets NODE_NAME (required) and POD_UID through the downward API. KUBECONFIG,
         KUBELET_ROOT and CDI_DIR replace the defaults. Raises KeyError if NODE_NAME is not set.
         """
-        environment = {
-            name: value for name, value in environment.items() if value
-        }  # empty is unset
+        # An empty variable counts as not set.
+        environment = {name: value for name, value in environment.items() if value}
         if not environment.get("NODE_NAME"):
             raise KeyError("NODE_NAME is not set; in a pod, use a fieldRef to spec.nodeName")
         # These two variables are deprecated.

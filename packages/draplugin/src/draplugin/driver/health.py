@@ -22,7 +22,10 @@ _log = logging.getLogger(__name__)
 
 @runtime_checkable
 class HealthHandler(Protocol):
-    """A handler with this method also reports device health; the plugin offers the service."""
+    """The optional interface of a handler that reports the health of its devices.
+
+    The plugin offers the health service to the kubelet only if its handler implements `health`.
+    """
 
     def health(self) -> AsyncIterator[Sequence[DeviceHealth]]:
         """Yield the health of some or all devices, on each change and every ten seconds."""
@@ -30,7 +33,10 @@ class HealthHandler(Protocol):
 
 
 class HealthFeed(BackgroundTask):
-    """Sends the driver's reports to all open streams; without a handler, they stay silent."""
+    """Forwards the driver's health reports to all streams that the kubelet has opened.
+
+    If `handler` is None, the streams stay open but receive no reports.
+    """
 
     def __init__(self, handler: HealthHandler | None) -> None:
         self._handler = handler
@@ -52,10 +58,10 @@ class HealthFeed(BackgroundTask):
         await super().stop()
 
     async def stream(self) -> AsyncIterator[Sequence[DeviceHealth]]:
-        """Yield reports until the feed is stopped.
+        """Yield health reports for one stream of the kubelet until the feed is stopped.
 
-        It also exists for drivers that do not report health: kubelets of 1.34 to 1.36 open a stream
-        even if the plugin does not offer the service, and try again every five seconds.
+        A stream is served even for drivers that do not report health: kubelets of 1.34 to 1.36 open
+        a stream even if the plugin does not offer the service, and try again every five seconds.
         """
         queue: asyncio.Queue[Sequence[DeviceHealth] | None] = asyncio.Queue()
         if self._stopped:
@@ -72,7 +78,7 @@ class HealthFeed(BackgroundTask):
             self._streams.discard(queue)
 
     async def run(self) -> None:
-        """Read the driver's reports, and start its monitor again when that ends or fails."""
+        """Forward the reports of the handler's `health()`, and restart it if it ends or fails."""
         handler = self._handler
         backoff = Backoff()
         assert handler is not None

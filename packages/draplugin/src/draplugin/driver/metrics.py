@@ -16,13 +16,13 @@ if TYPE_CHECKING:
 
 @with_old_names
 class Recorder:
-    """Receives the measurements of a driver; this class ignores them."""
+    """The interface that receives the metrics of a driver. This base class discards them."""
 
     def claim(self, operation: str, *, ok: bool, seconds: float) -> None:
         """Record a prepare or unprepare call (`operation`) for one claim."""
 
     def claim_refused(self, operation: str, reason: str) -> None:
-        """Record why such a call failed; `reason` is one word in CamelCase."""
+        """Record why a prepare or unprepare call failed; `reason` is one word in CamelCase."""
 
     def registered(self, registered: bool) -> None:
         """Record whether the plugin is registered with the kubelet."""
@@ -77,29 +77,29 @@ class PrometheusRecorder(Recorder):
                 self._claims.labels(driver, operation, result)
 
     def claim(self, operation: str, *, ok: bool, seconds: float) -> None:
-        """See Recorder."""
+        """Count a prepare or unprepare call for one claim, and record its duration."""
         self._claims.labels(self._driver, operation, "ok" if ok else "error").inc()
         self._seconds.labels(self._driver, operation).observe(seconds)
 
     def claim_refused(self, operation: str, reason: str) -> None:
-        """See Recorder."""
+        """Count a failed prepare or unprepare call by its reason."""
         self._refusals.labels(self._driver, operation, reason).inc()
 
     def registered(self, registered: bool) -> None:
-        """See Recorder."""
+        """Set the gauge that shows whether the plugin is registered with the kubelet."""
         self._gauges["registered"].set(int(registered))
 
     def published(self, devices: int, slices: int) -> None:
-        """See Recorder."""
+        """Set the gauges of the number of published devices and slices."""
         self._gauges["published_devices"].set(devices)
         self._gauges["published_slices"].set(slices)
 
     def publish_failed(self, cause: str) -> None:
-        """See Recorder."""
+        """Count a failed attempt to publish by its cause."""
         self._failures.labels(self._driver, cause).inc()
 
     def omitted(self, items: int) -> None:
-        """See Recorder."""
+        """Set the gauges of how many devices, attributes, capacities and taints were omitted."""
         self._gauges["omitted_items"].set(items)
         self._gauges["dropped_items"].set(items)
 

@@ -52,7 +52,10 @@ class ClaimRef:
 
 @dataclass(frozen=True, slots=True)
 class OpaqueConfig:
-    """One block of opaque parameters, for these `requests` or, if there are none, for all."""
+    """One block of opaque driver parameters from a claim or its class.
+
+    The block applies to the listed `requests`, or to all requests if that list is empty.
+    """
 
     source: Literal["FromClass", "FromClaim"]
     driver: str
@@ -66,8 +69,9 @@ class Claim:
     """A ResourceClaim, reduced to what one driver needs.
 
     `allocations` are the devices of this driver. `configs` are its opaque parameters in the order
-    of the allocation; `parameters_for` decodes those for a device. `classes` maps the name of each
-    request (or `request/subrequest`) to its class. `resource_claim` is the complete object.
+    of the allocation; `parameters_for` decodes the parameters that apply to a device. `classes`
+    maps the name of each request (or `request/subrequest`) to its class. `resource_claim` is the
+    complete object.
     """
 
     namespace: str
@@ -90,8 +94,8 @@ class DeviceNode:
 
     `path` is the path in the container; set `host_path` if the path on the host differs. If `type`,
     `major` and `minor` are set, the container runtime does not read them from the host's device
-    node. `permissions` are those of the device cgroup; `rw` does not include mknod. `file_mode` is
-    the mode of the node in the container, for example 0o666.
+    node. `permissions` is the access that the device cgroup allows; `rw` does not include mknod.
+    `file_mode` is the mode of the node in the container, for example 0o666.
     """
 
     path: str
@@ -136,7 +140,8 @@ class Prepared:
 
     `annotations` hold the driver's own state. They are stored in the CDI file, and
     `cdi.Store.devices()` returns them, even after a restart. Keys are names with an optional domain
-    (`inputs`, `example.com/inputs`), values are arbitrary text. Another type raises TypeError.
+    (`inputs`, `example.com/inputs`), values are arbitrary text. A value that is not a string raises
+    TypeError.
 
     `status` is written to the claim's `status.devices` (`data`, `conditions`, `networkData`) and is
     not stored locally. `share_id` and `admin_access` are filled in from the allocation.
@@ -206,14 +211,15 @@ class Device:
     """A device to publish in a ResourceSlice.
 
     Attribute names are `domain/name`, or `name` alone in the driver's own domain. Capacities are
-    Kubernetes quantities such as `4Gi`. The limits are those of resource.k8s.io/v1. The publisher
-    omits values that exceed them and reports these omissions.
+    Kubernetes quantities such as `4Gi`. The limits of resource.k8s.io/v1 apply. The publisher omits
+    values that exceed them and reports these omissions.
 
-    An attribute can be a list of one type (feature gate DRAListTypeAttributes). A partition names
-    its amounts of the pool's counters in `consumes_counters`: `{"gpu-0": {"memory": "20Gi"}}`. A
-    pod is bound only when all `binding_conditions` are true in the device's status of its claim,
-    and scheduled again if one of `binding_failure_conditions` is. `node_allocatable_resources` is
-    the API's field as JSON (feature gate DRANodeAllocatableResources).
+    An attribute can be a list of one type (feature gate DRAListTypeAttributes). A partition of a
+    larger device lists how much it uses of the pool's shared counters in `consumes_counters`:
+    `{"gpu-0": {"memory": "20Gi"}}`. A pod is bound only when all `binding_conditions` are true in
+    the device's status of its claim, and is scheduled again if one of `binding_failure_conditions`
+    is true. `node_allocatable_resources` is the API's field as JSON (feature gate
+    DRANodeAllocatableResources).
     """
 
     name: str
@@ -239,9 +245,10 @@ class Device:
 class Handler(Protocol):
     """The interface that a driver implements.
 
-    Both methods must be idempotent: they can be called again for the same claim at any time, also
-    after a restart of the driver, the kubelet or the node. Calls for one claim never overlap; those
-    for different claims run concurrently. Only `Plugin.stop()` cancels a call, no deadline does.
+    Both methods must be idempotent: they can be called again for the same claim at any time, even
+    after a restart of the driver, the kubelet or the node. Calls for one claim never overlap; calls
+    for different claims run concurrently. Only `Plugin.stop()` cancels a call; the kubelet's
+    deadlines do not.
     """
 
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
@@ -257,7 +264,8 @@ class Handler(Protocol):
     async def unprepare(self, ref: ClaimRef) -> None:
         """Undo `prepare()`, using only local state; do nothing if the claim is unknown.
 
-        `cdi.Store.devices(ref.uid)` has what `prepare()` has returned. New containers do not get
-        the devices any more. After Refused, the kubelet calls again later.
+        `cdi.Store.devices(ref.uid)` returns the devices that `prepare()` returned. When this method
+        is called, new containers no longer get the devices. If it raises Refused, the kubelet calls
+        again later.
         """
         ...

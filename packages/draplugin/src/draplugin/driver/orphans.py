@@ -24,11 +24,12 @@ CHECK_INTERVAL = 600.0
 
 
 class OrphanCollector:
-    """Checks all prepared claims at start and every ten minutes.
+    """Unprepares orphaned claims, which are prepared on this node but gone from the API.
 
-    If it finds orphaned claims, it checks again after one minute. `prepared` returns the claims on
-    this node, `busy` whether the claim with this UID is being prepared or unprepared. `unprepare`
-    unprepares a claim if the function that it is given returns true, and returns whether it has.
+    The collector checks all prepared claims at start and every ten minutes. If it finds orphaned
+    claims, it checks again after one minute. `prepared` returns the claims on this node. `busy`
+    returns whether the claim with this UID is being prepared or unprepared. `unprepare` unprepares
+    a claim if the function that it is given returns true, and returns whether it has done so.
     """
 
     def __init__(
@@ -46,7 +47,7 @@ class OrphanCollector:
         self._suspects: frozenset[ClaimRef] = frozenset()
 
     async def run(self) -> None:
-        """Check until cancelled; errors are logged and do not end the loop."""
+        """Check for orphaned claims until cancelled; errors are logged and do not end the loop."""
         while True:
             try:
                 await self.collect()
@@ -55,7 +56,10 @@ class OrphanCollector:
             await asyncio.sleep(CONFIRM_INTERVAL if self._suspects else CHECK_INTERVAL)
 
     async def collect(self) -> list[ClaimRef]:
-        """Check once, unprepare the claims that the last check also found, and return them."""
+        """Check once for orphaned claims, and return the claims that were unprepared.
+
+        A claim is unprepared only if the previous check found it orphaned too.
+        """
         refs = await asyncio.to_thread(lambda: list(self._prepared()))
         orphans = {ref for ref in refs if not self._busy(ref.uid) and await self._is_orphan(ref)}
         unprepared = [

@@ -55,9 +55,9 @@ class Registration:
 class Plugin:
     """The kubelet plugin of a DRA driver on the node of `environment`.
 
-    `handler` prepares and unprepares devices, and `store` has what is prepared. `recorder` receives
-    metrics. With `events`, refused claims get a Kubernetes event. With `collect_orphans`, claims
-    that no longer exist in the API are unprepared.
+    `handler` prepares and unprepares devices, and `store` records the prepared claims in CDI files.
+    `recorder` receives metrics. With `events`, refused claims get a Kubernetes event. With
+    `collect_orphans`, claims that no longer exist in the API are unprepared.
     """
 
     def __init__(
@@ -113,7 +113,8 @@ class Plugin:
     async def start(self) -> None:
         """Create both sockets and return; the kubelet registers the plugin later.
 
-        If that fails, `registration` is `unavailable`, and the plugin retries every ten seconds.
+        If that fails, `registration` is `unavailable`, and the plugin retries with a back-off of 5
+        to 30 seconds.
         """
         if self._servers is not None:
             raise RuntimeError("the plugin is already started")
@@ -163,7 +164,10 @@ class Plugin:
             created = await self._create_sockets(dra, registration)
 
     async def stop(self, grace: float = 10.0) -> None:
-        """Unregister, and end running calls after `grace` seconds; slices and CDI files stay."""
+        """Unregister from the kubelet, and cancel calls that still run after `grace` seconds.
+
+        The ResourceSlices and the CDI files stay in place.
+        """
         servers = self._servers
         self._servers = None
         if servers is None:
@@ -178,7 +182,8 @@ class Plugin:
             await self._health.stop()
             await dra.stop(1.0)
         finally:
-            # Also if stop() itself is cancelled: the kubelet would continue to connect.
+            # Delete the socket even if stop() itself is cancelled. Otherwise the kubelet would
+            # continue to connect to it.
             dra.unlink()
         self._set_registration("stopped")
 
@@ -195,11 +200,11 @@ class Plugin:
         Use this if device numbers have changed. Running containers keep the old numbers; containers
         that start later get the new ones. The update waits until the kubelet's calls for the claim
         have ended. `change` runs in a thread. If it sets a device's `status`, that is written to
-        the claim in the background; the other devices keep theirs.
+        the claim in the background; the other devices keep their status.
 
-        Returns whether the file has changed. It does not if all devices are equal, if the claim is
-        unknown or being unprepared, or if the plugin is stopped. Raises OSError or cdi.CdiError if
-        the file cannot be read or written.
+        Returns whether the file has changed. The result is False if `change` alters no device, if
+        the claim is unknown or being unprepared, or if the plugin is stopped. Raises OSError or
+        cdi.CdiError if the file cannot be read or written.
         """
         return await self._claims.update(uid, change)
 

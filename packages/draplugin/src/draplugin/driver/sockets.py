@@ -42,7 +42,10 @@ class SocketPaths:
 
 
 def check_driver_name(driver: str) -> str:
-    """Return the name if it is a lower-case DNS subdomain of at most 63 bytes, else ValueError."""
+    """Return the driver name unchanged if it is a lower-case DNS subdomain of at most 63 bytes.
+
+    Raises ValueError otherwise.
+    """
     if len(driver) > 63 or not DNS_SUBDOMAIN.match(driver):
         raise ValueError(f"driver name {driver!r} is not a lower-case DNS subdomain of <= 63 bytes")
     return driver
@@ -112,7 +115,7 @@ class BoundSocket:
             return False
 
     def remove(self) -> bool:
-        """Delete the file if it is still in place, and return whether it was."""
+        """Delete the socket file unless it was replaced, and return whether it was deleted."""
         is_own = self.in_place
         if is_own:
             self.path.unlink(missing_ok=True)
@@ -133,7 +136,8 @@ def remove_stale_sockets(driver: str, plugins: Path, registry: Path) -> list[Pat
 
     They remain after `kill -9`, and the kubelet would continue to connect to them.
     """
-    # Hashes are matched only if a UID does not fit: a hash could be part of another driver's name.
+    # Names with a hashed pod UID are matched only if the whole UID does not fit into the path,
+    # because what looks like a hash could be part of another driver's name.
     whole = _fits(registry / f"{driver}-{'0' * 36}-reg.sock")
     pod = _uuid if whole else rf"{_uuid}|[\w-]{{11}}"
     hidden = rf"{re.escape(HIDDEN_PREFIX)}[a-z0-9]{{6}}"
@@ -147,7 +151,7 @@ def remove_stale_sockets(driver: str, plugins: Path, registry: Path) -> list[Pat
 
 
 def is_listening(path: Path) -> bool:
-    """Return whether a server listens on the socket; true also if that is uncertain."""
+    """Return whether a server listens on the socket. If that is uncertain, return True."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as probe:
         probe.settimeout(1.0)
         try:

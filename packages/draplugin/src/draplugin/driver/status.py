@@ -28,7 +28,7 @@ class StatusWriter:
         self._in_order = asyncio.Lock()
 
     async def write(self, claim: Claim, devices: Sequence[Prepared]) -> None:
-        """Write the status of all devices that have one."""
+        """Write each device's `Prepared.status`, if it is set, to the claim's `status.devices`."""
         async with self._in_order:
             if self._forbidden:
                 return
@@ -42,7 +42,10 @@ class StatusWriter:
                 self._report(claim, error)
 
     async def _unchanged(self, claim: Claim, devices: Sequence[Prepared]) -> list[Object]:
-        """Return the entries of the devices without a new status, which apply would remove."""
+        """Return the stored status entries of the devices for which there is no new status.
+
+        They must be sent again, because server-side apply would otherwise remove them.
+        """
         kept = {(self._driver, d.pool, d.device, d.share_id) for d in devices if d.status is None}
         stored = await self._api.get(RESOURCECLAIMS, claim.name, claim.namespace) if kept else {}
         entries = stored.get("status", {}).get("devices", ())
@@ -50,7 +53,8 @@ class StatusWriter:
         return [entry for entry in entries if tuple(map(entry.get, key)) in kept]
 
     def _report(self, claim: Claim, error: ApiError) -> None:
-        # The server checks the second permission during validation, and answers Invalid.
+        # The server checks the permission for resourceclaims/driver during validation, and so
+        # answers Invalid instead of Forbidden.
         self._forbidden = isinstance(error, Forbidden) or "resourceclaims/driver" in str(error)
         if not self._forbidden:
             _log.warning("cannot write the device status of claim %s: %s", claim.ref, error)
@@ -65,7 +69,7 @@ class StatusWriter:
 
 
 def status_of(claim: Claim, devices: Sequence[Prepared], driver: str) -> Object:
-    """Return the object to apply, with the devices that have a status."""
+    """Return the body of a server-side apply that sets the status of each device that has one."""
     entries = [
         {
             "driver": driver,

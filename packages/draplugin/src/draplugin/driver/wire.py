@@ -77,7 +77,8 @@ def registration_service(
     """Return the service for the registration socket.
 
     `info` returns the driver's name, the path of the DRA socket and the supported services.
-    `on_result` is called with whether the kubelet has registered the plugin, and the reason if not.
+    `on_result` is called with two arguments: whether the kubelet has registered the plugin, and its
+    error message if it has not.
     """
     pb = registration_pb2
 

@@ -1,7 +1,8 @@
 """The claim that the scheduler makes for extended resources such as `example.com/gpu: 1`.
 
-Rules: k8s.io/kubernetes pkg/scheduler/framework/plugins/dynamicresources at v1.37. It makes a
-request for each container; here they are summed up, which needs the same devices.
+Rules: k8s.io/kubernetes pkg/scheduler/framework/plugins/dynamicresources at v1.37. The scheduler
+makes a request for each container. This module sums them up into one request for each resource,
+which needs the same devices.
 """
 
 from __future__ import annotations
@@ -19,7 +20,11 @@ _ANNOTATION = "resource.kubernetes.io/extended-resource-claim"
 
 
 def counts(spec: Mapping[str, Any]) -> dict[str, int]:
-    """Return how many of each extended resource a pod needs. Init containers pass theirs on."""
+    """Return how many units of each extended resource a pod with this spec needs.
+
+    Later containers reuse the resources of an init container, unless it is a sidecar that keeps
+    running.
+    """
     running = Counter[str]()
     most = Counter[str]()
     for container in items_at(spec, "initContainers"):
@@ -41,8 +46,13 @@ def _of(container: Mapping[str, Any]) -> Counter[str]:
 def claim_for(
     namespace: str, pod: str, wanted: Mapping[str, int], classes: Iterable[DeviceClass]
 ) -> ResourceClaim | None:
-    """Return the claim, with a request named like each resource; None if no class serves one."""
-    # Of two classes for a resource, the newer one counts, and then the first name.
+    """Return the claim that the scheduler would create for the extended resources of a pod.
+
+    `wanted` maps each resource name to its count. The claim contains one request for each resource
+    that a class provides, named after the resource. Returns None if there is no such resource.
+    """
+    # If two classes provide a resource, the newer class wins. If both have the same age, the name
+    # that sorts first wins.
     ordered = sorted(classes, key=lambda it: it.metadata.name, reverse=True)
     ordered.sort(key=lambda it: it.metadata.creation_timestamp or "~")
     served = {it.spec.extended_resource_name: it.metadata.name for it in ordered}
@@ -65,5 +75,5 @@ def claim_for(
 
 
 def is_extended(claim: ResourceClaim) -> bool:
-    """Whether the claim is for extended resources."""
+    """Return whether the claim is for extended resources."""
     return claim.metadata.annotations.get(_ANNOTATION) == "true"

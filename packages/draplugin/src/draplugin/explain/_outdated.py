@@ -1,4 +1,4 @@
-"""Give manifests for earlier releases of Kubernetes the form of the user's server.
+"""Rewrite manifests for earlier releases of Kubernetes into the form of the user's server.
 
 From 1.26 to 1.30 (v1alpha1, v1alpha2), a ResourceClass named a driver, a claim named one class, and
 parameters were objects of their own. Source: k8s.io/api/resource/v1alpha2 at v0.30.
@@ -24,7 +24,7 @@ _REMOVED = {
     "ResourceClassParameters": "move its filters and parameters into a DeviceClass",
     **dict.fromkeys(("PodScheduling", "PodSchedulingContext", "ResourceSlice"), _UNNEEDED),
 }
-# What the user has to carry over, by the old field.
+# The old fields that cannot be converted automatically, each with a hint for the user.
 _BY_HAND = {
     "parametersRef": "copy the count and the parameters of that object into `count` and `config`",
     "suitableNodes": "the driver's slices decide about nodes",
@@ -33,7 +33,11 @@ _BY_HAND = {
 
 
 def classic_form(obj: Mapping[str, Any], server: Version) -> Cause | None:
-    """Return the error for an object of 1.26 to 1.30, even if its apiVersion was raised."""
+    """Return an error with the correction if the object has the form of Kubernetes 1.26 to 1.30.
+
+    The form is recognised even if the user has changed the apiVersion to a newer one. Returns None
+    for any other object.
+    """
     kind = str(obj.get("kind"))
     api_version = str(obj.get("apiVersion"))
     if not api_version.startswith(f"{GROUP}/"):
@@ -60,7 +64,10 @@ def classic_form(obj: Mapping[str, Any], server: Version) -> Cause | None:
 
 
 def beta_warnings(obj: Mapping[str, Any], server: Version) -> tuple[Cause, ...]:
-    """Warn about a beta version if the server has v1: it serves only that by default."""
+    """Return a warning if the object uses a beta version although the server supports v1.
+
+    Such a server serves only v1 by default.
+    """
     if server < SERVED["v1"][0] or "beta" not in obj["apiVersion"]:
         return ()
     text = f"{obj['apiVersion']} is switched off by default{present_form(obj, server)}"
@@ -68,7 +75,10 @@ def beta_warnings(obj: Mapping[str, Any], server: Version) -> tuple[Cause, ...]:
 
 
 def present_form(obj: Mapping[str, Any], server: Version) -> str:
-    """Return the end of a message with the object in the server's newest version."""
+    """Return a suffix for a message that shows the object as YAML in the server's newest version.
+
+    The result is empty if the object cannot be converted.
+    """
     newest = next((v for v in VERSIONS if SERVED[v][0] <= server <= SERVED[v][1]), "v1")
     try:
         if read_lenient(obj)[1]:

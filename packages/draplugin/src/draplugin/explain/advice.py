@@ -1,4 +1,4 @@
-"""The first thing to change so that a claim can be allocated and keeps its pods."""
+"""Suggest the first change that lets a claim be allocated and keeps its pods from being evicted."""
 
 from __future__ import annotations
 
@@ -69,7 +69,10 @@ def advise_on_evictions(evictions: Sequence[Eviction]) -> str:
 
 
 def published_values(cluster: ClusterState, rows: Sequence[Row]) -> Iterator[str]:
-    """If no device matches, iterate over what the devices have where a selector compares."""
+    """Yield notes that list the published values of the attributes that the selectors compare.
+
+    Yields nothing unless every row is a device that does not match.
+    """
     if any(row.status is not Status.NO_MATCH for row in rows):
         return
     values = Known.of(cluster.slices).values
@@ -132,7 +135,8 @@ def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) 
         available = min(max(by_node.values(), default=0), MAX_DEVICES)
         count = option.spec.count
         if available < (count or 1) <= _obtainable(option, rows):
-            continue  # a later check says how to get the devices that the user has asked for
+            # A later check advises how to get all the devices that the user has asked for.
+            continue
         reason = "no node has more available"
         if any(resource_slice.spec.shared_counters for resource_slice in cluster.slices):
             nodes = [node for node in cluster.known_nodes() if node.name in by_node]
@@ -147,7 +151,7 @@ def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) 
 
 
 def _obtainable(option: RequestOption, rows: Sequence[Row]) -> int:
-    """Return the most devices that one node would have without taints and other claims."""
+    """Return the most matching devices on any one node, including tainted and used devices."""
     states = (*_FREE, Status.TAINTED, Status.IN_USE, Status.BAD_POOL)
     nodes = Counter(row.node for row in rows if row.request == option.name and row.status in states)
     return min(max(nodes.values(), default=0), MAX_DEVICES)
@@ -156,7 +160,7 @@ def _obtainable(option: RequestOption, rows: Sequence[Row]) -> int:
 def _fits(
     cluster: ClusterState, claim: ResourceClaim, option: RequestOption, count: int, on: list[Node]
 ) -> bool:
-    """Whether one of these nodes has so many devices for this option alone."""
+    """Return whether any node in `on` can allocate `count` devices for this option alone."""
     name = option.name.partition("/")[0]
     spec = replace(option.spec, count=count)
     request = DeviceRequest(
@@ -169,7 +173,11 @@ def _fits(
 
 
 def _tainted(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
-    """Name all taints of a device, because a toleration for one of two changes nothing."""
+    """Return advice for a device that is excluded by taints, or an empty string.
+
+    The advice is to add tolerations, unless the driver knows a remedy for each tainted device. It
+    names all untolerated taints of the device, because tolerating only one of two changes nothing.
+    """
     specs = dict(claim.spec.devices.options)
     remedy = ""
     for row in (row for row in rows if row.status is Status.TAINTED):
@@ -192,7 +200,10 @@ def _remedy(taint: str) -> str:
 
 
 def _unknown_capacity(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
-    """The scheduler compares the names as text, so `cpu` is not `DRIVER/cpu`."""
+    """Return advice if a request names a capacity that no matching device has, or else "".
+
+    The scheduler compares the names as text, so `cpu` is not the same as `DRIVER/cpu`.
+    """
     for name, spec in claim.spec.devices.options:
         matching = [r for r in rows if r.request == name and r.status is not Status.NO_MATCH]
         if spec.capacity and matching:
@@ -221,7 +232,8 @@ def _unavailable(_: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str
 def _no_match(cluster: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str:
     if not rows or any(row.status is not Status.NO_MATCH for row in rows):
         return ""
-    # Selectors of a request are evaluated last: the devices that fail there come closest.
+    # The selectors of a request are evaluated after the selectors of its class, so the devices that
+    # fail there come closest to matching.
     counts = Counter((row.reason, row.selector, row.request) for row in rows)
     (reason, expression, _request), count = max(
         counts.items(), key=lambda item: (" of request " in item[0][0], item[1])
@@ -232,7 +244,10 @@ def _no_match(cluster: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> 
 
 
 def _constraints(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
-    """Name the constraint without which the claim fits, or else all of them."""
+    """Return advice to relax the constraint that prevents the allocation, or an empty string.
+
+    If removing a single constraint is not enough but removing all is, the advice names all of them.
+    """
     constraints = claim.spec.devices.constraints
     with_devices = {row.node for row in rows if row.status is Status.AVAILABLE}
     nodes = [node for node in cluster.known_nodes() if node.name in with_devices]
@@ -254,7 +269,7 @@ def _first(rows: Sequence[Row], status: Status) -> Row | None:
     return next((row for row in rows if row.status is status), None)
 
 
-# In the order in which the problems have to be solved.
+# The checks that give advice, in the order in which their problems have to be solved.
 _CHECKS: tuple[Callable[[ClusterState, ResourceClaim, Sequence[Row]], str], ...] = (
     *(_missing_class, _broken_selector, _failing_selector, _no_devices, _too_many, _constraints),
     *(_tainted, _unknown_capacity, _unavailable, _no_match),

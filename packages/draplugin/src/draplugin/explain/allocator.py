@@ -26,11 +26,12 @@ from .matching import AllocatedDevice, DeviceId, untolerated_taint
 from .pools import OfferedDevice, Pool, pools
 from .usage import Amounts, Counters, Usage
 
-#: Most devices that one claim can have.
+#: The maximum number of devices that can be allocated to one claim.
 MAX_DEVICES = 32
-# The search is exponential at worst; the scheduler stops after ten seconds.
-# A step is a device that is tried after the first dead end. The steps that exceed those of an
-# ordinary search count for the claim on all nodes together.
+# The search is exponential at worst. The scheduler stops it after ten seconds; this module counts
+# steps instead. A step is a device that is tried after the search has first backtracked. The first
+# _ORDINARY_STEPS on each node are free. Further steps are added up over all nodes, and the search
+# for a claim is aborted if they exceed _MAX_STEPS.
 _ORDINARY_STEPS = 2_000
 _MAX_STEPS = 500_000
 
@@ -55,7 +56,10 @@ class Outcome:
 
 @dataclass(frozen=True, slots=True)
 class _Demand:
-    """The `devices` that an option needs (allocation mode All), or `count` matching ones."""
+    """What one option of a request needs: `count` matching devices, or exactly `devices`.
+
+    `devices` is set only for the allocation mode All.
+    """
 
     option: RequestOption
     count: int
@@ -63,7 +67,7 @@ class _Demand:
 
 
 def allocate(cluster: ClusterState, claim: ResourceClaim, node: Node) -> Outcome:
-    """Allocate the claim on the node; an allocation that the claim already has is ignored."""
+    """Simulate the allocation of the claim on the node, ignoring any allocation that it has."""
     search = _Search(cluster, claim, node, Usage.besides(cluster, claim))
     try:
         search.prepare()
@@ -136,9 +140,11 @@ class _Search:
         return any(self._allocate(index, demand, 0, 0) for demand in self.demands[index])
 
     def _allocate(self, index: int, demand: _Demand, done: int, start: int) -> bool:
-        """Allocate the devices of a demand after the first `done`, then all later requests.
+        """Allocate the remaining devices of a demand and all later requests.
 
-        `start` is the first device to try. If the search fails, the next device is tried.
+        Returns whether that succeeded. `index` is the position of the request, `done` the number of
+        devices that the demand already has, and `start` the position of the first device to try. If
+        the rest of the search fails with a device, the next device is tried.
         """
         if demand.devices == ():
             return False
@@ -207,7 +213,11 @@ class _Search:
     def _needed_counters(
         self, offered: OfferedDevice, before: list[tuple[_Demand, OfferedDevice]]
     ) -> Counters:
-        """Only the first share of a device consumes its counters."""
+        """Return the amounts of shared counters that allocating this device would consume.
+
+        Only the first share of a device consumes its counters. The result is therefore empty if
+        another claim, or an entry of `before`, already uses a share of the device.
+        """
         needed = usage.consumed_counters(offered.id, offered.device)
         if needed and offered.id in Usage.besides(self.cluster, self.claim).consumed:
             return {}
@@ -238,7 +248,7 @@ class _Search:
         return None
 
     def _meets(self, demand: _Demand, offered: OfferedDevice, constraint: DeviceConstraint) -> bool:
-        """Whether a device satisfies a constraint together with the devices chosen before."""
+        """Return whether this device and the devices chosen so far satisfy the constraint."""
         if not _applies(constraint, demand.option.name):
             return True
         name = constraint.match_attribute or constraint.distinct_attribute or ""
@@ -266,13 +276,13 @@ def _result(option: RequestOption, offered: OfferedDevice) -> AllocatedDevice:
 
 
 def _is_large_enough(device: Device, spec: RequestSpec) -> bool:
-    """Whether an unused device has the requested capacities."""
+    """Return whether the device could provide the requested capacities if it were unused."""
     capacity = usage.required_capacity(device, spec)
     return capacity is not None and usage.has_capacity(device, capacity, {})
 
 
 def _applies(constraint: DeviceConstraint, name: str) -> bool:
-    """Whether a constraint covers a request, which it names with or without the subrequest."""
+    """Return whether a constraint applies to the request or `request/subrequest` with this name."""
     names = constraint.requests
     return not names or name in names or name.partition("/")[0] in names
 
@@ -288,7 +298,11 @@ def _attribute(offered: OfferedDevice, name: str) -> DeviceAttribute | None:
 
 @lru_cache(maxsize=1024)
 def _values(attribute: DeviceAttribute | None) -> frozenset[tuple[str, object]]:
-    """Constraints compare sets, and one value is a list of one (attributeAsSet in Kubernetes)."""
+    """Return the values of an attribute as a set of (type, value) pairs.
+
+    Constraints compare sets, and a single value counts as a list with one item (attributeAsSet in
+    Kubernetes).
+    """
     return frozenset(
         (kind.removesuffix("s"), value)
         for kind, given in (encode(attribute) if attribute else {}).items()

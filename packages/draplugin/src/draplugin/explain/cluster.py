@@ -24,9 +24,10 @@ from .workloads import items_at, mapping_at
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """A node's name and labels, by which slices and pods select it.
+    """A node with the name, labels and taints by which slices and pods select it.
 
-    Without `is_known`, only a slice has named it, and its labels and taints are missing.
+    `is_known` is false if there is no Node object and the name comes from a slice. The labels and
+    taints are then missing.
     """
 
     name: str
@@ -35,7 +36,10 @@ class Node:
     is_known: bool = True
 
     def can_access(self, selection: ResourceSliceSpec | Device) -> bool:
-        """Whether a slice or device selects the node; the first field that is set decides."""
+        """Return whether this node can access a slice or device, given its node selection.
+
+        If `node_name` is set, the other fields of the selection are ignored.
+        """
         if selection.node_name:
             return self.name == selection.node_name
         selector = selection.node_selector
@@ -56,7 +60,8 @@ class PodClaim:
 class Pod:
     """The fields of a pod that decide where it can run and which claims it uses.
 
-    `is_created`: it is in a cluster. `unscheduled` is the scheduler's reason for not placing it.
+    `is_created` is true if the pod exists in a cluster, and not only in a manifest. `unscheduled`
+    is the scheduler's reason for not placing the pod.
     """
 
     namespace: str
@@ -90,16 +95,21 @@ class ClusterState:
     nodes: tuple[Node, ...] = ()
     templates: tuple[ResourceClaimTemplate, ...] = ()
     pods: tuple[Pod, ...] = ()
-    # The steps of long searches by claim, which copies share too.
+    # The number of steps that long searches have taken, by claim. Copies of this state share it.
     _steps: dict[str, int] = field(default_factory=dict, compare=False, kw_only=True)
-    # The results of selectors by expression and device, which copies with other claims share.
+    # A cache of selector results by expression and device. Copies of this state with other claims
+    # share it.
     results: dict[tuple[str, DeviceId], bool | str] = field(default_factory=dict, compare=False)
-    # What is derived from the slices, which those copies share too, and from the claims.
+    # A cache that is derived from the slices. Copies of this state with other claims share it.
     index: dict[str | None, _Pools] = field(default_factory=dict, compare=False, repr=False)
+    # A cache that is derived from the claims, so each copy of this state has its own.
     usage: dict[str, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
     def pools_by_node(self) -> Mapping[str | None, _Pools]:
-        """Return the pools with a slice that names a node, and under None those with another."""
+        """Return the pools by the name of each node that one of their slices names.
+
+        Pools with a slice that has no `nodeName` are listed under the key None.
+        """
         if not self.index:
             pools: _Pools = {}
             for resource_slice in self.slices:
@@ -122,7 +132,10 @@ class ClusterState:
         return self.classes[name].spec.selectors if name in self.classes else ()
 
     def selectors(self, option: RequestOption) -> list[tuple[str, str]]:
-        """Return the name and expression of each selector of the class, then of the request."""
+        """Return a label and the expression of each selector that applies to a request.
+
+        The selectors of the class come first, then the selectors of the request.
+        """
         name = option.spec.device_class_name
         groups = (
             (f"class {name}", self.class_selectors(name)),
@@ -135,7 +148,7 @@ class ClusterState:
         ]
 
     def match(self, offered: DeviceId, device: Device, option: RequestOption) -> SelectorResult:
-        """Evaluate the selectors of a request on a device, up to the first that is not true."""
+        """Evaluate the selectors of a request and its class on a device, until one is not true."""
         for name, expression in self.selectors(option):
             key = (expression, offered)
             if key not in self.results:
@@ -147,7 +160,7 @@ class ClusterState:
         return SelectorResult()
 
     def known_nodes(self) -> tuple[Node, ...]:
-        """Return the nodes or, if there are no Node objects, those that slices name."""
+        """Return the nodes. Without Node objects, return the nodes that the slices name."""
         if self.nodes:
             return self.nodes
         names = {s.spec.node_name for s in self.slices if s.spec.node_name}
@@ -156,7 +169,7 @@ class ClusterState:
 
 
 def claim_key(claim: ResourceClaim | ResourceClaimTemplate) -> str:
-    """Return `namespace/name`."""
+    """Return `namespace/name` of a claim or template."""
     return f"{claim.metadata.namespace or 'default'}/{claim.metadata.name}"
 
 
@@ -238,7 +251,10 @@ def _node(obj: Mapping[str, Any]) -> Node:
 
 
 def _pod(obj: Mapping[str, Any]) -> Pod:
-    """Read a pod, or the one that a workload creates. A member of a wrong type is missing."""
+    """Convert a Pod object, or the pod template of a workload, to a `Pod`.
+
+    A field of a wrong type is treated as missing.
+    """
     metadata = mapping_at(obj, "metadata")
     status = mapping_at(obj, "status")
     spec = mapping_at(obj, *workloads.POD_SPECS[obj["kind"]])
@@ -251,7 +267,8 @@ def _pod(obj: Mapping[str, Any]) -> Pod:
             str(entry.get("resourceClaimTemplateName") or ""),
         )
         for written in items_at(spec, "resourceClaims")
-        for entry in [{**mapping_at(written, "source"), **written}]  # lint reports the old form
+        # The old form with `source` is accepted here; lint reports it.
+        for entry in [{**mapping_at(written, "source"), **written}]
     )
     if extended := mapping_at(status, "extendedResourceClaimStatus").get("resourceClaimName"):
         claims += (PodClaim("extended-resources", str(extended)),)

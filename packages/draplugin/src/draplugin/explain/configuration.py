@@ -1,7 +1,7 @@
 """The configuration that a driver receives with an allocation.
 
-First come the blocks of each class, for the requests that use it, then those of the claim for its
-chosen requests. `requests` is left empty where a block applies to all of them.
+The blocks of each class come first, and apply to the requests that use the class. The blocks of the
+claim for its chosen requests follow. `requests` is left empty where a block applies to all of them.
 Rules: k8s.io/dynamic-resource-allocation/structured/internal/incubating `Allocate` at v0.37.
 """
 
@@ -26,11 +26,12 @@ def expected_configuration(
 
 
 def stored_configuration(claim: ResourceClaim, classes: Mapping[str, DeviceClass]) -> list[Block]:
-    """Return the configuration of an allocated claim, for the requests that a driver applies it to.
+    """Return the configuration of an allocated claim, with the requests of each block filled in.
 
-    Servers before 1.35 store the block of a class without its requests. As
-    `draplugin.driver.claims` does, this finds the class by the block, or as the only one that has
-    been changed since.
+    Servers before 1.35 store the block of a class without its requests. Like
+    `draplugin.driver.claims`, this function looks for the class that contains the block. If there
+    is none, the block is assigned to the classes that match no block, because they must have been
+    changed since the allocation.
     """
     assert claim.status.allocation is not None
     devices = claim.status.allocation.devices
@@ -62,8 +63,8 @@ def _has(device_class: DeviceClass | None, block: Block) -> bool:
 
 
 def _chosen(claim: ResourceClaim, devices: Iterable[AllocatedDevice]) -> dict[str, str]:
-    """Map the name of each request to that of the option which is used."""
-    # Without devices, the first option is the one that the scheduler prefers.
+    """Map each request name to the name of its chosen option: `request` or `request/subrequest`."""
+    # If no device is allocated for a request, use its first option, which the scheduler prefers.
     requests = claim.spec.devices.requests
     chosen = {r.name: r.options[0].name if r.options else r.name for r in requests}
     for device in devices:

@@ -55,7 +55,7 @@ def _difference(before: Any, after: Any, path: str) -> tuple[str, Any]:
 
 
 def _indented(obj: Mapping[str, Any], error: Cause, errors: tuple[Cause, ...]) -> Cause | None:
-    """Return the correction of fields that belong into a field beside them, such as `cel`."""
+    """Return a correction if unknown fields only lack indentation under a sibling such as `cel`."""
     path = error.field.rpartition(".")[0]
     parent = _part(obj, path)
     if error.reason != "UnknownField" or not isinstance(parent, Mapping):
@@ -67,7 +67,7 @@ def _indented(obj: Mapping[str, Any], error: Cause, errors: tuple[Cause, ...]) -
         if not inner or not isinstance(present, Mapping | None) or inner.keys() & (present or {}):
             continue
         block = {**outer, target: {**(present or {}), **inner}}
-        # Maps such as labels accept any name, and so prove nothing.
+        # A map such as `labels` accepts any key, so it does not prove wrong indentation.
         takes_any = _fits(obj, path, {**outer, target: {"-": ""}})
         if _fits(obj, path, block) and not takes_any:
             names = ", ".join(f"`{name}`" for name in inner)
@@ -77,7 +77,7 @@ def _indented(obj: Mapping[str, Any], error: Cause, errors: tuple[Cause, ...]) -
 
 
 def _fits(obj: Mapping[str, Any], path: str, block: Mapping[str, Any]) -> bool:
-    """Whether all fields of the block are known, if it replaces the part at the path."""
+    """Return whether `block` can be decoded if it replaces the part of `obj` at `path`."""
     changed = copy.deepcopy(dict(obj))
     part = _part(changed, path)
     part.clear()

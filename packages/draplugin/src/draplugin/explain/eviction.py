@@ -34,7 +34,7 @@ class Eviction:
 
 
 def evictions(cluster: ClusterState, devices: Iterable[AllocatedDevice]) -> Iterator[Eviction]:
-    """Find the evictions of a claim with these devices."""
+    """Yield an Eviction for each NoExecute taint on these devices that is not tolerated forever."""
     for result in devices:
         device_id = DeviceId.of(result)
         device = _find_device(cluster, device_id)

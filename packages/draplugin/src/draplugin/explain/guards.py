@@ -27,7 +27,10 @@ def unguarded(root: Node) -> list[str]:
 
 
 def names_read(root: Node) -> list[tuple[str, str, str]]:
-    """Return `attributes` or `capacity`, the domain and the name of everything that is read."""
+    """Return (group, domain, name) of each attribute and capacity that the expression reads.
+
+    The group is `attributes` or `capacity`.
+    """
     paths = dict.fromkeys(_paths(root, {}))
     return [(m[1], m[2], m[3]) for path in paths if (m := LEAF.match(path))]
 
@@ -45,7 +48,7 @@ def _paths(node: Node, names: Names) -> Iterator[str]:
 
 
 def reads_driver(root: Node) -> bool:
-    """Whether the expression reads `device.driver`."""
+    """Return whether the expression reads `device.driver`."""
     return any(
         isinstance(node, Select) and path_of(node, {}) == "device.driver" for node in walk(root)
     )
@@ -86,7 +89,11 @@ def _reads(node: Node, known: Known, names: Names) -> Iterator[str]:
 
 
 def _with_known(node: Node, known: Known, names: Names) -> Iterator[tuple[Node, Known]]:
-    """Iterate over the children of a node with the paths that exist if their errors matter."""
+    """Yield each child of a node, with the paths that it can safely assume to exist.
+
+    In `has(x) && x == 1`, the right side can assume `x`, because an error there is ignored if `x`
+    is missing.
+    """
     match node:
         case Call("_&&_" | "_||_", [left, right]):
             value = node.function == "_&&_"
@@ -104,7 +111,7 @@ def _with_known(node: Node, known: Known, names: Names) -> Iterator[tuple[Node, 
 
 
 def _implied(node: Node, names: Names, value: bool) -> Known:
-    """Return the paths that exist if the expression has this value."""
+    """Return the paths that must exist if the expression `node` evaluates to `value`."""
     match node:
         case Call("!_", [negated]):
             return _implied(negated, names, not value)

@@ -33,8 +33,9 @@ from .spelling import Known, correct_selector, installed, similar_name
 # The devices that selectors are evaluated on, as selectors see them, by `driver/pool/name`.
 _Devices = Mapping[str, Mapping[str, Any]]
 KINDS = ("DeviceClass", "ResourceClaim", "ResourceClaimTemplate", "ResourceSlice")
-#: Entry points are named like a driver. Those of the first group refer to the type of its
-#: parameters, those of the second to the names of the attributes that all of its devices have.
+#: The two groups of entry points through which a driver's package informs lint. Each entry point is
+#: named after the driver. In PARAMETERS it refers to the type of the driver's parameters. In
+#: ATTRIBUTES it refers to the names of the attributes that all of the driver's devices have.
 PARAMETERS = "draplugin.parameters"
 ATTRIBUTES = "draplugin.attributes"
 _OTHER_KINDS = ("DeviceTaintRule", "ResourcePoolStatusRequest", "PodSchedulingContext")
@@ -60,7 +61,11 @@ class Report:
 
 @dataclass(frozen=True, slots=True)
 class Context:
-    """The version of the API server, other objects, and which namespaces permit admin access."""
+    """What `lint` knows besides the checked object.
+
+    This is the version of the API server, the other objects, and which namespaces permit admin
+    access.
+    """
 
     server: Version = NEWEST
     cluster: ClusterState = field(default_factory=ClusterState)
@@ -74,7 +79,11 @@ class Context:
         return devices, known
 
     def _check_request(self, path: str, spec: RequestSpec) -> Sequence[Cause]:
-        """The many claims of one template are evaluated on the devices only once."""
+        """Return the warnings about the selectors of a request.
+
+        The result is cached, so that the many claims of one template are evaluated on the devices
+        only once.
+        """
         key = repr((path, spec.device_class_name, spec.selectors))
         if spec.selectors and key not in self._derived:
             devices, _ = self._about_devices()
@@ -84,7 +93,10 @@ class Context:
 
     @classmethod
     def of(cls, objects: Iterable[Readable], server: Version = NEWEST) -> Context:
-        """Collect the objects that can be read; the others are reported when they are checked."""
+        """Create a context from these objects.
+
+        Invalid objects are skipped here, and reported when they are checked themselves.
+        """
         dicts = [plain(obj) for obj in objects]
         namespaces = {}
         for obj in dicts:
@@ -96,7 +108,11 @@ class Context:
 
 
 def is_checked(obj: Readable) -> bool:
-    """Whether `lint` has checks for the object: its kind is in `KINDS`, or its pods use claims."""
+    """Return whether `lint` can check the object.
+
+    It can check the kinds in `KINDS`, objects whose pods use claims, and objects about devices
+    whose kind is unknown or outdated.
+    """
     obj = dict(plain(obj))
     if obj.get("kind") in KINDS or workloads.uses_claims(obj):
         return True
@@ -104,7 +120,10 @@ def is_checked(obj: Readable) -> bool:
 
 
 def _unknown_kind(obj: Mapping[str, Any]) -> str:
-    """Why kubectl would refuse an object that seems to be about devices; empty for any other."""
+    """Return why kubectl would refuse the object because of a missing or unknown kind, or "".
+
+    An unknown kind is reported only if the object seems to be about devices.
+    """
     kind = obj.get("kind")
     version = obj.get("apiVersion")
     if kind == "Kustomization" or not obj.keys() & {"apiVersion", "kind", "metadata", "spec"}:
@@ -124,10 +143,11 @@ def _unknown_kind(obj: Mapping[str, Any]) -> str:
 
 
 def lint(obj: Readable, context: Context | None = None, *, file: str = "", line: int = 0) -> Report:
-    """Check an object; `file` and `line` are copied to the report.
+    """Check an object, and return a report with its errors and warnings.
 
-    The selectors are evaluated on the devices of `context.cluster`, those of a request only on the
-    devices of its class, as the scheduler does. Raises ValueError for an object without checks.
+    `file` and `line` are copied to the report. The selectors are evaluated on the devices of
+    `context.cluster`. As in the scheduler, the selectors of a request are evaluated only on the
+    devices of its class. Raises ValueError for an object that `is_checked` rejects.
     """
     obj = dict(plain(obj))
     context = context or Context()
@@ -238,7 +258,7 @@ def _check_extended(path: str, selectors: Sequence[DeviceSelector]) -> Iterator[
 
 
 def _misspellings(value: Any, known: Known) -> Iterator[Cause]:
-    """Find values, drivers and taints that are almost those of the devices."""
+    """Yield a warning for each attribute value, driver name or taint key that looks misspelt."""
     path, claim = _device_claim(value)
     owners: list[tuple[str, Any]] = [
         *_request_specs(value),
@@ -253,7 +273,7 @@ def _misspellings(value: Any, known: Known) -> Iterator[Cause]:
             for domain in (
                 dict.fromkeys(n[1] for n in guards.names_read(compiled.root)) if compiled else ()
             ):
-                # With slices, `_check_names` reports it.
+                # If slices are known, `_check_names` reports a misspelt domain instead.
                 if not known.values and (driver := similar_name(domain, known.drivers)):
                     yield Cause(
                         field,
@@ -288,7 +308,7 @@ def _parameter_errors(value: Any) -> Iterator[Cause]:
 
 
 def _as_list(kind: Any, parameters: Any, name: str) -> str:
-    """Return the correction of a parameter that is right once it is in brackets."""
+    """Return a hint to write the string parameter `name` as a list, if that makes it valid."""
     value = parameters.get(name) if isinstance(parameters, Mapping) else None
     if not isinstance(value, str):
         return ""
@@ -309,8 +329,11 @@ def _device_claim(value: Any) -> tuple[str, DeviceClaim | None]:
 
 @cache
 def entry_point(group: str, driver: str) -> Any:
-    """Return what a driver gives to lint in this group; None if it cannot be imported."""
-    # Takes 30 ms, which most runs do not need.
+    """Load the entry point that a driver's package declares in this group.
+
+    Returns None if there is none, or if it cannot be imported.
+    """
+    # This import takes 30 ms, and most runs do not need it.
     from importlib.metadata import entry_points
 
     try:
@@ -330,8 +353,8 @@ def _request_specs(value: object) -> Iterator[tuple[str, RequestSpec]]:
 
 def _check_tolerations(path: str, tolerations: Sequence[DeviceToleration]) -> Iterator[Cause]:
     for index, toleration in enumerate(tolerations):
-        # Such a toleration covers NoExecute for the scheduler, but not for the controller that
-        # deletes pods: see draplugin.explain.eviction.
+        # A toleration without an effect covers NoExecute for the scheduler, but not for the
+        # controller that deletes pods: see draplugin.explain.eviction.
         keys = ("", toleration.key)
         covered = any(t.effect == "NoExecute" and t.key in keys for t in tolerations)
         if not toleration.effect and not covered:
@@ -356,7 +379,11 @@ def _check_selectors(
     devices: _Devices,
     all_devices: _Devices | None = None,
 ) -> Iterator[Cause]:
-    """Check selectors; their names are compared with those of `all_devices`."""
+    """Yield warnings about selectors that read unguarded or misspelt names, fail, or match nothing.
+
+    The selectors are evaluated on `devices`. The names that they read are compared with the names
+    that `all_devices` publish, which defaults to `devices`.
+    """
     published = _published_names(devices if all_devices is None else all_devices)
     for index, selector in enumerate(selectors):
         compiled = _compiled(selector.expression)

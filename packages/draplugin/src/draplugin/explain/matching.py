@@ -19,7 +19,8 @@ from draplugin.cel.metering import Meter
 
 #: A device of a claim, as in the claim's status.
 AllocatedDevice = DeviceRequestAllocationResult
-#: Of each evaluation only what exceeds the cost of a long ordinary selector counts.
+#: The limit of the total cost of all evaluations within `limited_cost`. Each evaluation counts only
+#: with the cost that exceeds _ORDINARY_COST, the cost of a long ordinary selector.
 MAX_TOTAL_COST = 3_000_000
 _ORDINARY_COST = 300
 _left: ContextVar[int | None] = ContextVar("cost that is left", default=None)
@@ -60,9 +61,10 @@ class Status(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class SelectorResult:
-    """The first selector that is not true for a device: `reason` names it and its result.
+    """The result of evaluating the selectors of a request on a device.
 
-    `reason` is empty if all match. With `is_error`, the scheduler aborts the allocation.
+    `reason` is empty if all selectors match. Otherwise it names the first selector that is not
+    true, and its result. If `is_error` is set, the scheduler aborts the allocation.
     """
 
     reason: str = ""
@@ -99,7 +101,10 @@ class TooCostlyError(Exception):
 
 @contextmanager
 def limited_cost() -> Iterator[None]:
-    """Limit the cost of all evaluations in this block, since each alone can take seconds."""
+    """Raise TooCostlyError if the selectors evaluated in this `with` block cost too much in total.
+
+    The total needs a limit because a single evaluation can take seconds.
+    """
     token = _left.set(MAX_TOTAL_COST)
     try:
         yield

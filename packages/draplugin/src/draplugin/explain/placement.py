@@ -1,4 +1,7 @@
-"""What keeps a pod from its claims although devices are free: the pod itself, and its nodes."""
+"""Find what keeps a pod from getting its claims although devices are free.
+
+The cause can be the pod's own spec, the state of a claim, or the labels and taints of the nodes.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +27,10 @@ class Obstacle(NamedTuple):
 
 
 def candidate_nodes(cluster: ClusterState, pod: Pod | None) -> tuple[Node, ...]:
-    """Return the nodes on which the pod can run, apart from its claims; without a pod, all."""
+    """Return the nodes on which the pod could run if its claims are ignored.
+
+    If `pod` is None, return all nodes.
+    """
     nodes = cluster.known_nodes()
     if pod is None:
         return nodes
@@ -34,7 +40,10 @@ def candidate_nodes(cluster: ClusterState, pod: Pod | None) -> tuple[Node, ...]:
 
 
 def exclusion(pod: Pod, node: Node) -> Obstacle | None:
-    """Return why the scheduler does not put a pod on a node. It needs the Node object to know."""
+    """Return why the scheduler would not place the pod on the node, or None if it could.
+
+    The result is also None if the Node object is not known.
+    """
     if not node.is_known:
         return None
     if any(node.labels.get(key) != value for key, value in pod.node_selector.items()):
@@ -56,7 +65,7 @@ def exclusion(pod: Pod, node: Node) -> Obstacle | None:
 def obstacles(
     claim: ResourceClaim, pod: Pod | None, nodes: Sequence[Node] = ()
 ) -> Iterator[Obstacle]:
-    """Iterate over what keeps the scheduler from giving a claim to a pod, whatever is free."""
+    """Yield the reasons why the pod cannot get the claim even if devices are free."""
     consumers = {consumer.name for consumer in claim.status.reserved_for}
     is_reserved = pod is not None and pod.name in consumers
     if claim.metadata.deletion_timestamp and not is_reserved:
@@ -85,7 +94,10 @@ def obstacles(
 
 
 def notes(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Iterator[str]:
-    """Iterate over what else may be in the way, and cannot be decided from these objects."""
+    """Yield notes about what else may keep the pod from getting the claim.
+
+    The known objects can neither prove nor exclude these causes.
+    """
     if pod is None:
         is_used = any(
             e.claim == claim.metadata.name for other in cluster.pods for e in other.claims

@@ -1,4 +1,4 @@
-"""The claims of one pod, which need different devices on the same node."""
+"""Explain the claims of one pod together, because they need different devices on the same node."""
 
 from __future__ import annotations
 

@@ -18,7 +18,10 @@ from .matching import DeviceId
 
 @dataclass(frozen=True, slots=True)
 class OfferedDevice:
-    """A device of a slice for a node; `accessible` is false if the device itself excludes it."""
+    """A device in a slice that a node can access.
+
+    `accessible` is false if the device's own node selection excludes that node.
+    """
 
     id: DeviceId
     device: Device
@@ -29,8 +32,9 @@ class OfferedDevice:
 class Pool:
     """A pool as seen from one node.
 
-    `devices` are those that the node can access, in the order in which the scheduler tries them,
-    `slices` also those for other nodes. `problem` says why the scheduler cannot use the pool.
+    `devices` lists the devices of the slices that the node can access, in the order in which the
+    scheduler tries them. `slices` lists all slices of the newest generation, including slices for
+    other nodes. `problem` says why the scheduler cannot use the pool.
     """
 
     driver: str
@@ -41,7 +45,10 @@ class Pool:
 
 
 def pools(cluster: ClusterState, node: Node) -> list[Pool]:
-    """Return the pools of a node by driver and name; those with binding conditions come last."""
+    """Return the pools that a node can access, sorted by driver and name.
+
+    Pools that contain a device with binding conditions come last.
+    """
     index = cluster.pools_by_node()
     candidates = {**index.get(None, {}), **index.get(node.name, {})}
     accessible = [pool for key, slices in candidates.items() if (pool := _pool(*key, slices, node))]

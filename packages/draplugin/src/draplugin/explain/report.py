@@ -142,7 +142,7 @@ def _explain_pending(
         return Explanation(claim_key(claim), "waiting", "cannot be allocated on any node", "")
     missing = sorted(class_names(claim) - set(cluster.classes))
     if missing:
-        # For the scheduler this is no error: it tries again when a class is created.
+        # For the scheduler this is not an error: it tries again when a class is created.
         summary = f"cannot be allocated: missing DeviceClass {', '.join(missing)}"
         change = advice.advise(cluster, claim, (), ())
         return Explanation(claim_key(claim), "waiting", summary, change)

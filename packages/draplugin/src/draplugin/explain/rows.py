@@ -25,7 +25,10 @@ from .usage import (
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A device, examined for a request on a node; `selector` is the one that it does not match."""
+    """One row of an explanation's table: the status of a device for one request on one node.
+
+    `selector` is the expression that the device does not match, if there is one.
+    """
 
     request: str
     node: str
@@ -41,10 +44,13 @@ def device_rows(
     nodes: Sequence[Node],
     outcomes: Mapping[str, Outcome],
 ) -> Iterator[Row]:
-    """Examine each accessible device for each request; `outcomes` has the allocation by node."""
+    """Yield a Row for each request of the claim and each device that the nodes can access.
+
+    `outcomes` maps each node name to the result of the allocation on that node.
+    """
     usage = Usage.of(other for other in cluster.claims if other is not claim)
     for option in claim.spec.devices.options:
-        # Each device is listed once, and where it is chosen.
+        # A device is listed only for the first node, and again for each node that chooses it.
         seen: set[DeviceId] = set()
         for node in nodes:
             devices = outcomes[node.name].devices or ()

@@ -1,6 +1,7 @@
-"""Find values that no device can have, but that are another spelling of one that it can.
+"""Find values in selectors that are probably misspelt, and suggest the right spelling.
 
-What is right comes from the published devices, and from the packages of installed drivers.
+For example, a selector compares an attribute with "AA-BB", but the device publishes "aa:bb". The
+right spellings come from the published devices, and from the packages of installed drivers.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ __all__ = [
     "similar_name",
 ]
 
-#: Entry points are named like a driver, and refer to a `Spelling`.
+#: The group of entry points that refer to a `Spelling`. Each is named after its driver.
 ENTRY_POINTS = "draplugin.spelling"
 Value = str | int | bool
 _STRING = r"""[rR](?P<raw>'{3}|"{3}|['"]).*?(?P=raw)|(?P<q>'{3}|"{3}|['"])(?:\\.|[^\\])*?(?P=q)"""
@@ -41,12 +42,13 @@ _DRIVER = "device.driver"
 
 @dataclass(frozen=True, slots=True)
 class Spelling:
-    """How a driver writes what it publishes.
+    """A driver's description of how it spells the values and taints that it publishes.
 
-    `attributes` has a function for each name, which returns a value as a device would have it, or
-    None if it cannot tell. `taints` are the keys of the driver's taints. `claim_annotation` is the
-    annotation, if the driver has one, with which a pod names a ResourceClaimTemplate.
-    `remedies` says by key what to do about the taints that no claim should tolerate.
+    `attributes` maps the name of an attribute to a function. That function takes a value and
+    returns it as a device would publish it, or None if it cannot tell. `taints` are the keys of the
+    driver's taints. `claim_annotation` is the annotation, if the driver has one, with which a pod
+    names a ResourceClaimTemplate. `remedies` maps the key of each taint that no claim should
+    tolerate to advice for the user.
     """
 
     attributes: Mapping[str, Callable[[Value], Value | None]] = field(default_factory=dict)
@@ -71,7 +73,11 @@ def installed() -> Mapping[str, Spelling]:
 
 @dataclass(frozen=True, slots=True)
 class Known:
-    """The drivers, the keys of taints, and each attribute's values with a device that has them."""
+    """The driver names, taint keys and attribute values that are known to exist.
+
+    `values` maps the path of each attribute to its published values, and each value to one device
+    that publishes it.
+    """
 
     drivers: frozenset[str]
     taints: frozenset[str]
@@ -79,7 +85,7 @@ class Known:
 
     @classmethod
     def of(cls, slices: Iterable[ResourceSlice]) -> Known:
-        """Collect what these slices and the installed drivers have."""
+        """Collect the known names and values from these slices and the installed drivers."""
         drivers = set(installed())
         taints = {key for spelling in installed().values() for key in spelling.taints}
         values: dict[str, dict[Value, str]] = {}
@@ -100,7 +106,7 @@ class Known:
 
 @dataclass(frozen=True, slots=True)
 class Correction:
-    """Why a selector does not do what it is meant to, and the selector that does."""
+    """A corrected selector `expression`, with the `reasons` why the original was wrong."""
 
     reasons: tuple[str, ...]
     expression: str
@@ -110,7 +116,7 @@ class Correction:
 
 
 def correct_selector(expression: str, known: Known) -> Correction | None:
-    """Return the selector with the right spellings; None if it has them, as far as is known."""
+    """Return a correction of the misspelt values in a selector, or None if none are found."""
     reasons = []
     corrected = expression
     for path, literal in sorted(compared(expression), key=lambda pair: -pair[1].offset):
@@ -118,24 +124,34 @@ def correct_selector(expression: str, known: Known) -> Correction | None:
         if reason and (token := _LITERAL.match(expression, literal.offset)):
             reasons.append(reason)
             corrected = corrected[: token.start()] + _text(meant) + corrected[token.end() :]
-    # A list cannot have values of two types, for example.
+    # The corrected selector may not compile, for example if a list then mixes two types.
     is_valid = reasons and compared(corrected)
     return Correction(tuple(dict.fromkeys(reversed(reasons))), corrected) if is_valid else None
 
 
 def _one_line(expression: str) -> str:
-    """Remove line breaks and comments, and keep the content of strings."""
+    """Return a CEL expression as one printable line without comments.
+
+    The strings in the expression keep their values.
+    """
     line = re.sub(_STRING_OR_SPACE, lambda it: " " if it["space"] else it[0], expression)
     return _printable(line.strip())
 
 
 def _printable(text: str) -> str:
-    """Use CEL's escapes for what cannot be copied from a terminal, such as a no-break space."""
+    """Replace unprintable characters, such as a no-break space, with CEL's escape sequences.
+
+    They could not be copied from a terminal otherwise.
+    """
     return "".join(c if c.isprintable() else ascii(c)[1:-1] for c in text)
 
 
 def compared(expression: str) -> list[tuple[str, Literal]]:
-    """Return each attribute, or the driver, with a value that it is compared with."""
+    """Return the comparisons with literals in a selector, as pairs of a path and the literal.
+
+    The path is `device.driver` or an attribute, for example. The result is empty if the selector
+    does not compile.
+    """
     try:
         return list(
             {id(pair[1]): pair for pair in _compared(compile_stored(expression).root, {})}.values()
@@ -162,7 +178,10 @@ def _compared(node: Node, names: guards.Names) -> Iterator[tuple[str, Literal]]:
 
 
 def _meant(path: str, value: Any, known: Known) -> tuple[Value, str]:
-    """Return the value that was meant and the reason for it, or no reason if it may be right."""
+    """Return the value that the author probably meant, and why the written value is wrong.
+
+    The reason is empty if the written value may be right.
+    """
     if path == _DRIVER:
         driver = similar_name(str(value), known.drivers)
         return driver, driver and f"there is no driver {_text(value)}"
@@ -181,14 +200,15 @@ def _meant(path: str, value: Any, known: Known) -> tuple[Value, str]:
 
 
 def similar_name(name: str, known: Iterable[str]) -> str:
-    """Return the driver or taint of which this is a misspelling, or an empty text."""
+    """Return the known driver name or taint key that `name` probably misspells, or ""."""
     names = sorted(known)
     if not name or not names or name in names or len(name) > 400:
         return ""
     from difflib import get_close_matches
 
     domain, slash, last = name.lower().rpartition("/")
-    # The keys of one driver differ only after its long name.
+    # The taint keys of one driver share its long domain, so the domain and the rest are compared
+    # separately.
     alike = {
         other.rpartition("/")[2]: other
         for other in names

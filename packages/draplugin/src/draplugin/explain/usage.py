@@ -42,7 +42,7 @@ class Usage:
 
     @staticmethod
     def of(claims: Iterable[ResourceClaim]) -> Usage:
-        """Sum up the allocations of these claims; admin access uses nothing."""
+        """Return the devices and the capacity that these claims use, apart from admin access."""
         usage = Usage()
         for claim in claims:
             allocation = claim.status.allocation
@@ -60,15 +60,18 @@ class Usage:
 
     @staticmethod
     def besides(cluster: ClusterState, claim: ResourceClaim) -> Usage:
-        """Return what the other claims use. It is summed up once; each caller gets a copy."""
+        """Return what all claims of the cluster except `claim` use.
+
+        The sum is cached. Each caller gets its own copy of the consumed capacity.
+        """
         key = claim_key(claim)
         if key not in cluster.usage:
             cluster.usage[key] = Usage.of(c for c in cluster.claims if claim_key(c) != key)
         return Usage(cluster.usage[key].claims, ChainMap({}, cluster.usage[key].consumed))
 
     def consume(self, device_id: DeviceId, amounts: Mapping[str, Fraction], sign: int = 1) -> None:
-        """Consume capacity of a shared device; `sign` -1 returns it."""
-        # A copy, because `besides` shares the amounts.
+        """Add `amounts` to the consumed capacity of a shared device; `sign` -1 subtracts them."""
+        # Change a copy, because the results of `besides` share the cached amounts.
         consumed = self.consumed[device_id] = dict(self.consumed.get(device_id, {}))
         for name, number in amounts.items():
             consumed[name] = consumed.get(name, Fraction(0)) + sign * number
@@ -77,7 +80,8 @@ class Usage:
 def required_capacity(device: Device, spec: RequestSpec) -> Amounts | None:
     """Return the amount of each capacity that a request would consume on the device.
 
-    None if it does not have them. A QuantityError makes the scheduler abort the allocation.
+    Returns None if the device lacks a requested capacity, or if its request policy forbids the
+    amount. A QuantityError makes the scheduler abort the allocation.
     """
     requested = spec.capacity.requests if spec.capacity else {}
     if any(name not in device.capacity for name in requested):
@@ -96,7 +100,7 @@ def required_capacity(device: Device, spec: RequestSpec) -> Amounts | None:
 def has_capacity(
     device: Device, required: Mapping[str, Fraction], consumed: Mapping[str, Fraction]
 ) -> bool:
-    """Whether the device has enough of every capacity left."""
+    """Return whether the device has enough of every capacity left."""
     return all(
         number + consumed.get(name, Fraction(0)) <= parse_amount(device.capacity[name].value)
         for name, number in required.items()

@@ -17,7 +17,8 @@ POD_SPECS: dict[str, tuple[str, ...]] = {
     **dict.fromkeys(("Deployment", "DaemonSet", "StatefulSet", "ReplicaSet", "Job"), _POD),
     "CronJob": ("spec", "jobTemplate", *_POD),
 }
-# With a class after it, a name in resources.limits that works without extendedResourceName.
+# A container can request any class in resources.limits as this prefix plus the class name, even if
+# the class has no extendedResourceName.
 _IMPLICIT = "deviceclass.resource.kubernetes.io/"
 _CONTAINERS = ("initContainers", "containers")
 _TEMPLATE = "ResourceClaimTemplate"
@@ -25,7 +26,7 @@ _REFERENCES = {"resourceClaimName": "ResourceClaim", "resourceClaimTemplateName"
 
 
 def uses_claims(obj: Mapping[str, Any]) -> bool:
-    """Whether the object is a pod, or creates pods, with claims."""
+    """Return whether the object is a pod, or creates pods, with claims."""
     spec = mapping_at(obj, *POD_SPECS.get(str(obj.get("kind")), ("-",)))
     if spec.get("resourceClaims") or any(_container_claims(spec)):
         return True
@@ -33,7 +34,7 @@ def uses_claims(obj: Mapping[str, Any]) -> bool:
 
 
 def _annotated(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """Iterate over the annotations of the pods that name a template, each with its path."""
+    """Yield the path and the value of each pod annotation that names a ResourceClaimTemplate."""
     steps = (*POD_SPECS[str(obj.get("kind"))][:-1], "metadata", "annotations")
     annotations = mapping_at(obj, *steps)
     for driver in installed().values() if annotations else ():
@@ -42,7 +43,7 @@ def _annotated(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
 
 
 def _limited_classes(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """Iterate over the classes that containers ask for as a resource, each with its path."""
+    """Yield the path and the name of each DeviceClass that a container requests in its limits."""
     path, spec = _pod_spec(obj)
     for group in _CONTAINERS:
         for index, container in enumerate(items_at(spec, group)):
@@ -52,7 +53,10 @@ def _limited_classes(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
 
 
 def claim_errors(obj: Mapping[str, Any]) -> Iterator[Cause]:
-    """Find refused claims of a pod (pkg/apis/core/validation `validatePodResourceClaims`)."""
+    """Yield the errors for which the API server would refuse the claim references of a pod.
+
+    The rules are from pkg/apis/core/validation, `validatePodResourceClaims`.
+    """
     path, spec = _pod_spec(obj)
     names = set()
     for index, entry in enumerate(items_at(spec, "resourceClaims")):
@@ -72,7 +76,10 @@ def claim_errors(obj: Mapping[str, Any]) -> Iterator[Cause]:
 
 
 def claim_warnings(obj: Mapping[str, Any], known: Mapping[str, set[str]]) -> Iterator[Cause]:
-    """Find claims that no container gets, and misspelt references; `known` has names by kind."""
+    """Yield warnings about claims of a pod that no container uses, and about misspelt references.
+
+    `known` maps the kinds ResourceClaim and ResourceClaimTemplate to the names that exist.
+    """
     path, spec = _pod_spec(obj)
     used = {name for _, name in _container_claims(spec)}
     for index, entry in enumerate(items_at(spec, "resourceClaims")):
@@ -107,16 +114,17 @@ def similar(name: str, known: Iterable[str]) -> str:
     names = list(known)
     if not names:
         return ""
-    # Importing it takes 13 ms.
+    # This import takes 13 ms, so it is done only when needed.
     from difflib import get_close_matches
 
     return next(iter(get_close_matches(name, names, 1, 0.75)), "")
 
 
 def surge_claims(obj: Mapping[str, Any]) -> Iterator[tuple[str, str, int]]:
-    """Iterate over the templates of which a rolling update needs additional claims.
+    """Yield the templates from which a Deployment's rolling update creates an additional claim.
 
-    Returns the path of the strategy, the name of the template, and the number of pods at one time.
+    Each item is the path of the strategy, the name of the template, and the number of pods that
+    exist at the same time.
     """
     if obj.get("kind") != "Deployment":
         return
@@ -156,6 +164,9 @@ def mapping_at(obj: Any, *steps: str) -> Mapping[str, Any]:
 
 
 def items_at(obj: Mapping[str, Any], name: str) -> list[Mapping[str, Any]]:
-    """Return the mappings in a list; none if there is no list."""
+    """Return the list `obj[name]`, or an empty list if that is not a list.
+
+    Items that are not mappings are replaced with empty mappings.
+    """
     items = obj.get(name)
     return [i if isinstance(i, Mapping) else {} for i in items] if isinstance(items, list) else []

@@ -29,7 +29,10 @@ _TYPES: dict[str, type] = {
 
 @dataclass(frozen=True, slots=True)
 class Context:
-    """One context with its cluster and its user. Empty members are left out; paths are absolute."""
+    """One context of a kubeconfig, with the settings of its cluster and its user.
+
+    Empty settings are left out, and paths are absolute.
+    """
 
     name: str
     namespace: str
@@ -38,7 +41,11 @@ class Context:
 
 
 def paths(given: str | Path | None) -> list[Path]:
-    """Return the files to read: the given one or list, or those that kubectl finds."""
+    """Return the kubeconfig files to read.
+
+    `given` is one path, or a list of paths in the format of KUBECONFIG. With None, the files are
+    found as kubectl finds them: in KUBECONFIG, or else at ~/.kube/config.
+    """
     text = os.environ.get("KUBECONFIG", "") if given is None else str(given)
     if given is not None and (Path(text).exists() or os.pathsep not in text):
         return [Path(text)]
@@ -47,7 +54,10 @@ def paths(given: str | Path | None) -> list[Path]:
 
 
 def read_context(found: Sequence[Path], name: str | None) -> Context:
-    """Return a context, by default the current one. The first file that has a name decides."""
+    """Read the kubeconfig files `found`, and return the context `name` or the current context.
+
+    If several files define a context, cluster or user of the same name, the first file wins.
+    """
     if not found:
         raise NotConfigured("there is no kube-config: set KUBECONFIG, or create ~/.kube/config")
     configs = [(path, read_object(path)) for path in found]
@@ -118,7 +128,10 @@ def _entries(path: Path, config: Section, kind: str) -> dict[str, Section]:
 
 
 def _absolute(members: Section, folder: Path) -> Section:
-    """Paths are relative to their file. A command is a path only if it has a slash."""
+    """Return a kubeconfig entry with its relative paths resolved against `folder`.
+
+    The command of a credential plugin counts as a path only if it contains a slash.
+    """
     result = {**members, **{key: str(folder / members[key]) for key in _PATHS if key in members}}
     command = str(members.get("exec", {}).get("command", ""))
     if os.sep in command:

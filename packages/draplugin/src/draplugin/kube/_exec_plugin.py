@@ -21,7 +21,10 @@ _GROUP = "client.authentication.k8s.io"
 
 @dataclass(frozen=True, slots=True)
 class Issued:
-    """A token, or a certificate and its key in PEM. `expires` is in seconds since the epoch."""
+    """The credentials of a user: a token, a client certificate with its key in PEM, or both.
+
+    `expires` is in seconds since the epoch.
+    """
 
     token: str = field(default="", repr=False)
     pair: bytes = field(default=b"", repr=False)
@@ -29,7 +32,11 @@ class Issued:
 
 
 async def run(plugin: Section, cluster: Section) -> Issued:
-    """Return what the plugin issues; `cluster` is what it may learn. Raises NotConfigured."""
+    """Run a credential plugin, and return the credentials that it prints.
+
+    `cluster` is passed to the plugin if it sets `provideClusterInfo`. Raises NotConfigured if the
+    plugin cannot be run or fails.
+    """
     command = str(plugin.get("command") or "")
     version = plugin.get("apiVersion")
     if not command or version not in (f"{_GROUP}/v1", f"{_GROUP}/v1beta1"):
@@ -65,7 +72,7 @@ async def run(plugin: Section, cluster: Section) -> Issued:
     try:
         return _issued(json.loads(output), version)
     except (ValueError, KeyError, TypeError, AttributeError):
-        # Not the error, which may quote a token.
+        # The original error is left out, because it may quote a token.
         raise NotConfigured(f"{command} printed no ExecCredential of {version}") from None
 
 
@@ -93,7 +100,10 @@ def _is_interactive(plugin: Section) -> bool:
 
 
 def _check_policy(command: str) -> None:
-    """kubectl's preferences can forbid plugins, because a kubeconfig could run any program."""
+    """Raise NotConfigured if kubectl's preferences (kuberc) forbid this credential plugin.
+
+    That setting exists because a kubeconfig could run any program.
+    """
     path = Path(os.environ.get("KUBERC") or Path.home() / ".kube/kuberc")
     is_off = os.environ.get("KUBERC") == "off" or os.environ.get("KUBECTL_KUBERC") == "false"
     preferences = {} if is_off or not path.is_file() else read_object(path)

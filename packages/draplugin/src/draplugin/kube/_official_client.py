@@ -14,7 +14,11 @@ from .transport import Endpoint
 
 
 class ClientCredentials:
-    """Reads the `Configuration` for each request, because its refresh hook can change any field."""
+    """Takes the server and the credentials from a client of the package `kubernetes`.
+
+    The client's `Configuration` is read for each request, because its refresh hook can change any
+    field.
+    """
 
     def __init__(self, client: Any) -> None:
         self._client = client
@@ -28,7 +32,7 @@ class ClientCredentials:
         self._tls: tuple[object, ssl.SSLContext] | None = None
 
     async def endpoint(self, _: Endpoint | None = None, /) -> Endpoint:
-        """Return the endpoint; see Credentials."""
+        """Refresh the client's token, and return its current server and credentials."""
         config = self._config
         given = getattr(self._client, "default_headers", {})
         headers = {name.title(): value for name, value in given.items()}
@@ -49,13 +53,18 @@ class ClientCredentials:
                 # The hook of the synchronous client can run a credential plugin.
                 settings = await asyncio.to_thread(self._config.auth_settings)
                 settings = await settings if inspect.isawaitable(settings) else settings
-        except Exception as error:  # it raises anything, and its messages can quote tokens
+        # The refresh hook can raise any exception, and its messages can quote tokens.
+        except Exception as error:
             raise NotConfigured(f"refreshing the token failed: {type(error).__name__}") from None
         value: str | None = settings.get("BearerToken", {}).get("value")
         return value
 
     def _context(self) -> ssl.SSLContext:
-        """Return the same context while the files are the same, so that connections are kept."""
+        """Return the TLS context for the client's certificates.
+
+        The same object is returned while the files and settings are unchanged, so that connections
+        are reused.
+        """
         config = self._config
         files = (config.ssl_ca_cert, config.cert_file, config.key_file)
         authority, *pair = (

@@ -19,7 +19,10 @@ class _Connector(ProxyConnector):
 
 
 def connector(proxy: str, **options: Any) -> aiohttp.TCPConnector:
-    """Return a connector for this URL. As for kubectl, the proxy resolves the names."""
+    """Return an aiohttp connector that connects through the SOCKS proxy at this URL.
+
+    As with kubectl, the proxy resolves host names.
+    """
     try:
         return _Connector.from_url(proxy.replace("socks5h:", "socks5:", 1), rdns=True, **options)
     except ValueError:

@@ -1,7 +1,7 @@
 """Requests to the Kubernetes API, with objects as plain dicts and typed errors.
 
 Objects of resource.k8s.io always have the format of v1; they are converted if the API server only
-has an older version. Requests are not retried; that is up to the caller.
+serves an older version. Requests are not retried; that is up to the caller.
 """
 
 from __future__ import annotations
@@ -34,7 +34,8 @@ _JSON_PATCH = "application/json-patch+json"
 _APPLY = "application/apply-patch+yaml"
 PAGE_SIZE = 500
 MAX_NOTE_BYTES = 1024
-Objects = list[Object]  # In the class Api, `list` is a method.
+# This alias is needed because `list` is the name of a method in the class Api.
+Objects = list[Object]
 
 
 @with_old_names
@@ -42,7 +43,8 @@ class Api:
     """A client for one API server.
 
     `manager` is the field manager, the reporting controller of events, and the user agent. Methods
-    raise the exceptions of draplugin.kube.errors, Unavailable after `timeout` seconds.
+    raise the exceptions of draplugin.kube.errors. A request that takes more than `timeout` seconds
+    raises Unavailable.
     """
 
     def __init__(
@@ -51,8 +53,9 @@ class Api:
         self._transport = transport
         self.manager = manager
         self.timeout = timeout
-        #: The namespace of the kubeconfig's context or of the pod, and the cluster in words.
+        #: The namespace of the kubeconfig's context or of the pod.
         self.namespace = "default"
+        #: A description of the cluster for messages to users.
         self.origin = "the cluster"
         self._dra_version: str | None = None
         self._negotiating = asyncio.Lock()
@@ -68,8 +71,9 @@ class Api:
     ) -> Api:
         """Create a client from a kubeconfig, the pod's service account, or the user's kubeconfig.
 
-        `context` names one of the kubeconfig, and "" its current one; then no service account is
-        used. This sends no request. Raises NotConfigured if there are no credentials.
+        `context` is the name of a context in the kubeconfig, or "" for its current context. If
+        `context` is given, the service account is not used. This sends no request. Raises
+        NotConfigured if there are no credentials.
         """
         if not isinstance(kubeconfig, str | os.PathLike | None):
             return await cls.from_client(kubeconfig, manager=manager, timeout=timeout)
@@ -83,10 +87,11 @@ class Api:
     async def from_client(
         cls, client: object, *, manager: str = "draplugin", timeout: float = 30.0
     ) -> Api:
-        """Create a client from an `ApiClient` or `Configuration` of `kubernetes` or its `aio`.
+        """Create a client from an `ApiClient` or `Configuration` of the package `kubernetes`.
 
-        Its server, certificates, proxy and headers are used, and it refreshes the token before each
-        request. It stays open when this client is closed. Raises NotConfigured.
+        The classes of `kubernetes.aio` work too. The server, certificates, proxy and headers of
+        `client` are used, and `client` refreshes the token before each request. It stays open when
+        the new client is closed. Raises NotConfigured.
         """
         from ._official_client import ClientCredentials
 
@@ -95,7 +100,10 @@ class Api:
         return cls(Transport(credentials, manager, proxy), manager=manager, timeout=timeout)
 
     def impersonating(self, user: str) -> Api:
-        """Return a client that acts as another user, like `kubectl --as`. Close only this one."""
+        """Return a client that acts as another user, like `kubectl --as`.
+
+        Both clients share their connections, so close only the original client.
+        """
         return Api(self._transport._impersonating(user), manager=self.manager, timeout=self.timeout)
 
     async def __aenter__(self) -> Api:
@@ -197,8 +205,9 @@ class Api:
     ) -> Object:
         """Create or update an object with server-side apply.
 
-        Removes fields of this manager that `body` lacks, and takes over those of other managers.
-        Without `force`, a field of another manager raises Conflict.
+        The server removes the fields that this manager owns and `body` lacks. With `force`, this
+        manager takes over conflicting fields from other managers. Without `force`, a field of
+        another manager raises Conflict.
         """
         body = {"apiVersion": resource.api_version, "kind": resource.kind, **_as_dict(body)}
         query = [("fieldManager", manager or self.manager), ("force", str(force).lower())]
@@ -251,7 +260,7 @@ class Api:
     ) -> bool:
         """Delete an object and return whether it existed.
 
-        Raises Conflict if `uid` or `resource_version` is given and is not that of the object.
+        Raises Conflict if `uid` or `resource_version` is given and does not match the object.
         """
         given = {k: v for k, v in (("uid", uid), ("resourceVersion", resource_version)) if v}
         options = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": given}
@@ -320,7 +329,8 @@ class Api:
                 yield _events(resource, lines)
         except NotFound as error:
             if _is_dra(resource) and not error.reason:
-                # As in _call, the server no longer has this version. The next watch uses another.
+                # As in `_call`, a 404 without a reason means that the server no longer serves this
+                # API version. The next watch uses another version.
                 await self.dra_version(refresh=True)
             raise
 
@@ -387,7 +397,11 @@ class Api:
 async def _find_credentials(
     kubeconfig: str | Path | None, context: str | None
 ) -> tuple[Credentials, str | None, str, str]:
-    """Return the credentials, their proxy, their namespace, and their origin in words."""
+    """Find credentials in a kubeconfig or in the pod's service account.
+
+    Returns the credentials, the URL of their proxy, their default namespace, and a description of
+    the cluster for messages.
+    """
     problem = ""
     if kubeconfig is None and context is None:
         try:

@@ -8,7 +8,10 @@ from typing import Self
 
 
 class BackgroundTask(ABC):
-    """Runs in the background; use it as a context manager, or call `start()` and `stop()`."""
+    """A base class whose `run()` method runs in a background task.
+
+    Use an instance as an async context manager, or call `start()` and `stop()`.
+    """
 
     _task: asyncio.Task[None] | None = None
 

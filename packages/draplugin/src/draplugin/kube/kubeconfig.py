@@ -1,7 +1,8 @@
-"""The server and the credentials of a kubeconfig, as kubectl uses them.
+"""Read the server and the credentials from a kubeconfig, as kubectl does.
 
-The loader of the package `kubernetes` differs in how it merges files, ignores impersonation, and
-sends requests without credentials when a plugin fails. It only renews tokens of OpenID Connect.
+The loader of the package `kubernetes` merges files differently, ignores impersonation, and sends
+requests without credentials when a plugin fails. This module therefore uses that loader only to
+renew OpenID Connect tokens.
 """
 
 from __future__ import annotations
@@ -41,10 +42,11 @@ _CONFLICTS = (
 
 
 class Kubeconfig:
-    """Reads a kubeconfig, or with None those that kubectl uses. `context` is the one that was read.
+    """Provides the server and the credentials of one context of a kubeconfig.
 
-    It is read again, and its plugin run again, when the credentials expire or the server refuses
-    them.
+    If `path` is None, the files that kubectl would use are read. The attribute `context` is the
+    context that was read last. The kubeconfig is read again, and its credential plugin is run
+    again, when the credentials expire or the server refuses them.
     """
 
     def __init__(self, path: str | Path | None, context: str | None = None) -> None:
@@ -55,9 +57,10 @@ class Kubeconfig:
         self.context: Context | None = None
 
     async def endpoint(self, refused: Endpoint | None = None, /) -> Endpoint:
-        """Return the endpoint of the context; see Credentials."""
+        """Return the server and the credentials, renewed if they have expired or are `refused`."""
         if self._endpoint is None or self._endpoint is refused or time.time() >= self._expires:
-            # The same context as before, even if a user has switched to another cluster since.
+            # Keep using the context that was read first, even if the user has switched to another
+            # cluster since.
             self.context = read_context(paths(self._path), self._name)
             self._name = self.context.name
             try:
@@ -68,7 +71,7 @@ class Kubeconfig:
                 )
                 raise NotConfigured(f"the kubeconfig cannot be used: {reason}") from None
             except (ValueError, KeyError, TypeError, AttributeError):
-                # Not the error, which may quote a key.
+                # The original error is left out, because it may quote a key.
                 raise NotConfigured(
                     f"the kubeconfig has an invalid value in context {self._name}"
                 ) from None
@@ -113,7 +116,8 @@ def _server(context: Context) -> str:
         raise NotConfigured(f"the cluster of context {context.name} has no server")
     if "://" in server:
         return server
-    # client-go looks at the settings of TLS before it has copied them, so this is never https.
+    # A server without a scheme is always http, because client-go checks for TLS settings before it
+    # has copied them.
     return f"http://{server}"
 
 
@@ -134,7 +138,7 @@ async def _credentials(context: Context) -> Issued:
 
 
 def _token_of_file(user: Section) -> str:
-    """The file wins over `token`, which is the fallback."""
+    """Return the token in the user's `tokenFile`, or `token` if the file is empty or unreadable."""
     try:
         token = Path(user["tokenFile"]).read_text().strip()
     except OSError:
@@ -176,7 +180,8 @@ async def _renewed(provider: Section) -> str:
         "users": [{"name": "only", "user": {"auth-provider": provider}}],
     }
     result = Configuration()
-    with suppress(Exception):  # it raises anything, and its messages quote tokens
+    # The loader can raise any exception, and its messages quote tokens.
+    with suppress(Exception):
         await load_kube_config_from_dict(config, client_configuration=result)  # type: ignore[no-untyped-call]
     token = str(result.api_key.get("BearerToken", "")).removeprefix("Bearer ")
     if _expiry(token) <= time.time():

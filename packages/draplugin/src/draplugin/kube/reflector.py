@@ -53,7 +53,10 @@ class Change:
 
 @with_old_names
 class Backoff:
-    """Random waits between `minimum` and a limit that doubles up to `maximum` seconds."""
+    """Exponential back-off: random waits from `minimum` to a limit that doubles up to `maximum`.
+
+    All times are in seconds.
+    """
 
     def __init__(
         self, minimum: float = 0.8, maximum: float = 30.0, rng: random.Random | None = None
@@ -68,19 +71,24 @@ class Backoff:
         self._bound = self._minimum * 2
 
     def next(self, at_least: float | None = None) -> float:
-        """Return the seconds to wait; `at_least`, as the server requested, counts up to 120 s."""
+        """Return the seconds to wait before the next attempt, and double the limit.
+
+        `at_least` is the wait that the server has requested. It is honoured up to 120 s.
+        """
         wait = self._rng.uniform(self._minimum, self._bound)
         self._bound = min(self._bound * 2, self._maximum)
         return max(wait, min(at_least or 0.0, 120.0))
 
 
 class Reflector(BackgroundTask):
-    """Keeps a copy of all objects of one resource that match the selectors.
+    """Keeps a local copy of all objects of one resource that match the selectors.
 
-    `items` remains while the server is unavailable and after `stop()`; `problem` is the error.
-    `restarts` counts why a list or watch ended: closed, gone, or the error's class in lower case.
-    `keep` converts each object to what `items` has, which needs the name, namespace, UID and
-    resource version in its metadata.
+    `items` keeps its content while the server is unavailable and after `stop()`. `problem` is the
+    current error, or None. `restarts` counts how often a list or watch ended, by cause: closed,
+    gone, unexpected, or the error's class in lower case.
+
+    `keep` converts each object before it is stored in `items`. Its result must keep the name,
+    namespace, UID and resource version in the metadata.
     """
 
     def __init__(
@@ -130,8 +138,8 @@ class Reflector(BackgroundTask):
     def relist(self) -> None:
         """Give up the watch, and read a new list at once; `items` remains until then.
 
-        Call this if there is reason to doubt the watch. It stays silent for minutes if the server
-        has lost power, or if a router has forgotten the connection.
+        Call this if there is reason to doubt the watch. A broken watch stays silent for minutes if
+        the server has lost power, or if a router has forgotten the connection.
         """
         self._outdated = True
         self._version = None
@@ -143,7 +151,7 @@ class Reflector(BackgroundTask):
         await self._synced.wait()
 
     def includes(self, version: str) -> bool:
-        """Whether `items` has all changes up to this resource version.
+        """Return whether `items` reflects all changes up to this resource version.
 
         Resource versions of one resource are integers that can be compared (KEP-5504; guaranteed
         since 1.35 and true for etcd before).
@@ -174,7 +182,8 @@ class Reflector(BackgroundTask):
                 self._backoff.reset()
             finally:
                 if self._interruption is not None and self._interruption.when() is not None:
-                    # The step can have ended before the interruption has reached it.
+                    # relist() was called. The step can have ended before the timeout cancelled it,
+                    # and overwritten these two fields, so they are set again.
                     self._outdated = True
                     self._version = None
                 self._interruption = None
@@ -187,7 +196,7 @@ class Reflector(BackgroundTask):
                 return 0.0
             return await self._watch(self._version)
         except Gone as error:
-            # This is no failure of the server; only a new list is needed.
+            # This is not a failure of the server; only a new list is needed.
             self._version = None
             self._count("gone")
             return self._backoff.next(error.retry_after)
@@ -216,7 +225,7 @@ class Reflector(BackgroundTask):
         self.problem = None
 
     async def _list(self) -> None:
-        # Without the argument, so that a subclass of Api for 0.1.0 works.
+        # `keep` is passed only if it is set, so that a subclass of Api for 0.1.0 still works.
         keep = {} if self._keep is None else {"keep": self._keep}
         items, version = await self._api.list_with_version(
             self.resource, self._namespace, self._selectors, **keep
@@ -239,7 +248,8 @@ class Reflector(BackgroundTask):
             # The object was deleted and created again while no watch was open.
             self._notify(Change("deleted", key, self._items.pop(key)))
             old = None
-        # Equal versions are not enough, because a restored datastore hands its numbers out again.
+        # Compare the whole objects and not only their resource versions, because a restored
+        # datastore uses the same version numbers again.
         if old == item:
             return
         self._items[key] = item

@@ -14,10 +14,11 @@ MOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 
 class ServiceAccount:
-    """Reads the files that the kubelet mounts into a pod.
+    """Reads the token and the CA certificate that the kubelet mounts into a pod.
 
-    The kubelet replaces the token when 80 % of its lifetime have passed, and the authority when the
-    cluster's is rotated. Both files are therefore read for each request, which takes 0.05 ms.
+    The kubelet replaces the token when 80 % of its lifetime have passed, and the CA certificate
+    when the cluster's certificate authority is rotated. Both files are therefore read for each
+    request, which takes 0.05 ms.
     """
 
     def __init__(self, server: str, mount: Path) -> None:
@@ -48,7 +49,7 @@ class ServiceAccount:
         return file.read_text().strip() if file.is_file() else "default"
 
     async def endpoint(self, _: Endpoint | None = None, /) -> Endpoint:
-        """Read the token and the authority; see Credentials."""
+        """Return the server with the current token and CA certificate from the mounted files."""
         authority = (self._mount / "ca.crt").read_text()
         if self._tls is None or authority != self._authority:
             self._authority, self._tls = authority, tls_context(authority)
@@ -57,7 +58,10 @@ class ServiceAccount:
 
 
 def tls_context(authority: str | None) -> ssl.SSLContext:
-    """Return a context that trusts this PEM text, or the system's authorities if it is None."""
+    """Return a TLS context that trusts the CA certificates in the PEM text `authority`.
+
+    If `authority` is None, the context trusts the system's certificate authorities.
+    """
     context = ssl.create_default_context(cadata=authority)
     # Since Python 3.13 the default refuses authorities without key identifiers or a key usage.
     # kubectl accepts them, and clusters have them: MicroK8s until June 2026 (canonical/microk8s

@@ -22,11 +22,12 @@ from .errors import NotConfigured, Unavailable, error_from
 
 Query = Sequence[tuple[str, str]]
 _JSON = "application/json"
-# Each TLS connection has a buffer of 256 KiB (asyncio/sslproto.py). More requests at the same
-# time wait for a connection.
+# The number of connections is limited, because each TLS connection has a buffer of 256 KiB
+# (asyncio/sslproto.py). Further requests wait for a free connection.
 MAX_CONNECTIONS = 4
-# A TLS handshake has more bytes than the renewal of a Lease. The server waits for 90 s
-# (k8s.io/apiserver pkg/server/secure_serving.go, IdleTimeout).
+# How long an idle connection is kept for reuse, because a TLS handshake transfers more bytes than
+# the renewal of a Lease. The server closes idle connections after 90 s (k8s.io/apiserver
+# pkg/server/secure_serving.go, IdleTimeout).
 _KEEP_OPEN = 30.0  # seconds
 
 
@@ -35,7 +36,8 @@ class Endpoint:
     """The address of an API server, and the credentials for it.
 
     `server` is a URL that can have a path. `authorization` is the value of the HTTP header.
-    `server_name` is the name in the server's certificate if it differs from that in the URL.
+    `server_name` is the name in the server's certificate if it differs from the host name in the
+    URL.
     """
 
     server: str
@@ -47,7 +49,7 @@ class Endpoint:
 
 
 class Credentials(Protocol):
-    """Where the client finds the API server and its credentials, which can change at any time."""
+    """A source of the API server's address and credentials, which can change at any time."""
 
     async def endpoint(self, refused: Endpoint | None = None, /) -> Endpoint:
         """Return the current endpoint; it is called before each request.
@@ -72,9 +74,10 @@ class _Impersonation:
 
 
 class Transport:
-    """Sends requests with the current credentials. Create it in a running event loop.
+    """Sends HTTP requests to the API server with the current credentials.
 
-    `proxy` is that of the endpoint. One for SOCKS has to be known before the first connection.
+    Create it in a running event loop. `proxy` is the URL of the endpoint's proxy. It is passed here
+    because a SOCKS proxy must be known before the first connection.
     """
 
     def __init__(
@@ -88,7 +91,7 @@ class Transport:
         self._watches = aiohttp.ClientSession(connector=_connector(proxy), headers=headers)
 
     def _impersonating(self, user: str) -> Transport:
-        """Return a transport with the same connections whose requests count as those of `user`."""
+        """Return a transport that shares these connections and impersonates `user`."""
         other = copy.copy(self)
         other._credentials = _Impersonation(self._credentials, user)
         return other

@@ -54,7 +54,7 @@ class LocalApiServer:
         self._directory = Path(tempfile.mkdtemp(prefix="apiserver-"))
         #: The path of a kubeconfig with administrator rights.
         self.kubeconfig = self._directory / "kubeconfig"
-        # The server creates this file with its certificate and that of the signing authority.
+        # The server creates this file. It contains the server's certificate and the CA certificate.
         self._certificate = self._directory / "certs" / "apiserver.crt"
         self._token = secrets.token_urlsafe(32)
         self._processes: list[subprocess.Popen[bytes]] = []

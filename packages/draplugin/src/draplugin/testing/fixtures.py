@@ -15,7 +15,7 @@ from .kubelet import FakeKubelet
 
 @pytest.fixture(scope="session")
 def api_server() -> Iterator[LocalApiServer]:
-    """A real kube-apiserver; tests are skipped if its programs are not installed."""
+    """Provide a real kube-apiserver, or skip the test if its programs are not installed."""
     try:
         assets = find_assets()
     except ApiServerNotFound as reason:
@@ -26,13 +26,16 @@ def api_server() -> Iterator[LocalApiServer]:
 
 @pytest.fixture
 def kubelet_root() -> Iterator[Path]:
-    """A temporary directory with a short path; those of pytest are too long for unix sockets."""
+    """Provide a temporary directory with a short path.
+
+    The paths of pytest's own temporary directories are too long for unix sockets.
+    """
     with tempfile.TemporaryDirectory(prefix="k") as directory:
         yield Path(directory)
 
 
 @pytest_asyncio.fixture
 async def fake_kubelet(kubelet_root: Path) -> AsyncIterator[FakeKubelet]:
-    """A running FakeKubelet."""
+    """Provide a running FakeKubelet."""
     async with FakeKubelet(kubelet_root) as running:
         yield running

@@ -8,7 +8,7 @@ pkg/kubelet/pluginmanager):
 * It uses the first service in the plugin's list that it knows.
 * It prepares all claims of a pod in one call, and needs a result for exactly these, within 45 s.
 * It prepares a claim only once, and again after a restart of the kubelet.
-* It deletes the node's slices when it starts, and those of a driver 30 s after it disconnected.
+* It deletes the node's slices when it starts, and a driver's slices 30 s after it disconnected.
 * It reconnects a health stream after five seconds.
 
 It runs no containers. The times can be shortened for tests.
@@ -78,8 +78,8 @@ class FakeKubelet:
     """A fake kubelet with the directories `root/plugins` and `root/plugins_registry`.
 
     `supported` are the services that it knows. `wipe` is called to delete the node's slices, with
-    the name of a driver or None for all. `log` has messages about registrations and streams.
-    Without `health`, it does not watch the health of devices.
+    the name of a driver or None for all. `log` collects messages about registrations and streams.
+    If `health` is false, the kubelet does not watch the health of devices.
     """
 
     def __init__(
@@ -208,7 +208,7 @@ class FakeKubelet:
             await asyncio.sleep(self.timings.poll)
 
     async def _follow(self, path: Path) -> None:
-        """Connect to the plugin of a socket, again with back-off if that fails."""
+        """Register and watch the plugin of a socket, and retry with back-off if that fails."""
         wait = self.timings.retry_initial
         while True:
             try:
@@ -308,7 +308,10 @@ def _sockets(directory: Path) -> dict[Path, Identity]:
 def _succeeded(
     call: str, claims: Sequence[ClaimRef], errors: Mapping[str, str], failure: type[Exception]
 ) -> Iterator[str]:
-    """Iterate over the UIDs of claims without an error; raise `failure` like the kubelet."""
+    """Yield the UIDs of the claims that succeeded, and raise `failure` at the first error.
+
+    Like the kubelet, this also raises `failure` if a result is missing or is for an unknown claim.
+    """
     names = {claim.uid: claim.name for claim in claims}
     for uid, text in errors.items():
         if uid not in names:

@@ -51,7 +51,7 @@ class ValidationResult:
 def validate(
     obj: Readable, server: Version = NEWEST, *, admin_namespace: bool = True
 ) -> ValidationResult:
-    """Validate the creation of an object as this release does with `fieldValidation=Strict`.
+    """Validate a new object as Kubernetes version `server` does with `fieldValidation=Strict`.
 
     `admin_namespace` states whether the namespace has the label that permits admin access. Raises
     ValueError for an unknown API group or kind, or a version that the server does not serve.
@@ -73,7 +73,7 @@ def validate(
         return ValidationResult(tuple(sorted(_cause(version, problem) for problem in problems)))
     root = Field(version, server)
     _RULES[kind](root, value)
-    # Before 1.34, a server drops the field by default.
+    # Before 1.34, a server drops the field adminAccess by default.
     if not admin_namespace and server >= (1, 34) and kind.startswith("ResourceClaim"):
         objects.check_admin_access(root, value)
     return ValidationResult(tuple(dict.fromkeys(root.causes)))

@@ -19,7 +19,7 @@ _MAX_VALUES = 10
 
 
 def check_request_policy(field: Field, policy: CapacityRequestPolicy, capacity: str) -> None:
-    """Validate the policy of a capacity with this value."""
+    """Validate the request policy of a capacity whose total amount is `capacity`."""
     if policy.valid_values and policy.valid_range is not None:
         field.add(FORBIDDEN, "must have only one of validValues and validRange")
     elif policy.default is None and (policy.valid_values or policy.valid_range is not None):

@@ -44,7 +44,7 @@ def _check_expression(field: Field, expression: str) -> None:
 
 
 def check_configuration(field: Field, opaque: OpaqueDeviceConfiguration | None) -> None:
-    """Validate the only kind of configuration."""
+    """Validate the opaque configuration of a class or claim: its driver name and parameters."""
     if opaque is None:
         field.add(REQUIRED, "must be set")
         return

@@ -48,7 +48,11 @@ _DEVICE = re.compile(r"^(spec\.devices\[\d+\])\.(?!name\b)")
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """A field with its v1 path, for a `server` version; `causes` are those of the whole object."""
+    """A field of the object that is being validated, to which the rules add their errors.
+
+    `path` is the field's path in v1 form, and `server` the Kubernetes version whose behaviour is
+    imitated. All fields of one object share the list `causes`, which collects the errors.
+    """
 
     api_version: str
     server: Version
@@ -68,7 +72,7 @@ class Field:
         self.causes.append(Cause(path, reason, message))
 
     def invalid(self, problems: Iterable[str], *, declarative: bool = False) -> None:
-        """Add an error for each problem; see `add`."""
+        """Add an error with the reason FieldValueInvalid for each message in `problems`."""
         for problem in problems:
             self.add(INVALID, problem, declarative=declarative)
 
@@ -82,7 +86,7 @@ class Field:
         key_field: str = "",
         declarative: bool = True,
     ) -> None:
-        """Check every item of a list, their number, and that keys are unique.
+        """Validate a list: its length, each item with `check`, and that its keys are unique.
 
         If there are more than `maximum` items, newer servers report only that. Kubernetes 1.31 also
         checks the items, reports the reason `TOO_LONG`, and reports duplicates at `key_field`.

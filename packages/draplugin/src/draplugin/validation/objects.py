@@ -70,7 +70,7 @@ def check_resource_claim_template(field: Field, obj: ResourceClaimTemplate) -> N
     at = field.at("spec", "metadata")
     check_labels_and_annotations(at, metadata)
     for name in encode(metadata):
-        # A created claim cannot take over other fields.
+        # A template can pass only labels and annotations on to the claims created from it.
         if name not in ("labels", "annotations"):
             at.at(name).add(FORBIDDEN, "cannot be set")
     _check_claim_spec(field.at("spec", "spec"), obj.spec.spec)
@@ -187,7 +187,10 @@ def _check_claim_configuration(names: Names, field: Field, item: DeviceClaimConf
 
 
 def check_admin_access(field: Field, obj: ResourceClaim | ResourceClaimTemplate) -> None:
-    """Refuse admin access; it needs the label `resource.kubernetes.io/admin-access: "true"`."""
+    """Add an error if a request of the claim or template asks for admin access.
+
+    Call this for namespaces without the label `resource.kubernetes.io/admin-access: "true"`.
+    """
     spec = obj.spec.spec if isinstance(obj, ResourceClaimTemplate) else obj.spec
     for index, request in enumerate(spec.devices.requests):
         if request.exactly is not None and request.exactly.admin_access:

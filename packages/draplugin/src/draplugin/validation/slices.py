@@ -30,7 +30,7 @@ _MAX_COUNTERS = 32
 _MAX_COUNTER_SETS = 8
 _MAX_CONSUMED_COUNTER_SETS = 2
 _MAX_BINDING_CONDITIONS = 4
-#: The kinds of attribute that are lists, and the first Kubernetes that has them.
+#: The attribute fields that contain lists, and the first Kubernetes version that knows them.
 LIST_KINDS = frozenset({"ints", "bools", "strings", "versions"})
 LISTS_SINCE = (1, 36)
 _MAX_POOL_NAME_BYTES = 253
@@ -116,7 +116,7 @@ def _check_device(per_device: bool, field: Field, device: Device) -> None:
     most = limits.MAX_ATTRIBUTES_AND_CAPACITIES
     if count > most:
         field.add(INVALID, f"must have at most {most} attributes and capacities together")
-    # Lists are dropped, so each attribute has one value.
+    # The server drops lists by default, so each attribute counts as one value.
     if len(device.attributes) > _MAX_VALUES:
         field.add(INVALID, f"must have at most {_MAX_VALUES} attribute values")
     for name, attribute in device.attributes.items():
@@ -170,7 +170,10 @@ def _check_taint(field: Field, taint: DeviceTaint) -> None:
 
 
 def _check_counters(field: Field, name: str, value: str, counters: Mapping[str, Counter]) -> None:
-    """Check the name of a counter set, which is in the field `name`, and those of its counters."""
+    """Validate the name of a counter set, and the number and names of its counters.
+
+    `value` is the name of the set, and `name` is the JSON field that contains it.
+    """
     if value:
         field.at(name).invalid(formats.label_problems(value), declarative=True)
     else:

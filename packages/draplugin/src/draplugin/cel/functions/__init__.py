@@ -48,7 +48,7 @@ STANDARD: Library = {
     **kubernetes.FUNCTIONS,
     **network.FUNCTIONS,
 }
-#: Libraries of newer versions.
+#: The libraries that only newer versions offer; `draplugin.cel.environment` lists since when.
 FORMATS = formats.FUNCTIONS
 TOLERANT_VERSIONS = kubernetes.TOLERANT_VERSIONS
 MAP_INSERT = collections.MAP_INSERT

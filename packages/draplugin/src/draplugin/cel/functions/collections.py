@@ -129,7 +129,7 @@ def _unwrap(items: Items) -> Items:
     return tuple(item.value for item in items if isinstance(item, Optional) and item.some)
 
 
-#: Optional values, sets, and lists as in Kubernetes' own library.
+#: The functions of optional values and sets, and the list functions of Kubernetes' own library.
 FUNCTIONS: Library = {
     **dict.fromkeys(("size(list(A)) int", "list(A).size() int"), len),
     **dict.fromkeys(("size(map(A, B)) int", "map(A, B).size() int"), len),

@@ -128,7 +128,7 @@ def _non_finite_symbol(value: float) -> str:
 
 
 def _integer(form: str) -> Callable[[Value, int], str]:
-    """Return a function that formats integers with a format of Python."""
+    """Return a function that formats an integer with the Python format specification `form`."""
     return lambda value, _: format(value, form)
 
 

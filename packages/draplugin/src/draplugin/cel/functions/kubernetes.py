@@ -21,7 +21,7 @@ from .library import Library
 
 
 def _checked(function: Callable[..., Value]) -> Callable[..., Value]:
-    """Return a function that raises `EvaluationError` instead of `ValueError`."""
+    """Wrap `function` so that it raises `EvaluationError` instead of `ValueError`."""
 
     def call(*args: Any, **options: Any) -> Value:
         try:

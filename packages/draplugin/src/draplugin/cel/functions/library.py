@@ -48,13 +48,13 @@ class Overload:
     run: Function
 
     def takes(self, args: Sequence[Value]) -> bool:
-        """Whether the arguments have the types of the parameters."""
+        """Return whether the arguments have the types of the parameters."""
         return all(map(_is_instance, self.params, args))
 
 
 @cache
 def overload(signature: str, function: Function) -> Overload:
-    """Parse a signature."""
+    """Create an Overload from a signature such as `string.size() int` and its implementation."""
     match = _SIGNATURE.fullmatch(signature)
     assert match is not None, signature
     receiver, name, arguments, result = match.groups()
@@ -77,7 +77,10 @@ def _type(text: str) -> Type:
 
 
 def _is_instance(t: Type, value: Value) -> bool:
-    """Whether a value has the type; of a list or map only the first member is checked."""
+    """Return whether a value is of the type `t`.
+
+    Only the first member of a list or map is checked.
+    """
     if t.kind in ("param", "dyn", "any"):
         return True
     if t.kind == "list":

@@ -1,4 +1,4 @@
-"""Functions of strings: those of CEL itself and version 2 of the string extensions.
+"""The string functions of CEL itself and of version 2 of the string extensions.
 
 Indices count code points. Rules: cel-go ext/strings.go at v0.29.
 """

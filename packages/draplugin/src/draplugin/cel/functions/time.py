@@ -34,7 +34,7 @@ _UNITS = {
 
 
 def _zone(name: str) -> tzinfo:
-    # Importing it takes 8 ms, and hardly any selector needs it.
+    # This import takes 8 ms, and hardly any selector needs it.
     from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
     match = _OFFSET.match(name)

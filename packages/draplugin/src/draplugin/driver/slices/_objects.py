@@ -19,12 +19,12 @@ _SETS_IN_A_SLICE = 8  # ResourceSliceMaxCounterSets
 
 
 def is_list(value: object) -> bool:
-    """Whether the value of an attribute is a list."""
+    """Return whether the value of an attribute is a list."""
     return isinstance(value, (list, tuple))
 
 
 def attribute_kind(value: object) -> str:
-    """Return the API's name for the type of a single value."""
+    """Return the API's name for the type of one attribute value: bool, int, version or string."""
     kinds = ((bool, "bool"), (int, "int"), (Semver, "version"))
     return next((name for kind, name in kinds if isinstance(value, kind)), "string")
 
@@ -35,7 +35,7 @@ def content(slice_: Object) -> list[Object]:
 
 
 def counter_slices(counters: Counters) -> list[list[Object]]:
-    """Return the `sharedCounters` of each slice that these counter sets need."""
+    """Split the counter sets over slices, and return the `sharedCounters` of each slice."""
     sets = _counter_sets("name", counters)
     size = _SETS_IN_A_SLICE
     return [sets[start : start + size] for start in range(0, len(sets), size)]
@@ -85,9 +85,10 @@ def _counter_sets(key: str, counters: Counters) -> list[Object]:
 
 
 def own_device(device: Any) -> Device:
-    """Return a Device, also for one of `draplugin.api.slice` or of the package `kubernetes`.
+    """Convert a device in any accepted form to the `Device` class that drivers use.
 
-    Raises ValueError for a field that a Device cannot have.
+    The argument can be such a Device, a device of `draplugin.api.slice`, or a model of the package
+    `kubernetes`. Raises ValueError for a field that a Device cannot represent.
     """
     if isinstance(device, Device):
         if not device.capacity:

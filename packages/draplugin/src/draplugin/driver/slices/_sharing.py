@@ -1,7 +1,8 @@
 """Check the counters and request policies by which claims share hardware.
 
-A device with a mistake in them is not published at all: without them the scheduler would hand out
-more than exists, and with an unknown counter it would ignore the whole pool.
+A device with an invalid counter or policy is not published at all. If only that part were omitted,
+the scheduler would allocate more than exists. With an unknown counter, it would ignore the whole
+pool.
 """
 
 from __future__ import annotations

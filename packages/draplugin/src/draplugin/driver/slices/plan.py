@@ -4,7 +4,7 @@ Pool generations follow the Go controller (resourceslicecontroller.go of
 k8s.io/dynamic-resource-allocation). Consumers use only the slices with the highest generation of a
 pool, and only if their number equals `resourceSliceCount`. A change to a single slice therefore
 keeps the generation, while any other change gives all slices the next generation. Slice names are
-deterministic, so that a new instance of the driver updates the slices of the last one.
+deterministic, so that a new instance of the driver updates the slices of the previous instance.
 """
 
 from __future__ import annotations
@@ -23,10 +23,10 @@ from ._objects import Counters, content, counter_slices, device_object, is_list
 
 @dataclass(frozen=True, slots=True)
 class Pool:
-    """The pool of one driver on one node.
+    """The resource pool of one driver on one node.
 
-    Its `name` is by default that of the node, and `prefix`, the name of its first slice,
-    `<node>-<driver>`.
+    `name` defaults to the name of the node. `prefix` is the name of the pool's first slice, and
+    defaults to `<node>-<driver>`.
     """
 
     driver: str
@@ -39,13 +39,13 @@ class Pool:
         object.__setattr__(self, "prefix", self.prefix or f"{self.node}-{self.driver}")
 
     def slice_name(self, index: int = 0) -> str:
-        """Return `<prefix>` for the first slice, `<prefix>-2` for the second."""
+        """Return the name of a slice: `<prefix>` for index 0, `<prefix>-2` for index 1."""
         return self.prefix + (f"-{index + 1}" if index else "")
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The writes in the order in which to execute them; false if there are none."""
+    """The slices to delete, update and create, in this order. An empty plan is false."""
 
     deletes: tuple[Object, ...] = ()
     updates: tuple[Object, ...] = ()
@@ -61,10 +61,11 @@ LastWrites = Mapping[str, tuple[Any, Any]]
 
 
 def split(devices: Sequence[Device], most: int = MAX_DEVICES_WITH_TAINTS) -> list[Sequence[Device]]:
-    """Distribute the devices over slices with at most `most`, in their order.
+    """Split the devices, in their order, into groups of at most `most`, one for each slice.
 
-    The default is the limit for a slice with a tainted device; with the higher limit for others,
-    the first taint would rewrite all slices. An empty slice shows that the driver runs there.
+    The default is the API's limit for a slice with a tainted device. With the higher limit for
+    other slices, the first taint would rewrite all slices. Without devices, the result is one empty
+    group, because an empty slice shows that the driver runs on the node.
     """
     is_advanced = any(
         d.taints or d.consumes_counters or any(map(is_list, d.attributes.values())) for d in devices
@@ -84,10 +85,10 @@ def plan(
 ) -> Plan:
     """Return the writes that change the slices `current` into `desired`.
 
-    `current` are the slices that the pool replaces. `desired` has the devices of each slice,
-    or is None to delete all slices. The server stores some values in another form, such as `1024Mi`
-    as `1Gi`; with `last_writes`, a slice that differs only in this way is not written again.
-    `counters` are the pool's counter sets, which the API wants in slices without devices.
+    `current` are the slices that the pool replaces. `desired` lists the devices of each slice, or
+    is None to delete all slices. The server stores some values in another form, such as `1024Mi` as
+    `1Gi`; with `last_writes`, a slice that differs only in this way is not written again.
+    `counters` are the pool's counter sets, which the API requires to be in slices without devices.
     """
     stored = {slice_["metadata"]["name"]: slice_ for slice_ in current}
     devices = {

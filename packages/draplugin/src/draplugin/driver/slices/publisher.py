@@ -50,7 +50,7 @@ class Publication:
 
     `omissions` lists the parts of devices that this package found invalid or the API server
     rejected. `dropped_fields` are device fields that the server silently dropped (`taints` if the
-    feature gate DRADeviceTaints is off). `complete` is true if the server has all other parts.
+    feature gate DRADeviceTaints is off). `complete` is true if the server stores all other parts.
     `problem` is the API error, if the attempt failed. `runtime_problem` says why the node's
     container runtime may ignore the devices of claims.
     """
@@ -69,13 +69,15 @@ class Publication:
 class SlicePublisher(BackgroundTask):
     """Publishes the devices of one driver on one node, as the slices of one pool.
 
-    `pool` is its name, by default the node's, and `prefix` the name of its first slice. A driver
-    that never taints a device can raise `max_devices`, the size of a slice, to 128.
-    Nothing is written before `set_devices()` or `publish()` is called. `stop()` keeps the slices.
+    `pool` is the name of the pool, by default the node's name, and `prefix` is the name of its
+    first slice. A driver that never taints a device can raise `max_devices`, the size of a slice,
+    to 128. Nothing is written before `set_devices()` or `publish()` is called. `stop()` keeps the
+    slices.
 
     For several pools, run a publisher for each, with its own `pool` and `prefix`. Both must be
-    unique in the cluster, so include the node's name. Start all of them before the first publishes:
-    it deletes the driver's slices on this node that belong to no running publisher.
+    unique in the cluster, so include the node's name. Start all publishers before any of them
+    publishes, because the first publication deletes the driver's slices on this node that belong to
+    no running publisher.
     """
 
     def __init__(
@@ -103,16 +105,18 @@ class SlicePublisher(BackgroundTask):
         self._desired: tuple[Device, ...] | None = None
         self._counters: Counters = {}
         self._next_correction: asyncio.TimerHandle | None = None
-        self._abandoned: set[str] | None = None  # UIDs
+        # The UIDs of the slices that belonged to no running publisher at the first publication.
+        self._abandoned: set[str] | None = None
         self._revision = 0
         self._published_revision = 0
         self._progress = asyncio.Condition()
         self._wake = asyncio.Event()
         self._recreate_delay = 0.0
         self._retry_after: float | None = None
-        # The version of the last write; None if its result is unknown until a new list is read.
+        # The resource version of the last write. It is None while the result of that write is
+        # unknown, until a new list is read.
         self._written_version: str | None = "0"
-        # Slices that this publisher deletes.
+        # The names of the slices that this publisher is deleting.
         self._deleting: set[str] = set()
         self._last_writes: dict[str, tuple[object, object]] = {}
         self._dropped_fields: dict[str, frozenset[str]] = {}
@@ -125,7 +129,7 @@ class SlicePublisher(BackgroundTask):
 
     @property
     def publication(self) -> Publication:
-        """The result of the last attempt; `problem` also reports a failing watch."""
+        """The result of the last attempt to publish; `problem` also reports a failing watch."""
         return replace(
             self._publication,
             problem=self._publication.problem or self._reflector.problem or "",
@@ -140,14 +144,15 @@ class SlicePublisher(BackgroundTask):
     def set_devices(
         self, devices: Iterable[Device] | None, *, counters: Counters | None = None
     ) -> None:
-        """Set the devices to publish, instead of all earlier ones; None deletes the pool's slices.
+        """Replace the set of devices to publish; None deletes the pool's slices.
 
         `counters` are the amounts that partitions consume: `{"gpu-0": {"memory": "80Gi"}}`. Raises
         ValueError if they are invalid.
         """
         desired = None if devices is None else tuple(map(own_device, devices))
         counters = checked_counters(counters or {})
-        # Python's True == 1 and Semver("1.0.0") == "1.0.0" are different attributes in the API.
+        # Python considers True equal to 1, and Semver("1.0.0") equal to "1.0.0". In the API they
+        # are different attributes, so the JSON forms are compared too.
         is_same = devices_of(desired or (), ()) == devices_of(self._desired or (), ())
         if self._revision and (desired, counters) == (self._desired, self._counters) and is_same:
             return
@@ -157,15 +162,15 @@ class SlicePublisher(BackgroundTask):
         self._wake.set()
 
     def relist(self) -> None:
-        """Read the slices again, because their watch may be dead; see `Reflector.relist`."""
+        """List the slices again, in case their watch is broken; see `Reflector.relist`."""
         self._reflector.relist()
 
     async def publish(
         self, devices: Iterable[Device] | None, *, counters: Counters | None = None
     ) -> Publication:
-        """Set the devices like `set_devices`, and wait until the API server has them.
+        """Set the devices like `set_devices`, and wait until the API server stores them.
 
-        API errors are retried, also after a timeout that the caller sets with `asyncio.timeout`.
+        API errors are retried, even after a timeout that the caller sets with `asyncio.timeout`.
         """
         self.set_devices(devices, counters=counters)
         revision = self._revision
@@ -268,9 +273,11 @@ class SlicePublisher(BackgroundTask):
         self._wake.set()
 
     def _of_pool(self, slices: list[Object]) -> list[Object]:
-        """Return the pool's slices, and those that were abandoned at the first publication.
+        """Return the slices that this publisher may update or delete.
 
-        A publisher in another process creates its slices again, with new UIDs, and then keeps them.
+        These are the slices of its pool, and the slices that belonged to no publisher of this
+        process at the first publication. If a publisher in another process owns such a slice, it
+        creates the slice again. The new slice has a new UID and is therefore left alone.
         """
         pools = {uid_of(slice_): slice_["spec"]["pool"]["name"] for slice_ in slices}
         if self._abandoned is None:
@@ -341,7 +348,7 @@ class SlicePublisher(BackgroundTask):
         self._deleting.discard(name)
 
     async def _current(self) -> list[Object]:
-        """Return the slices on the server, including the last write."""
+        """Return this driver's slices on this node, in a state that includes the last write."""
         if self._written_version is not None and self._reflector.includes(self._written_version):
             return list(self._reflector.items.values())
         query = selectors(None, self._selector)

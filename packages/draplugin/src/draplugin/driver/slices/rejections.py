@@ -18,7 +18,7 @@ from ._objects import is_list
 from .validate import Omission
 
 V = TypeVar("V")
-#: The limit of servers before 1.35.
+#: The maximum number of taints of one device on servers before 1.35.
 _MINIMUM_TAINTS = 4
 _field = re.compile(
     r"spec\.devices\[(\d+)\](?:\.basic)?"
@@ -27,7 +27,7 @@ _field = re.compile(
 
 
 class Rejections:
-    """The rejected parts of each device; they are forgotten when the device changes."""
+    """Remembers the parts of each device that the API server rejected, until the device changes."""
 
     def __init__(self) -> None:
         self._devices: dict[str, Device] = {}
@@ -48,7 +48,8 @@ class Rejections:
     def record(self, error: Invalid, names: Sequence[str]) -> bool:
         """Store the parts that `error` names, and return whether any of them is new.
 
-        `names` are those of the devices in the rejected slice, which `remove` has returned last.
+        `names` lists the device names in the order of the rejected slice. These devices must come
+        from the last call of `remove`.
         """
         is_new = False
         for index, item, detail in _rejected_items(error):

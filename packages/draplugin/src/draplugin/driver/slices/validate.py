@@ -2,9 +2,9 @@
 
 The API server rejects a whole slice, and with it all devices of the node, if one value is invalid
 (kubernetes-sigs/dranet #198, #300, #313 are three fixes of one such case). An invalid attribute,
-capacity or taint is therefore omitted, and a device only for its name or for `_sharing`. Names and
-values are never changed.
-Rules: k8s.io/kubernetes/pkg/apis/resource/validation at v1.37.
+capacity or taint is therefore omitted. A whole device is omitted only if its name is invalid or
+used twice, or if it fails the checks in `_sharing`. Names and values are never changed. Rules:
+k8s.io/kubernetes/pkg/apis/resource/validation at v1.37.
 """
 
 from __future__ import annotations
@@ -182,8 +182,9 @@ def taint_problem(taint: Taint) -> str:
 
 
 def cut_string(text: str, limit: int = limits.MAX_VALUE_BYTES) -> str:
-    """Cut text at a character boundary to `limit` bytes of UTF-8, by default as for an attribute.
+    """Cut text at a character boundary to `limit` bytes of UTF-8.
 
-    For drivers that publish names they did not choose, such as the name of a remote device.
+    The default is the API's limit for the value of an attribute. Use this to publish names that the
+    driver did not choose, such as the name of a remote device.
     """
     return formats.cut(text, limit)

@@ -47,7 +47,10 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
         terminal.ready()
         write(found, output)
     elif peripherals:
-        places = {it.address: (it.node, it.radio, it.input_kind or "-") for it in peripherals}
+        places = {
+            peripheral.address: (peripheral.node, peripheral.radio, peripheral.input_kind or "-")
+            for peripheral in peripherals
+        }
         table = PeripheralTable(rows(with_pods(kubectl, peripherals)), places if output else None)
         if not terminal.plain_table(table.cells):
             terminal.result(table)
@@ -199,8 +202,12 @@ def with_pods(kubectl: Kubectl, peripherals: Collection[Peripheral]) -> list[Per
         namespace = claim["metadata"]["namespace"]
         name = claim["metadata"]["name"]
         consumers = claim.get("status", {}).get("reservedFor", [])
-        pods[f"{namespace}/{name}"] = [f"{namespace}/{it['name']}" for it in consumers]
+        pods[f"{namespace}/{name}"] = [f"{namespace}/{consumer['name']}" for consumer in consumers]
     return [
-        replace(it, pods=it.pods or tuple(pod for name in it.claims for pod in pods.get(name, ())))
-        for it in peripherals
+        replace(
+            peripheral,
+            pods=peripheral.pods
+            or tuple(pod for name in peripheral.claims for pod in pods.get(name, ())),
+        )
+        for peripheral in peripherals
     ]

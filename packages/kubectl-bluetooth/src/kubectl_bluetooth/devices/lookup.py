@@ -31,7 +31,12 @@ def find(kubectl: Kubectl, text: str) -> Peripheral:
     found = matching(peripherals, text)
     if len(found) == 1:
         return found[0]
-    listed = ", ".join(f"{each.label} ({each.address})" for each in found or peripherals) or "none"
+    listed = (
+        ", ".join(
+            f"{peripheral.label} ({peripheral.address})" for peripheral in found or peripherals
+        )
+        or "none"
+    )
     if found:
         raise Problem(f"Several paired devices have the name {text}. Use the address: {listed}.")
     what = "address" if address else "name"
@@ -59,5 +64,7 @@ def matching(peripherals: Sequence[Peripheral], text: str) -> list[Peripheral]:
     Differences in case, spacing and quotation marks are ignored.
     """
     wanted = folded(text)
-    same = [each for each in peripherals if folded(each.label) == wanted]
-    return same or [each for each in peripherals if wanted and wanted in folded(each.label)]
+    same = [peripheral for peripheral in peripherals if folded(peripheral.label) == wanted]
+    return same or [
+        peripheral for peripheral in peripherals if wanted and wanted in folded(peripheral.label)
+    ]

@@ -34,10 +34,13 @@ def is_speaker(kubectl: Kubectl, peripheral: Peripheral) -> bool:
     except KubectlError:
         return False
     devices = (device for item in slices for device in item["spec"].get("devices") or ())
-    has: Object = next(
-        (it.get("attributes", {}) for it in devices if it["name"] == peripheral.name), {}
+    attributes: Object = next(
+        (device.get("attributes", {}) for device in devices if device["name"] == peripheral.name),
+        {},
     )
-    return "input" not in has and bool(has.keys() & {"audioSink", "handsfree", "headset"})
+    return "input" not in attributes and bool(
+        attributes.keys() & {"audioSink", "handsfree", "headset"}
+    )
 
 
 def request(peripheral: Peripheral) -> Object:

@@ -61,7 +61,11 @@ def contents(cluster: Objects) -> list[Object]:
 
     A device that is being unpaired is left out, and so is a Secret that is being deleted.
     """
-    kept = {name: it for name, it in cluster.peripherals.items() if not _is_deleted(it)}
+    kept = {
+        name: peripheral
+        for name, peripheral in cluster.peripherals.items()
+        if not _is_deleted(peripheral)
+    }
     unpaired = cluster.peripherals.keys() - kept.keys()
     secrets = [
         _marked(secret, kept.get(stored.address(name)))
@@ -77,9 +81,9 @@ def _marked(secret: Object, peripheral: Object | None) -> Object:
     The value comes from the Peripheral, because the operator may not have copied a recent block to
     the Secret yet. Other Secrets, and a bond without a Peripheral, are returned unchanged.
     """
-    is_due = stored.role(secret["metadata"]["name"]) == "bond" and peripheral is not None
+    is_known_bond = stored.role(secret["metadata"]["name"]) == "bond" and peripheral is not None
     blocked = str(stored.is_blocked(peripheral, secret)).lower()
-    return stored.annotated(secret, {BLOCKED: blocked}) if is_due else secret
+    return stored.annotated(secret, {BLOCKED: blocked}) if is_known_bond else secret
 
 
 def _is_deleted(item: Object) -> bool:

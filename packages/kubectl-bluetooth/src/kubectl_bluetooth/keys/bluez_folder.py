@@ -128,7 +128,9 @@ def _read_entry(entry: Path, found: Folder) -> None:
 def _bond(folder: Path) -> Bond:
     """Read the bond in a device's folder. Raises ValueError with the reason if it is unusable."""
     # The pattern excludes the temporary files of GLib and the backup copies of editors.
-    paths = {it.name: it for it in folder.iterdir() if re.fullmatch("[a-z_]{1,64}", it.name)}
+    paths = {
+        entry.name: entry for entry in folder.iterdir() if re.fullmatch("[a-z_]{1,64}", entry.name)
+    }
     paths["cache"] = folder.parent / "cache" / folder.name
     files = {name: content for name, path in paths.items() if (content := _content(path))}
     if "info" not in files:

@@ -48,6 +48,9 @@ def _notes(work: Restore, others: Sequence[str]) -> list[str]:
         notes.append(
             f"The nodes need these keys in their key file: {needed}. See docs/how-to/encryption.md."
         )
-    if any(stored.role(n) == "identity" and stored.address(n) in work.replaced for n in secrets):
+    if any(
+        stored.role(name) == "identity" and stored.address(name) in work.replaced
+        for name in secrets
+    ):
         notes.append("A replaced identity key is used once bluetoothd has been restarted.")
     return notes

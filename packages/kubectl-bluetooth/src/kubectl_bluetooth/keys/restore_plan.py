@@ -60,7 +60,7 @@ class Restore:
         """Return the writes in the order in which they must run, and notes on what is kept."""
         return [
             *self._secrets("identity"),
-            *(it for kind in ("Peripheral", "Adapter") for it in self._objects(kind)),
+            *(entry for kind in ("Peripheral", "Adapter") for entry in self._objects(kind)),
             *self._secrets("spec", "held", "bond"),
         ]
 
@@ -68,7 +68,8 @@ class Restore:
         """Yield the steps and notes that restore all Adapters or all Peripherals of the backup."""
         is_radio = kind == "Adapter"
         saved, present = (
-            it.adapters if is_radio else it.peripherals for it in (self.backup, self.cluster)
+            objects.adapters if is_radio else objects.peripherals
+            for objects in (self.backup, self.cluster)
         )
         for name, original in sorted(saved.items()):
             item = original

@@ -25,7 +25,9 @@ SECRET_TYPE = f"{GROUP}/bond"
 OF_OUR_TYPE = f"--field-selector=type={SECRET_TYPE}"
 # The labels of a Secret. RADIO (on a bond), IDENTITY (on an identity key) and HELD (on a held key)
 # name the radio. KEY is only on an encrypted Secret, and names the encryption key.
-RADIO, IDENTITY, HELD, KEY = (f"{GROUP}/{it}" for it in ("adapter", "identity", "held", "key"))
+RADIO, IDENTITY, HELD, KEY = (
+    f"{GROUP}/{label}" for label in ("adapter", "identity", "held", "key")
+)
 # The annotations of a Secret: whether the device is blocked, the version of the Secret's format,
 # the resource version that orders the pairings, and the PairingRequest that made the key.
 BLOCKED, FORMAT, PAIRING, REQUEST = (

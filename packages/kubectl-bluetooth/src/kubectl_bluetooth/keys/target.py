@@ -53,10 +53,10 @@ class Target:
         The operator's namespace is created first if it is missing.
         """
         namespace = self.kubectl.namespace
-        steps = [*self._namespace(), *(it for it in plan if isinstance(it, Step))]
+        steps = [*self._namespace(), *(entry for entry in plan if isinstance(entry, Step))]
         for number, step in enumerate(steps, 1):
             terminal.result(f"{number:2}. {step.text}.")
-        for note in (it for it in plan if isinstance(it, str)):
+        for note in (entry for entry in plan if isinstance(entry, str)):
             terminal.result(note, "bold")
         if not steps or dry_run:
             why = "because of --dry-run" if steps else f"because nothing is left to {verb.lower()}"
@@ -101,7 +101,11 @@ def _run(kubectl: Kubectl, step: Step) -> None:
                     raise
                 # The operator has just created the object, so patch it instead. Leave
                 # `trusted: true` out, because a restore never unblocks a device.
-                spec = {k: v for k, v in body["spec"].items() if (k, v) != ("trusted", True)}
+                spec = {
+                    field: value
+                    for field, value in body["spec"].items()
+                    if (field, value) != ("trusted", True)
+                }
                 kubectl.patch(kind, name, spec)
         case "patch":
             kubectl.run("patch", kind, name, "--type=merge", f"--patch={json.dumps(body)}")

@@ -197,7 +197,9 @@ def _choose_adapter(kubectl: Kubectl, terminal: Terminal) -> str:
         raise Problem('The cluster has no radio. "kubectl bluetooth doctor" says why.')
     if len(usable) == 1:
         return usable[0].name
-    listed = [f"{key}  {each.name}  on node {each.node}" for key, each in enumerate(usable, 1)]
+    listed = [
+        f"{key}  {adapter.name}  on node {adapter.node}" for key, adapter in enumerate(usable, 1)
+    ]
     text = "\n".join(["The cluster has several radios:", *listed])
     if not terminal.interactive:
         raise Problem(f"{text}\nChoose one with --adapter.")
@@ -286,5 +288,5 @@ class _Pairing:
         now = time.monotonic()
         opened_at = self._opened_at
         remaining = None if opened_at is None else opened_at + self._seconds - now
-        ages = {address: now - heard_at for address, heard_at in self._heard_at.items()}
+        ages = {address: now - seen_at for address, seen_at in self._heard_at.items()}
         return PairingView(request, self._dialog, remaining, ages)

@@ -62,9 +62,9 @@ def news(known: Request, request: Request, interactive: bool, pattern: str = "")
     live view shows them. With a name `pattern`, the user is not asked to approve a device.
     """
     if not interactive:
-        heard = {device.address for device in known.seen}
+        already_seen = {device.address for device in known.seen}
         for device in request.seen:
-            if device.address not in heard:
+            if device.address not in already_seen:
                 yield " ".join(filter(None, ("Found", device.address, device.kind, device.name)))
     warned = {device.address for device in known.seen if device.used_on}
     for device in request.seen if pattern else ():
@@ -89,8 +89,10 @@ def _with_name(request: Request, known: Request) -> str:
 
     The operator's message contains only the address, but the user chose the device by its name.
     """
-    heard = (device for device in (*request.seen, *known.seen) if device.address == request.device)
-    name = next((device.name for device in heard), "")
+    matching = (
+        device for device in (*request.seen, *known.seen) if device.address == request.device
+    )
+    name = next((device.name for device in matching), "")
     if not name or name in request.sentence:
         return request.sentence
     if request.reason == "DeviceNotSeen":  # the user has just held its buttons

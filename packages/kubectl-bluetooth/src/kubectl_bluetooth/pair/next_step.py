@@ -47,17 +47,19 @@ def lead_on(kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask
     cluster = reading.read_if_used(kubectl)
     controller = controller_of(cluster, paired.name)
     if controller is not None and controller.claim:
-        users = [it for it in programs(cluster) if controller in held_by(cluster, it)]
+        users = [
+            program for program in programs(cluster) if controller in held_by(cluster, program)
+        ]
         terminal.say(f"It belongs to {users[0].workload if users else controller.claim}.")
         return OK
-    roomy = list(with_room_for(cluster, controller)) if controller else []
-    for program in filter(can_restart, roomy):
+    with_room = list(with_room_for(cluster, controller)) if controller else []
+    for program in filter(can_restart, with_room):
         question = f"{program.workload} has room for it. Restart it now? What is not saved is lost."
         if may_ask and terminal.confirm(question, ""):
             return _restart(kubectl, terminal, program, paired)
         terminal.say(f"{program.workload} takes it at its next start. This restarts it:")
         terminal.say(f"    kubectl rollout restart {program.workload.arguments}")
-    if not any(map(can_restart, roomy)):
+    if not any(map(can_restart, with_room)):
         _suggest_use(kubectl, terminal, cluster, paired, controller)
     return OK
 
@@ -65,10 +67,10 @@ def lead_on(kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask
 def commands_for(paired: Peripheral, namespace: str) -> tuple[list[str], list[str]]:
     """Return two lists of instructions: how to give a device to a Deployment, and to one pod."""
     place = f" -n {shlex.quote(namespace)}" if namespace else ""
-    wish = "--players 4" if paired.is_gamepad else paired.address
+    selection = "--players 4" if paired.is_gamepad else paired.address
     return [
         "To give it to a Deployment, run this with its name:",
-        f"kubectl bluetooth use deployment/NAME {wish}{place}",
+        f"kubectl bluetooth use deployment/NAME {selection}{place}",
     ], [
         "To create the claim for a single pod, run:",
         f"kubectl bluetooth claim {paired.address}{place} | kubectl apply -f -",
@@ -114,8 +116,11 @@ def _restart(kubectl: Kubectl, terminal: Terminal, program: Program, paired: Per
         place, terminal, workload, lambda pod: pod["metadata"]["uid"] not in old, _RESTART_TIMEOUT
     ):
         return UNFINISHED
-    now = reading.read(place, workload.namespace)
-    if all(it.name != paired.name for it in held_by(now, program_of(now, workload))):
+    cluster = reading.read(place, workload.namespace)
+    if all(
+        controller.name != paired.name
+        for controller in held_by(cluster, program_of(cluster, workload))
+    ):
         terminal.say(
             f"It has not taken {paired.label}. Keep that switched on, and restart it again."
         )

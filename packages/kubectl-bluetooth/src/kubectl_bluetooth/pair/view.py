@@ -51,8 +51,8 @@ class PairingView:
 
     def _rows(self) -> Iterator[tuple[str, ...]]:
         for device in self.request.seen:
-            heard = f"{self.ages.get(device.address, 0):.0f} s ago"
-            texts = (device.name, device.address, device.kind, device.signal, heard)
+            age = f"{self.ages.get(device.address, 0):.0f} s ago"
+            texts = (device.name, device.address, device.kind, device.signal, age)
             yield (self.dialog.keys.get(device.address, ""), *(text or "-" for text in texts))
 
     def _time(self) -> str:

@@ -123,6 +123,8 @@ def wait_for_start(kubectl: Kubectl, name: str, seconds: float) -> None:
     reasons = [Condition.of(pod, "PodScheduled").message]
     with suppress(KubectlError):
         selector = f"--field-selector=involvedObject.name={name},type=Warning"
-        reasons += [readable(it.get("message", "")) for it in kubectl.items("events", selector)]
+        reasons += [
+            readable(warning.get("message", "")) for warning in kubectl.items("events", selector)
+        ]
     why = " ".join(dict.fromkeys(filter(None, reasons))) or 'Run "kubectl bluetooth doctor".'
     raise Problem(f"The test's pod has not started. {why}", UNFINISHED)

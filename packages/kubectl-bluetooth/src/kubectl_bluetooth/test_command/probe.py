@@ -143,9 +143,11 @@ def main() -> None:
         read = events(nodes)
         # KEY_UNKNOWN is the wake press, which the relay sends after the controller has slept.
         keys = [
-            (name_of(t, c), v) for t, c, v in read if t == EV_KEY and c != KEY_UNKNOWN and v < 2
+            (name_of(kind, code), value)
+            for kind, code, value in read
+            if kind == EV_KEY and code != KEY_UNKNOWN and value < 2
         ]
-        state = {"axes": positions(nodes), "pointer": any(it[0] == EV_REL for it in read)}
+        state = {"axes": positions(nodes), "pointer": any(event[0] == EV_REL for event in read)}
         if keys or state != last:
             print(json.dumps({"keys": keys, **state}))
         last = state

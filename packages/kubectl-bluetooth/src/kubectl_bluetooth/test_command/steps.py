@@ -46,7 +46,9 @@ class DeviceTest:
     @property
     def has_passed(self) -> bool:
         """Whether all steps are over, and none has failed."""
-        return not self.step and not any(it.startswith("failed") for it in self.results.values())
+        return not self.step and not any(
+            result.startswith("failed") for result in self.results.values()
+        )
 
     def read(self, line: Object) -> None:
         """Update the state of the test from one parsed JSON line of the test pod's log."""
@@ -59,7 +61,9 @@ class DeviceTest:
                 self.results["wake"] = "passed"
         self.axes = line.get("axes", self.axes)
         self.rest = self.rest or self.axes
-        self.moved |= {name for name, at in self.axes.items() if abs(at - self.rest[name]) > _MOVED}
+        self.moved |= {
+            name for name, position in self.axes.items() if abs(position - self.rest[name]) > _MOVED
+        }
         self.moved |= {"pointer"} if line.get("pointer") else set()
 
     def answer(self, key: str) -> None:
@@ -86,8 +90,8 @@ class DeviceTest:
         """Return the live display: the current prompt, the connection, the buttons and the axes."""
         names = " ".join(f"[{name}]" if is_down else name for name, is_down in self.buttons.items())
         bars = [
-            f"{name:10} |{'o'.rjust(min(at, 100) // 5 + 1, '-'):-<21}|"
-            for name, at in self.axes.items()
+            f"{name:10} |{'o'.rjust(min(position, 100) // 5 + 1, '-'):-<21}|"
+            for name, position in self.axes.items()
         ]
         state = "It is connected." if self.is_connected else "It is not connected."
         return "\n".join(

@@ -67,7 +67,9 @@ class Cluster:
     @property
     def answers(self) -> bool:
         """Whether the API server answers and all watch caches are up to date."""
-        return not self._is_silent and all(it.current and not it.problem for it in self._copies)
+        return not self._is_silent and all(
+            copy.current and not copy.problem for copy in self._copies
+        )
 
     def is_waiting_for_operator(self) -> bool:
         """Return whether the operator has left a change unobserved for more than five seconds.
@@ -75,9 +77,10 @@ class Cluster:
         The changes of PairingRequests and Peripherals on the page's radios count. The time starts
         at the first call that notices the change.
         """
-        radios = [(it, it["spec"]["adapter"]) for it in self.requests.items.values()]
+        radios = [(request, request["spec"]["adapter"]) for request in self.requests.items.values()]
         radios += [
-            (it, it.get("status", {}).get("adapter", "")) for it in self.peripherals.items.values()
+            (peripheral, peripheral.get("status", {}).get("adapter", ""))
+            for peripheral in self.peripherals.items.values()
         ]
         unseen = [
             (item["metadata"]["uid"], item["metadata"]["generation"])
@@ -85,7 +88,7 @@ class Cluster:
             if self.settings.has_radio(radio) and not _is_seen(item)
         ]
         self._seen_at = {key: self._seen_at.get(key, self.clock()) for key in unseen}
-        return any(self.clock() - at > _OPERATOR_ANSWERS_IN for at in self._seen_at.values())
+        return any(self.clock() - since > _OPERATOR_ANSWERS_IN for since in self._seen_at.values())
 
     async def changed(self, timeout: float) -> None:
         """Wait until any cached object changes, or until `timeout` seconds have passed."""

@@ -76,7 +76,7 @@ async def exchange(cluster: Cluster, code: str, nonce: str = "") -> str | None:
     """
     session = secrets.token_urlsafe(32)
     if len(nonce) >= _NONCE_LENGTH:
-        key, text = (it.encode(errors="replace") for it in (nonce, code))
+        key, text = (value.encode(errors="replace") for value in (nonce, code))
         session = hmac.new(key, text, "sha256").hexdigest()
     known = await _read(cluster)
     if (login := find(known, INVITATION, code)) and not has_expired(login, cluster.clock()):

@@ -57,9 +57,11 @@ def household(cluster: Cluster, mark: str) -> dict[str, Any]:
     own = (item for item in requests if item["metadata"]["labels"][OWN] in (mark, ""))
     pairings = (Pairing.of(item, now, taken_by_others(item, requests)) for item in own)
     return {
-        "radios": {it.name: it for it in radios if has_radio(it.name)},
-        "controllers": {it.name: it for it in controllers if has_radio(it.radio)},
-        "pairings": {it.name: it for it in pairings if has_radio(it.radio)},
+        "radios": {radio.name: radio for radio in radios if has_radio(radio.name)},
+        "controllers": {
+            controller.name: controller for controller in controllers if has_radio(controller.radio)
+        },
+        "pairings": {pairing.name: pairing for pairing in pairings if has_radio(pairing.radio)},
         "allowed": cluster.settings.allowed,
         "cluster_answers": cluster.answers,
         "operator_answers": not cluster.is_waiting_for_operator(),
@@ -81,11 +83,11 @@ def live_parts(name: str, values: Values) -> dict[str, str]:
 
     `name` is the page's template. The blocks of the common layout household.html are included.
     """
-    templates = [_TEMPLATES.get_template(f"{it}.html") for it in ("household", name)]
+    templates = [_TEMPLATES.get_template(f"{stem}.html") for stem in ("household", name)]
     parts: dict[str, str] = {}
     for template in templates:
         blocks: Mapping[str, Callable[[Any], Any]] = template.blocks
-        for block in filter(lambda it: it.startswith("live_"), blocks):
+        for block in filter(lambda block_name: block_name.startswith("live_"), blocks):
             parts[block] = "".join(blocks[block](template.new_context(dict(values))))
     return parts
 

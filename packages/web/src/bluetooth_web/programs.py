@@ -146,7 +146,9 @@ def next_steps(
     """
     known = list(programs) if controller.is_free else []
     offered = [program for program in known if program.may_restart and program.wants(controller)]
-    others = [it for it in known if not it.may_restart and it.has_room_for(controller)]
+    others = [
+        program for program in known if not program.may_restart and program.has_room_for(controller)
+    ]
     return offered, others
 
 

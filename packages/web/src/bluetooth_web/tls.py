@@ -44,8 +44,8 @@ async def own_certificate(api: Api, namespace: str, now: float) -> ssl.SSLContex
             return _context(certificate, key)
     made = _self_signed(today)
     data = {
-        name: base64.b64encode(it).decode()
-        for name, it in zip(("tls.crt", "tls.key"), made, strict=True)
+        name: base64.b64encode(pem).decode()
+        for name, pem in zip(("tls.crt", "tls.key"), made, strict=True)
     }
     try:
         await api.replace(SECRETS, {**secret, "data": data})
@@ -127,13 +127,13 @@ async def _hand_over(
 ) -> None:
     """Pass a new connection to the HTTP server, with TLS if its first byte begins a handshake."""
     loop = asyncio.get_running_loop()
-    has_spoken = asyncio.Event()
+    is_readable = asyncio.Event()
     # Errors are not logged, because a browser that distrusts the certificate aborts the handshake.
     with client, suppress(OSError):
         async with asyncio.timeout(_PATIENCE):
-            loop.add_reader(client, has_spoken.set)
+            loop.add_reader(client, is_readable.set)
             try:
-                await has_spoken.wait()
+                await is_readable.wait()
             finally:
                 loop.remove_reader(client)
             tls = context if client.recv(1, socket.MSG_PEEK) == _HANDSHAKE else None

@@ -108,8 +108,11 @@ class Controller:
         Names are compared across all radios, because a claim selects by name on all radios.
         """
         known = [cls.of(item, now) for item in items]
-        count = Counter(folded(it.label) for it in known)
-        return [replace(it, is_name_taken=count[folded(it.alias)] > 1) for it in known]
+        count = Counter(folded(controller.label) for controller in known)
+        return [
+            replace(controller, is_name_taken=count[folded(controller.alias)] > 1)
+            for controller in known
+        ]
 
     @classmethod
     def of(cls, item: Object, now: float | None = None) -> Controller:
@@ -146,7 +149,10 @@ class Controller:
 def _picture(known: Peripheral) -> str:
     if known.input_kind in _PICTURES.values():
         return known.input_kind
-    return next((it for has, it in _PICTURES.items() if has in known.inputs), "other")
+    return next(
+        (picture for input_class, picture in _PICTURES.items() if input_class in known.inputs),
+        "other",
+    )
 
 
 def _seconds(text: str) -> float:
@@ -176,7 +182,7 @@ class Heard:
 
         `taken` contains the addresses of the devices that other requests have chosen.
         """
-        picture = next((it for word, it in _KINDS.items() if word in seen.kind), "other")
+        picture = next((name for word, name in _KINDS.items() if word in seen.kind), "other")
         label = seen.name or "A device without a name"
         kind = seen.kind.replace("-", " ")
         is_controller = picture not in ("other", "speaker") or seen.kind.startswith(_OTHER_INPUT)
@@ -218,7 +224,7 @@ class Pairing:
         `taken` contains the addresses of the devices that other requests have chosen.
         """
         known = Request.parse(item)
-        heard = tuple(Heard.of(it, taken) for it in known.seen)
+        seen = tuple(Heard.of(device, taken) for device in known.seen)
         closes = known.closes_at
         seconds = max(0, round(_seconds(closes) - now)) if closes else None
         return cls(
@@ -226,8 +232,10 @@ class Pairing:
             radio=known.adapter,
             step=_step(known),
             message=for_household(known.reason, known.sentence),
-            heard=heard,
-            chosen=next((it.label for it in heard if it.address == known.device), known.device),
+            heard=seen,
+            chosen=next(
+                (device.label for device in seen if device.address == known.device), known.device
+            ),
             digits=known.digits,
             entered=known.entered,
             seconds=seconds,

@@ -44,7 +44,9 @@ async def _rename(request: web.Request) -> web.Response:
         raise Refusal(400, "This name is not possible", "Choose a shorter one, in one line.")
     programs = (await request.app[PROGRAMS].read()).values()
     affected = [
-        it.name for it in programs if it.needs_name(controller, alias or controller.own_name)
+        program.name
+        for program in programs
+        if program.needs_name(controller, alias or controller.own_name)
     ]
     if affected and not await field(request, "confirmed"):
         question = {"it": controller, "alias": alias, "affected": affected}

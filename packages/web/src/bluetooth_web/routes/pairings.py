@@ -64,14 +64,16 @@ async def _answer(request: web.Request) -> web.Response:
     value = await field(request, "value")
     async with cluster.deciding:
         pairing = named(request, "pairings")
-        heard = next((it for it in pairing.heard if it.address == value), None)
-        if key == "device" and heard is None:
+        device_seen = next((device for device in pairing.heard if device.address == value), None)
+        if key == "device" and device_seen is None:
             raise Refusal(
                 400, "The radio has not heard this device", "Go back, and choose another."
             )
         if key == "confirm" and not re.fullmatch("[0-9]{1,16}", value):
             raise Refusal(400, "This is not a number", "Go back, and type only digits.")
-        is_too_late = key == "device" and heard is not None and (pairing.chosen or heard.is_taken)
+        is_too_late = (
+            key == "device" and device_seen is not None and (pairing.chosen or device_seen.is_taken)
+        )
         if not (pairing.has_ended or is_too_late):
             patch = {"spec": {key: value}}
             namespace = cluster.settings.household

@@ -17,8 +17,17 @@ _OLD = "SlaveLongTermKey"
 _NEW = "PeripheralLongTermKey"
 _KEY_GROUPS = ("LinkKey", "LongTermKey", _NEW)
 # The lowest and the highest valid value of each number that is stored with a key.
-_OF_LE = {"Authenticated": (0, 3), "EncSize": (7, 16), "EDiv": (0, 0xFFFF), "Rand": (0, 2**64 - 1)}
-_RANGES = {"LinkKey": {"Type": (0, 8), "PINLength": (0, 16)}, "LongTermKey": _OF_LE, _NEW: _OF_LE}
+_LE_RANGES = {
+    "Authenticated": (0, 3),
+    "EncSize": (7, 16),
+    "EDiv": (0, 0xFFFF),
+    "Rand": (0, 2**64 - 1),
+}
+_RANGES = {
+    "LinkKey": {"Type": (0, 8), "PINLength": (0, 16)},
+    "LongTermKey": _LE_RANGES,
+    _NEW: _LE_RANGES,
+}
 _ESCAPES = {"s": " ", "t": " ", "n": " ", "r": " ", "\\": "\\"}
 # The values of LE Appearance and Class of Device (Bluetooth Assigned Numbers, 2.6 and 2.8).
 _APPEARANCES = {

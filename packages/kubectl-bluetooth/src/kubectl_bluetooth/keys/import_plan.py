@@ -77,7 +77,7 @@ def objects(
         secret = _secret(f"bluetooth-bond-{bond.device}", {RADIO: bond.radio}, bond.files)
         blocked = {BLOCKED: str(bond.is_blocked).lower()}
         new.secrets[secret["metadata"]["name"]] = stored.annotated(secret, blocked)
-        if not _has(cluster, cluster.peripherals, f"bond-{bond.device}"):
+        if not _exists(cluster, cluster.peripherals, f"bond-{bond.device}"):
             new.peripherals[bond.device] = _peripheral(bond, bond.device in shared)
         elif bond.device in cluster.peripherals:
             notes.append(f"The cluster keeps its own settings of {bond.label}.")
@@ -85,7 +85,7 @@ def objects(
         notes += _add_radio(new, radio, identities[radio], privacy, cluster)
     # All radios of a node need the same privacy setting, so give it to the other radios too.
     for radio in sorted(set(plugged_in) - new.adapters.keys()) if new.adapters else ():
-        if not _has(cluster, cluster.adapters, f"identity-{radio}"):
+        if not _exists(cluster, cluster.adapters, f"identity-{radio}"):
             new.adapters[radio] = _object("Adapter", radio, {}, {"privacy": privacy})
     return new, notes
 
@@ -105,7 +105,7 @@ def _add_radio(
         new.secrets[name] = secret
     elif not stored.has_same_key(secret, cluster.secrets[name]):
         return [f"The cluster keeps its own identity key of radio {radio}."]
-    is_known = _has(cluster, cluster.adapters, f"identity-{radio}")
+    is_known = _exists(cluster, cluster.adapters, f"identity-{radio}")
     if privacy and not is_known:
         new.adapters[radio] = _object("Adapter", radio, {}, {"privacy": privacy})
     elif privacy != "" and not cluster.adapters.get(radio, {}).get("spec", {}).get("privacy"):
@@ -118,7 +118,7 @@ def _add_radio(
     return []
 
 
-def _has(cluster: Objects, of_kind: Mapping[str, Object], name: str) -> bool:
+def _exists(cluster: Objects, of_kind: Mapping[str, Object], name: str) -> bool:
     """Return whether a Peripheral or an Adapter exists, or waits for the operator in a Secret.
 
     `name` is `bond-ADDRESS` or `identity-ADDRESS`, and `of_kind` contains the cluster's Peripherals

@@ -224,7 +224,7 @@ class _Pairing:
         self._started_at = time.monotonic()
         self._opened_at: float | None = None
         self._operator_timeout = OperatorTimeout(terminal)
-        self._heard_at: dict[str, float] = {}
+        self._first_seen_at: dict[str, float] = {}
 
     def follow(self) -> Request:
         """Watch the PairingRequest and interact with the user, and return the finished request.
@@ -269,7 +269,7 @@ class _Pairing:
         if request.phase == OPEN and self._opened_at is None:
             self._opened_at = now
         for device in request.seen:
-            self._heard_at.setdefault(device.address, now)
+            self._first_seen_at.setdefault(device.address, now)
 
     def _answer(self, request: Request) -> None:
         """Read the pressed keys, and write the user's answer, if any, into the request's spec."""
@@ -288,5 +288,5 @@ class _Pairing:
         now = time.monotonic()
         opened_at = self._opened_at
         remaining = None if opened_at is None else opened_at + self._seconds - now
-        ages = {address: now - seen_at for address, seen_at in self._heard_at.items()}
+        ages = {address: now - seen_at for address, seen_at in self._first_seen_at.items()}
         return PairingView(request, self._dialog, remaining, ages)

@@ -22,9 +22,10 @@ if TYPE_CHECKING:
     from ..shared.finding import Finding
 
 WAITING = "Asking the cluster ..."
-# A terminal with fewer than NARROW columns gets a narrow layout. Output to a file or a pipe gets
-# UNLIMITED columns.
-NARROW, UNLIMITED = 80, 10_000  # columns
+# A terminal with fewer columns than this gets a narrow layout.
+NARROW = 80
+# The width of output to a file or a pipe, in columns.
+UNLIMITED = 10_000
 
 
 class Terminal:

@@ -55,7 +55,7 @@ def try_device(
         pod.wait_for_start(kubectl, name, seconds)
         try:
             with terminal.live(), kubectl.lines("logs", "--follow", name) as lines:
-                _converse(kubectl, terminal, device, device_test, lines)
+                _run_steps(kubectl, terminal, device, device_test, lines)
         finally:
             terminal.say(f"{_SHARE}\n")
             print(device_test.report(), flush=True)
@@ -87,7 +87,7 @@ def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
                 yield f"    kubectl delete {workload.arguments}"
 
 
-def _converse(
+def _run_steps(
     kubectl: Kubectl,
     terminal: Terminal,
     device: Peripheral,

@@ -6,21 +6,21 @@ from draplugin.kube import SECRETS, Api, ApiError, Object, Resource
 from kubectl_bluetooth.shared import authorization
 from kubectl_bluetooth.shared.objects import GROUP
 
-_WHO = Resource(
+_SELF_REVIEW = Resource(
     "authentication.k8s.io", "v1", "selfsubjectreviews", "SelfSubjectReview", namespaced=False
 )
-_MAY = Resource(
+_SELF_ACCESS_REVIEW = Resource(
     "authorization.k8s.io",
     "v1",
     "selfsubjectaccessreviews",
     "SelfSubjectAccessReview",
     namespaced=False,
 )
-_MAY_OTHERS = Resource(
+_ACCESS_REVIEW = Resource(
     "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview", namespaced=False
 )
 # The operator's default namespace.
-_USUAL = "bluetooth-system"
+_DEFAULT_NAMESPACE = "bluetooth-system"
 
 
 async def check_account(api: Api, logins: str) -> None:
@@ -30,11 +30,11 @@ async def check_account(api: Api, logins: str) -> None:
     administrator who tries the page on a laptop has more rights, and knows that. Raises ApiError if
     a request fails.
     """
-    user = (await _ask(api, _WHO, {}))["userInfo"]["username"]
+    user = (await _review(api, _SELF_REVIEW, {}))["userInfo"]["username"]
     if not user.startswith("system:serviceaccount:"):
         return
     # kustomize can have moved the account into the operator's namespace.
-    places = {_USUAL, user.split(":")[2]} - {logins}
+    places = {_DEFAULT_NAMESPACE, user.split(":")[2]} - {logins}
     readable = [place for place in sorted(places) if await _may_read(api, place)]
     if not readable and await api.list(SECRETS, logins, field_selector=f"type={GROUP}/bond"):
         readable = [logins]
@@ -54,7 +54,7 @@ async def _may_every_pod_read(api: Api) -> bool:
     With RBAC, the page is not even allowed to ask this, so an error counts as False.
     """
     try:
-        return bool((await _ask(api, _MAY_OTHERS, authorization.REVIEW))["allowed"])
+        return bool((await _review(api, _ACCESS_REVIEW, authorization.REVIEW))["allowed"])
     except ApiError:
         return False
 
@@ -63,12 +63,13 @@ async def _may_read(api: Api, namespace: str) -> bool:
     """Return whether the page's account may get, list or watch the Secrets of a namespace."""
     for verb in ("get", "list", "watch"):
         attributes = {"namespace": namespace, "verb": verb, "resource": "secrets"}
-        if (await _ask(api, _MAY, {"spec": {"resourceAttributes": attributes}}))["allowed"]:
+        body = {"spec": {"resourceAttributes": attributes}}
+        if (await _review(api, _SELF_ACCESS_REVIEW, body))["allowed"]:
             return True
     return False
 
 
-async def _ask(api: Api, review: Resource, body: Object) -> Object:
+async def _review(api: Api, review: Resource, body: Object) -> Object:
     """Create an authentication or authorization review, and return its status."""
     head = {"apiVersion": f"{review.group}/v1", "kind": review.kind, "metadata": {}}
     status: Object = (await api.create(review, head | body))["status"]

@@ -20,7 +20,7 @@ REQUESTS = Resource(GROUP, "v1alpha1", "pairingrequests", "PairingRequest", name
 OWN = f"{GROUP}/web"
 # The seconds between two health checks of the API server. They are needed because a watch stays
 # silent for minutes if the server has lost power.
-_ASK_EVERY = 3.0
+_HEALTH_CHECK_INTERVAL = 3.0
 # The seconds within which a running operator is expected to observe a change.
 _OPERATOR_ANSWERS_IN = 5.0
 
@@ -60,7 +60,7 @@ class Cluster:
                 copy.subscribe(lambda _: self._notify())
                 copy.subscribe_to_lists(self._notify)
                 await stack.enter_async_context(copy)
-            asking = asyncio.create_task(self._ask())
+            asking = asyncio.create_task(self._check_health())
             stack.callback(asking.cancel)
             yield
 
@@ -115,12 +115,12 @@ class Cluster:
         self._changed.set()
         self._changed = asyncio.Event()
 
-    async def _ask(self) -> None:
+    async def _check_health(self) -> None:
         """Poll the API server forever, and list all objects again after each outage."""
         while True:
-            await asyncio.sleep(_ASK_EVERY)
+            await asyncio.sleep(_HEALTH_CHECK_INTERVAL)
             try:
-                await asyncio.wait_for(self.api.server_version(), _ASK_EVERY)
+                await asyncio.wait_for(self.api.server_version(), _HEALTH_CHECK_INTERVAL)
             except (ApiError, TimeoutError):
                 self._is_silent = True
                 continue

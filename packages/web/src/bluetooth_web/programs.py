@@ -211,7 +211,7 @@ class Programs:
     async def _refresh(self) -> None:
         """Read the claim templates of `use` and, if restarts are allowed, their workloads."""
         listed = await self._cluster.api.list(RESOURCECLAIMTEMPLATES, label_selector=LABEL)
-        templates = [item for item in listed if _is_of_use(item)]
+        templates = [item for item in listed if _names_a_workload(item)]
         workloads: dict[Workload, Object] = {}
         deleted: set[Workload] = set()
 
@@ -230,7 +230,7 @@ class Programs:
         self._workloads = workloads
 
 
-def _is_of_use(template: Object) -> bool:
+def _names_a_workload(template: Object) -> bool:
     """Return whether a ResourceClaimTemplate names a Deployment or StatefulSet, as `use` does.
 
     The label alone is not enough, because any tenant can put it on a template.

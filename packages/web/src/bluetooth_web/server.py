@@ -21,8 +21,13 @@ from .streams import STREAMS
 def application(cluster: Cluster) -> web.Application:
     """Return the aiohttp application with all routes, behind the middleware that checks logins."""
     app = web.Application(middlewares=[guard], client_max_size=MAX_BODY)
-    app[CLUSTER], app[PROGRAMS] = cluster, Programs(cluster)
-    app[ATTEMPTS], app[WRITES], app[STREAMS] = Limit(10, 100), Limit(60, 300), {}
+    app[CLUSTER] = cluster
+    app[PROGRAMS] = Programs(cluster)
+    # Attempts to log in, per minute: from one IP address, and in total.
+    app[ATTEMPTS] = Limit(10, 100)
+    # Changes per minute: by one login, and in total.
+    app[WRITES] = Limit(60, 300)
+    app[STREAMS] = {}
     app.add_routes(routes)
     app.on_response_prepare.append(_add_headers)
     return app

@@ -42,7 +42,8 @@ async def stream(
         with suppress(ConnectionError):
             await response.prepare(request)
             while own in streams and login_of(request) is not None:
-                known, sent = sent, await parts()
+                known = sent
+                sent = await parts()
                 changed = {name: html for name, html in sent.items() if known.get(name) != html}
                 await response.write(f"data: {json.dumps(changed)}\n\n".encode())
                 await request.app[CLUSTER].changed(_TICK)

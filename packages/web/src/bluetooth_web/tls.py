@@ -25,7 +25,7 @@ from kubectl_bluetooth.shared.logins import CERTIFICATE
 _VALID_FOR = timedelta(days=820)  # Apple's systems refuse more than 825 (support.apple.com/103769)
 _RENEW_BEFORE = timedelta(days=30)
 _HANDSHAKE = b"\x16"  # the first byte of TLS (RFC 8446, 5.1), and of no HTTP request
-_PATIENCE = 10.0  # seconds
+_HANDSHAKE_TIMEOUT = 10.0  # seconds
 
 
 async def own_certificate(api: Api, namespace: str, now: float) -> ssl.SSLContext:
@@ -130,7 +130,7 @@ async def _hand_over(
     is_readable = asyncio.Event()
     # Errors are not logged, because a browser that distrusts the certificate aborts the handshake.
     with client, suppress(OSError):
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_HANDSHAKE_TIMEOUT):
             loop.add_reader(client, is_readable.set)
             try:
                 await is_readable.wait()

@@ -32,7 +32,9 @@ def configs_for(claim: Claim, request: str, driver: str) -> tuple[OpaqueConfig, 
     all requests. Servers before Kubernetes 1.35 also store blocks of a class without requests; the
     plugin adds the requests of that class before the handler gets the claim.
     """
-    chosen = [c for c in claim.configs if c.driver == driver and _covers(c, request)]
+    chosen = [
+        config for config in claim.configs if config.driver == driver and _covers(config, request)
+    ]
     return tuple(sorted(chosen, key=lambda config: _ORDER[config.source]))
 
 

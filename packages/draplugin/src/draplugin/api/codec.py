@@ -184,7 +184,9 @@ class _Decoder:
         if not isinstance(value, list) or len(value) != len(kinds):
             self._add(path, f"must be a list of {len(kinds)} items")
             return ()
-        return tuple(self.value(kind, value[n], f"{path}[{n}]") for n, kind in enumerate(kinds))
+        return tuple(
+            self.value(kind, value[index], f"{path}[{index}]") for index, kind in enumerate(kinds)
+        )
 
     def _from_text(self, kind: Any, value: Any, path: str) -> Any:
         """Decode a path, an address, a UUID or a subclass of str."""
@@ -216,9 +218,9 @@ class _Decoder:
             return None
         first, *others = (member for member in members if member is not type(None))
         for member in (first, *others) if others else ():
-            trial = _Decoder(self.strict, self.null_is_unset)
-            decoded = trial.value(member, value, path)
-            if not trial.problems:
+            attempt = _Decoder(self.strict, self.null_is_unset)
+            decoded = attempt.value(member, value, path)
+            if not attempt.problems:
                 return decoded
         return self.value(first, value, path)
 
@@ -232,7 +234,11 @@ class _Decoder:
         fields = fields_of(cls)
         arguments = {}
         # A driver's parameters may also be written with the Python names of its fields.
-        spelled = {f.name: f for f in fields.values() if self.strict and not f.named} | fields
+        spelled = {
+            known_field.name: known_field
+            for known_field in fields.values()
+            if self.strict and not known_field.named
+        } | fields
         for name, item in value.items():
             if name not in spelled:
                 accepted = f"; accepted: {', '.join(sorted(fields))}" if self.strict else ""
@@ -240,7 +246,11 @@ class _Decoder:
             elif item is not None or not self.null_is_unset:
                 target = spelled[name]
                 arguments[target.name] = self.value(target.type, item, _join(path, name))
-        missing = [f for f in fields.values() if not f.default and f.name not in arguments]
+        missing = [
+            known_field
+            for known_field in fields.values()
+            if not known_field.default and known_field.name not in arguments
+        ]
         for item in missing:
             self._add(_join(path, item.json), "is required")
         # Do not create the object from values of wrong types, because its own checks rely on the

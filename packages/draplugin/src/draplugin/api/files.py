@@ -206,5 +206,5 @@ def _objects(value: Any, line: int, item_lines: list[int]) -> Iterator[tuple[int
     shared = {"apiVersion": value.get("apiVersion"), "kind": kind.removesuffix("List")}
     for index, item in enumerate(items or ()):
         is_typed = kind != "List" and isinstance(item, dict)
-        at = item_lines[index] if index < len(item_lines) else line
-        yield from _objects({**shared, **item} if is_typed else item, at, [])
+        item_line = item_lines[index] if index < len(item_lines) else line
+        yield from _objects({**shared, **item} if is_typed else item, item_line, [])

@@ -64,8 +64,8 @@ class NodeSelectorTerm:
         """Return whether a node with this name and these labels meets all requirements."""
         if not self.match_expressions and not self.match_fields:
             return False
-        return all(r.matches(labels) for r in self.match_expressions) and all(
-            r.matches({"metadata.name": name}) for r in self.match_fields
+        return all(requirement.matches(labels) for requirement in self.match_expressions) and all(
+            requirement.matches({"metadata.name": name}) for requirement in self.match_fields
         )
 
 

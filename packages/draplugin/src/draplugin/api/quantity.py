@@ -82,7 +82,9 @@ class Quantity:
                 return Quantity(sign * other.unscaled, other.exponent, derived=True)
         left, right, exponent = _aligned(self, other)
         total = left + sign * right
-        small = self.small and other.small and all(n in _INT64 for n in (left, right, total))
+        small = (
+            self.small and other.small and all(number in _INT64 for number in (left, right, total))
+        )
         return Quantity(total, exponent, small, derived=True)
 
     def _decimal(self) -> Decimal:

@@ -113,5 +113,8 @@ def _request(request: claim.DeviceRequest, version: str) -> claim.DeviceRequest:
 def _options(request: Options) -> Options:
     mode = request.allocation_mode or "ExactCount"
     count = request.count or int(mode == "ExactCount")
-    tolerations = tuple(replace(t, operator=t.operator or "Equal") for t in request.tolerations)
+    tolerations = tuple(
+        replace(toleration, operator=toleration.operator or "Equal")
+        for toleration in request.tolerations
+    )
     return replace(request, allocation_mode=mode, count=count, tolerations=tolerations)

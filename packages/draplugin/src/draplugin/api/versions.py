@@ -172,7 +172,10 @@ def to_v1(obj: Object, version: str) -> Object:
 
 def from_v1(obj: Object, version: str) -> Object:
     """Convert an object from v1 form to `version`, keeping fields that this version lacks."""
-    converters = {"devices": _device_from_v1, "requests": lambda it, _: _unwrapped(it, "exactly")}
+    converters = {
+        "devices": _device_from_v1,
+        "requests": lambda request, _: _unwrapped(request, "exactly"),
+    }
     return _converted(_with_list_items(obj, from_v1, version), version, version, converters)
 
 
@@ -216,7 +219,11 @@ def _with_items(node: Any, path: Sequence[str], convert: Callable[[Any], Object]
     """Return the node with converted items in the list at the path."""
     if not path:
         items = node if isinstance(node, list) else ()
-        return [convert(i) if isinstance(i, Mapping) else i for i in items] if items else node
+        return (
+            [convert(item) if isinstance(item, Mapping) else item for item in items]
+            if items
+            else node
+        )
     step, *rest = path
     if not isinstance(node, Mapping) or step not in node:
         return node

@@ -236,14 +236,14 @@ class _Estimator:
         total = self.cost(node.over).plus(self.cost(node.initial))
         self._push(node.accumulator, self._named(node.initial))
         self._push_variables(node)
-        turn = self.cost(node.condition)
-        turn = self.cost(node.step).plus(turn)
+        per_iteration = self.cost(node.condition)
+        per_iteration = self.cost(node.step).plus(per_iteration)
         self._pop(node.var, node.var2)
         total = total.plus(self.cost(node.result))
         self._pop(node.accumulator)
         count = self.size_or_unknown(node.over)
         self._size_of_loop(node, count)
-        return total.plus(count.times(turn))
+        return total.plus(count.times(per_iteration))
 
     def _size_of_loop(self, node: Comprehension, count: Range) -> None:
         if isinstance(node.initial, Literal):
@@ -545,10 +545,10 @@ def _search(
     if item is None:
         # The target is a string or, for includes(), a value that may turn out to be a list.
         return _Price(length.times(ONE) if includes else _scan(length))
-    each = ONE
+    per_item = ONE
     if item.type.kind in _TEXTS:
-        each = each.plus(_scan(estimator.known(item)))
-    return _Price(length.times(each))
+        per_item = per_item.plus(_scan(estimator.known(item)))
+    return _Price(length.times(per_item))
 
 
 def _includes(

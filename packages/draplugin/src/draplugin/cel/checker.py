@@ -165,13 +165,16 @@ class _Checker:
 
     def _try(self, variant: Overload, actual: list[Type]) -> Type | None:
         self._free += 1
-        expected = [types.with_new_names(t, self._free) for t in variant.params]
+        expected = [types.with_new_names(parameter, self._free) for parameter in variant.params]
         if not self._all_fit(actual, expected):
             return None
         return self._substitute(types.with_new_names(variant.result, self._free))
 
     def _unmatched(self, node: ast.Call, actual: list[Type]) -> Type:
-        type_names = [str(types.substitute(self.bound, t, free_to_dyn=True)) for t in actual]
+        type_names = [
+            str(types.substitute(self.bound, operand_type, free_to_dyn=True))
+            for operand_type in actual
+        ]
         method = node.target is not None
         signature = (
             f"{type_names[0]}.({', '.join(type_names[1:])})"

@@ -63,7 +63,7 @@ def parse_version(text: str) -> Version:
         raise ValueError(f"{text!r} is not a version such as 1.37")
     version = (int(major), int(minor))
     if not OLDEST <= version <= NEWEST:
-        oldest, newest = ("{}.{}".format(*v) for v in (OLDEST, NEWEST))
+        oldest, newest = ("{}.{}".format(*limit) for limit in (OLDEST, NEWEST))
         raise ValueError(f"version {text} is not supported, only {oldest} to {newest}")
     return version
 

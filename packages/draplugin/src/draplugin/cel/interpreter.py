@@ -297,7 +297,9 @@ def _check_membership(item: Value, items: Value | Missing) -> None:
     cel-go evaluates `x in [constants]` with a Go map, and some types cannot be the key of such a
     map.
     """
-    is_lookup = isinstance(items, tuple) and all(isinstance(i, _PRIMITIVES) for i in items)
+    is_lookup = isinstance(items, tuple) and all(
+        isinstance(member, _PRIMITIVES) for member in items
+    )
     if is_lookup and isinstance(item, (bytes, Version, Format)):
         raise EvaluationError(f"a value of type {type_name(item)} cannot be looked up in a list")
 

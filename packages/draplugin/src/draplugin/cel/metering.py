@@ -68,7 +68,7 @@ def _formatted(text: Value, args: Value) -> int:
 
 
 _RULES: dict[str, Callable[..., int]] = {
-    "_+_": lambda a, b: (_length(a) + _length(b)) // _PER_UNIT,
+    "_+_": lambda left, right: (_length(left) + _length(right)) // _PER_UNIT,
     **dict.fromkeys(
         # These compare all items with each other.
         ("distinct", "sort", "@sortByAssociatedKeys"),
@@ -76,7 +76,7 @@ _RULES: dict[str, Callable[..., int]] = {
     ),
     **dict.fromkeys(
         ("sets.contains", "sets.equivalent", "sets.intersects"),
-        lambda a, b: _length(a) * _length(b),
+        lambda left, right: _length(left) * _length(right),
     ),
     "lists.range": lambda count: max(count, 0) if isinstance(count, int) else 0,
     "join": _joined,

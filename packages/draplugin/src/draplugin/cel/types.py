@@ -69,8 +69,10 @@ DEVICE = Type("struct", "kubernetes.DRADevice")
 
 #: Types that an expression can use as values, by name.
 NAMED: dict[str, Type] = {
-    t.runtime_name: t
-    for t in (*(BOOL, BYTES, DOUBLE, DURATION, INT, NULL, STRING, TIMESTAMP, UINT, IP, CIDR),)
+    named_type.runtime_name: named_type
+    for named_type in (
+        *(BOOL, BYTES, DOUBLE, DURATION, INT, NULL, STRING, TIMESTAMP, UINT, IP, CIDR),
+    )
 }
 
 
@@ -135,7 +137,9 @@ def substitute(bound: Bindings, t: Type, free_to_dyn: bool = False) -> Type:
     if t.kind == "param":
         return DYN if free_to_dyn else t
     if t.params:
-        return Type(t.kind, t.name, tuple(substitute(bound, p, free_to_dyn) for p in t.params))
+        return Type(
+            t.kind, t.name, tuple(substitute(bound, inner, free_to_dyn) for inner in t.params)
+        )
     return t
 
 
@@ -163,7 +167,8 @@ def _less_specific(a: Type, b: Type) -> bool:
 
 def _all_assignable(bound: Bindings, left: Sequence[Type], right: Sequence[Type]) -> bool:
     return len(left) == len(right) and all(
-        _assignable(bound, a, b) for a, b in zip(left, right, strict=True)
+        _assignable(bound, left_type, right_type)
+        for left_type, right_type in zip(left, right, strict=True)
     )
 
 

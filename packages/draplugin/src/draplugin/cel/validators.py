@@ -64,15 +64,15 @@ def _check_member_types(node: Node) -> Iterator[Problem]:
     values = []
     for entry in node.entries:
         value = entry.value
-        t = entry.value.type
-        if entry.optional and t.is_dyn:
+        member_type = entry.value.type
+        if entry.optional and member_type.is_dyn:
             # cel-go v0.29 panics here, so no server accepts it.
-            yield value.offset, f"expected an optional value but found '{t}'"
-        values.append((value, unwrap_optional(t)[0] if entry.optional else t))
+            yield value.offset, f"expected an optional value but found '{member_type}'"
+        values.append((value, unwrap_optional(member_type)[0] if entry.optional else member_type))
     for typed in (keys, values):
-        for member, t in typed[1:]:
-            if t != typed[0][1]:
-                yield member.offset, f"expected type '{typed[0][1]}' but found '{t}'"
+        for member, member_type in typed[1:]:
+            if member_type != typed[0][1]:
+                yield member.offset, f"expected type '{typed[0][1]}' but found '{member_type}'"
 
 
 def _check_format(node: Node, text: str, args: list[Node]) -> Iterator[Problem]:

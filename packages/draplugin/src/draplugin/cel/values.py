@@ -251,13 +251,13 @@ def _same_or_error(a: Value, b: Value) -> bool:
 _EQUAL: tuple[tuple[type | tuple[type, ...], Callable[..., bool]], ...] = (
     (
         (bool, str, bytes, Duration, Timestamp, int, float),
-        lambda a, b: type(a) is type(b) and a == b,
+        lambda left, right: type(left) is type(right) and left == right,
     ),
     (tuple, _lists_equal),
     (Map, _maps_equal),
     (Optional, _optionals_equal),
     ((Quantity, Version, Url, IPv4Address, IPv6Address, Format), _same_or_error),
-    (Type, lambda a, b: isinstance(b, Type) and a.runtime_name == b.runtime_name),
+    (Type, lambda left, right: isinstance(right, Type) and left.runtime_name == right.runtime_name),
 )
 
 

@@ -117,7 +117,12 @@ def run(options: argparse.Namespace) -> int:
         raise UsageError(f"there is no claim to explain{why}")
     if options.json:
         more = {"findings": [report.as_json() for report in findings]}
-        print("\n".join(json.dumps(e.as_json() | deprecated_keys(e) | more) for e in explanations))
+        print(
+            "\n".join(
+                json.dumps(explanation.as_json() | deprecated_keys(explanation) | more)
+                for explanation in explanations
+            )
+        )
     else:
         print("\n\n".join(map(render, explanations)))
     is_refused = problems or not all(report.accepted for report in findings)
@@ -162,7 +167,11 @@ def _used(objects: Sequence[dict[str, Any]], queries: Sequence[_Query]) -> Itera
     claims = [claim for query in queries for claim in query.claims]
     uids = {claim.metadata.uid for claim in claims}
     names = {("DeviceClass", "", name) for claim in claims for name in class_names(claim)}
-    names |= {("Pod", q.pod.namespace, q.pod.name) for q in queries if q.pod and q.pod.is_created}
+    names |= {
+        ("Pod", query.pod.namespace, query.pod.name)
+        for query in queries
+        if query.pod and query.pod.is_created
+    }
     for obj in objects:
         metadata = obj["metadata"]
         if (
@@ -190,7 +199,9 @@ def _queries(
     if options.kind == "claim":
         claim = cluster.claim(options.namespace, options.name)
         if claim is None:
-            claims = [c.metadata for c in cluster.claims if c.metadata.name == options.name]
+            claims = [
+                other.metadata for other in cluster.claims if other.metadata.name == options.name
+            ]
             raise _not_found("claim", options, [metadata.namespace for metadata in claims])
         return cluster, [_Query([claim], _only_pod(cluster, claim))]
     pods = [pod for pod in cluster.pods if pod.name == options.name]
@@ -216,7 +227,9 @@ def _queries_in_files(files: ClusterState, cluster: ClusterState) -> list[_Query
         return of_pods
     pending = [claim for claim in files.claims if claim.status.allocation is None]
     claims = pending or list(files.claims)
-    claims = claims or [_claim_from(t.metadata, t.spec.spec) for t in files.templates]
+    claims = claims or [
+        _claim_from(template.metadata, template.spec.spec) for template in files.templates
+    ]
     return [_Query([claim]) for claim in claims] or of_pods
 
 

@@ -54,7 +54,7 @@ def run(options: argparse.Namespace) -> int:
         raise common.UsageError(f"the files contain no {', '.join(KINDS)} and no pod with claims")
     for report in reports:
         print(_json(report) if options.json else render(report))
-    failed = any(not r.accepted or (options.strict and r.warnings) for r in reports)
+    failed = any(not report.accepted or (options.strict and report.warnings) for report in reports)
     return 1 if failed else 0
 
 
@@ -72,9 +72,11 @@ def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
             report = lint(document.object, context, file=file, line=line)
             twice = (
                 Cause(
-                    "", "DuplicateKey", f"line {at}: `{key}` occurs twice, and only the last counts"
+                    "",
+                    "DuplicateKey",
+                    f"line {key_line}: `{key}` occurs twice, and only the last counts",
                 )
-                for key, at in document.duplicates
+                for key, key_line in document.duplicates
             )
             ignored = [_IGNORED_REST] * document._has_ignored_rest
             yield replace(report, warnings=(*twice, *ignored, *report.warnings))
@@ -94,7 +96,9 @@ def render(report: Report) -> str:
     )
     lines = [f"{place(report)}: {described}: {verdict}"]
     lines += [f"  {paint('error', 'bad')} {_indented(error)}" for error in report.errors]
-    lines += [f"  {paint('warning', 'warning')} {_indented(w)}" for w in report.warnings]
+    lines += [
+        f"  {paint('warning', 'warning')} {_indented(warning)}" for warning in report.warnings
+    ]
     return "\n".join(lines)
 
 

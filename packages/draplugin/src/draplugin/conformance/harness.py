@@ -102,16 +102,20 @@ class Harness:
         async def complete() -> list[Object]:
             slices = await self.slices()
             pools = [slice_["spec"]["pool"] for slice_ in slices]
-            return slices if all(pools.count(p) == p["resourceSliceCount"] for p in pools) else []
+            return (
+                slices
+                if all(pools.count(pool) == pool["resourceSliceCount"] for pool in pools)
+                else []
+            )
 
         return await eventually(complete, "the driver published no complete pool")
 
     async def devices(self) -> list[tuple[str, str]]:
         """Return the pool and the name of each published device."""
         return [
-            (str(s["spec"]["pool"]["name"]), str(device["name"]))
-            for s in await self.published()
-            for device in s["spec"].get("devices") or ()
+            (str(slice_["spec"]["pool"]["name"]), str(device["name"]))
+            for slice_ in await self.published()
+            for device in slice_["spec"].get("devices") or ()
         ]
 
     async def create_claim(

@@ -251,7 +251,7 @@ class Store:
             "annotations": {
                 f"{self.vendor}/format": str(_FORMAT),
                 # The claim's namespace, name and UID.
-                **{f"{self.vendor}/claim-{k}": v for k, v in asdict(claim.ref).items()},
+                **{f"{self.vendor}/claim-{key}": value for key, value in asdict(claim.ref).items()},
             },
             "devices": [self._device(claim.ref.uid, device) for device in claim.devices],
         }

@@ -85,7 +85,7 @@ def ambiguous_classes(claim: Claim) -> frozenset[str]:
     no requests either (kubernetes #139731), but such a claim uses only one class.
     """
     names = _used_classes(claim)
-    unknown = any(c.source == "FromClass" and not c.requests for c in claim.configs)
+    unknown = any(config.source == "FromClass" and not config.requests for config in claim.configs)
     return names if unknown and len(names) > 1 else frozenset()
 
 
@@ -132,7 +132,8 @@ def _changed_class(claim: Claim, classes: Mapping[str, DeviceClass]) -> str:
     unmatched = [
         name
         for name in sorted(_used_classes(claim))
-        if name not in classes or not any(_contains(classes[name], c) for c in claim.configs)
+        if name not in classes
+        or not any(_contains(classes[name], config) for config in claim.configs)
     ]
     if len(unmatched) == 1:
         return unmatched[0]
@@ -158,7 +159,11 @@ def _configs(
             # The API has a kind of configuration that this code does not know. It may be for this
             # driver, and ignoring it would give the user a device without the requested settings.
             path = f"{_CONFIG}[{index}]."
-            kinds = [m.path.removeprefix(path) for m in unknown if m.path.startswith(path)]
+            kinds = [
+                problem.path.removeprefix(path)
+                for problem in unknown
+                if problem.path.startswith(path)
+            ]
             message = f"configuration of an unknown kind: {', '.join(kinds) or 'empty'}"
             raise Refused(message, "InvalidParameters")
         if entry.opaque.driver == driver:

@@ -137,8 +137,14 @@ class ClaimService:
             del self._preparing[ref]
         self._on_prepared(claim, devices)
         return tuple(
-            PreparedDevice(d.requests, d.pool, d.device, self._store.ids(ref.uid, d), d.share_id)
-            for d in devices
+            PreparedDevice(
+                device.requests,
+                device.pool,
+                device.device,
+                self._store.ids(ref.uid, device),
+                device.share_id,
+            )
+            for device in devices
         )
 
     async def _unprepare(self, ref: ClaimRef) -> tuple[PreparedDevice, ...]:
@@ -299,7 +305,9 @@ def _complete(claim: Claim, device: Prepared, seen: Set[_DeviceKey]) -> Prepared
     allocations = [allocation for allocation in allocations if allocation.share_id == share_id]
     is_admin = all(allocation.admin_access for allocation in allocations)
     completed = replace(device, share_id=share_id, admin_access=is_admin)
-    return with_requests(completed, device.requests or [a.request for a in allocations])
+    return with_requests(
+        completed, device.requests or [allocation.request for allocation in allocations]
+    )
 
 
 def with_requests(device: Prepared, requests: Sequence[str]) -> Prepared:

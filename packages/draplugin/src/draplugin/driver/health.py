@@ -69,7 +69,11 @@ class HealthFeed(BackgroundTask):
         self._streams.add(queue)
         try:
             now = asyncio.get_running_loop().time()
-            valid = [health for at, health in self._latest.values() if now - at < health.timeout]
+            valid = [
+                health
+                for received, health in self._latest.values()
+                if now - received < health.timeout
+            ]
             if valid:
                 yield valid
             while (report := await queue.get()) is not None:

@@ -245,7 +245,9 @@ class Plugin:
     def _send_event(self, claim: ClaimRef, message: str) -> None:
         """Create an event about a refused claim, and repeat it only after five minutes."""
         now = asyncio.get_running_loop().time()
-        recent = {key: at for key, at in self._last_events.items() if now - at < EVENT_INTERVAL}
+        recent = {
+            key: sent for key, sent in self._last_events.items() if now - sent < EVENT_INTERVAL
+        }
         self._last_events = {(claim.uid, message): now, **recent}
         if not self._events or (claim.uid, message) in recent:
             return

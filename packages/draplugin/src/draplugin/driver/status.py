@@ -46,7 +46,11 @@ class StatusWriter:
 
         They must be sent again, because server-side apply would otherwise remove them.
         """
-        kept = {(self._driver, d.pool, d.device, d.share_id) for d in devices if d.status is None}
+        kept = {
+            (self._driver, device.pool, device.device, device.share_id)
+            for device in devices
+            if device.status is None
+        }
         stored = await self._api.get(RESOURCECLAIMS, claim.name, claim.namespace) if kept else {}
         entries = stored.get("status", {}).get("devices", ())
         key = ("driver", "pool", "device", "shareID")

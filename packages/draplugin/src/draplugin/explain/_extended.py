@@ -53,9 +53,12 @@ def claim_for(
     """
     # If two classes provide a resource, the newer class wins. If both have the same age, the name
     # that sorts first wins.
-    ordered = sorted(classes, key=lambda it: it.metadata.name, reverse=True)
-    ordered.sort(key=lambda it: it.metadata.creation_timestamp or "~")
-    served = {it.spec.extended_resource_name: it.metadata.name for it in ordered}
+    ordered = sorted(classes, key=lambda device_class: device_class.metadata.name, reverse=True)
+    ordered.sort(key=lambda device_class: device_class.metadata.creation_timestamp or "~")
+    served = {
+        device_class.spec.extended_resource_name: device_class.metadata.name
+        for device_class in ordered
+    }
     served |= {name: name.removeprefix(_IMPLICIT) for name in wanted if name.startswith(_IMPLICIT)}
     requests = [
         {

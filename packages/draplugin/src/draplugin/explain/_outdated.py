@@ -79,7 +79,10 @@ def present_form(obj: Mapping[str, Any], server: Version) -> str:
 
     The result is empty if the object cannot be converted.
     """
-    newest = next((v for v in VERSIONS if SERVED[v][0] <= server <= SERVED[v][1]), "v1")
+    newest = next(
+        (version for version in VERSIONS if SERVED[version][0] <= server <= SERVED[version][1]),
+        "v1",
+    )
     try:
         if read_lenient(obj)[1]:
             return ""

@@ -141,7 +141,9 @@ def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) 
         if any(resource_slice.spec.shared_counters for resource_slice in cluster.slices):
             nodes = [node for node in cluster.known_nodes() if node.name in by_node]
             counts = range(min(available, count or 1), 0, -1)
-            fitting = next((n for n in counts if _fits(cluster, claim, option, n, nodes)), 0)
+            fitting = next(
+                (number for number in counts if _fits(cluster, claim, option, number, nodes)), 0
+            )
             if fitting < min(available, count or 1):
                 available = fitting
                 reason = "more partitions would exceed their shared counters"
@@ -183,7 +185,9 @@ def _tainted(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -
     for row in (row for row in rows if row.status is Status.TAINTED):
         device = _device(cluster, row)
         alone = (replace(device, taints=(taint,)) for taint in device.taints)
-        taints = [text for it in alone if (text := untolerated_taint(it, specs[row.request]))]
+        taints = [
+            text for variant in alone if (text := untolerated_taint(variant, specs[row.request]))
+        ]
         remedies = list(filter(None, map(_remedy, taints)))
         if not remedies:
             return (
@@ -196,7 +200,10 @@ def _tainted(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -
 
 def _remedy(taint: str) -> str:
     key = re.split("[=:]", taint)[0]
-    return next((it.remedies[key] for it in installed().values() if key in it.remedies), "")
+    return next(
+        (spelling.remedies[key] for spelling in installed().values() if key in spelling.remedies),
+        "",
+    )
 
 
 def _unknown_capacity(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
@@ -205,7 +212,9 @@ def _unknown_capacity(cluster: ClusterState, claim: ResourceClaim, rows: Sequenc
     The scheduler compares the names as text, so `cpu` is not the same as `DRIVER/cpu`.
     """
     for name, spec in claim.spec.devices.options:
-        matching = [r for r in rows if r.request == name and r.status is not Status.NO_MATCH]
+        matching = [
+            row for row in rows if row.request == name and row.status is not Status.NO_MATCH
+        ]
         if spec.capacity and matching:
             known = {capacity for row in matching for capacity in _device(cluster, row).capacity}
             if unknown := spec.capacity.requests.keys() - known:
@@ -256,10 +265,10 @@ def _constraints(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row
         spec = replace(claim.spec, devices=replace(claim.spec.devices, constraints=kept))
         if any(allocate(cluster, replace(claim, spec=spec), node).devices for node in nodes):
             names = " and ".join(
-                f"matchAttribute {it.match_attribute}"
-                if it.match_attribute
-                else f"distinctAttribute {it.distinct_attribute}"
-                for it in removed
+                f"matchAttribute {constraint.match_attribute}"
+                if constraint.match_attribute
+                else f"distinctAttribute {constraint.distinct_attribute}"
+                for constraint in removed
             )
             return f"remove or relax the constraint {names}: no combination of devices meets it"
     return ""

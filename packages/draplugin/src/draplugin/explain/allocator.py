@@ -129,7 +129,9 @@ class _Search:
     def run(self) -> Outcome:
         """Search for devices for all requests."""
         if self._allocate_request(0):
-            return Outcome(self.node, tuple(_result(d.option, o) for d, o in self.chosen))
+            return Outcome(
+                self.node, tuple(_result(demand.option, offered) for demand, offered in self.chosen)
+            )
         failed = self.claim.spec.devices.requests[self.last_request]
         return Outcome(self.node, failed_request=failed.name)
 
@@ -253,7 +255,9 @@ class _Search:
             return True
         name = constraint.match_attribute or constraint.distinct_attribute or ""
         own = _values(_attribute(offered, name))
-        others = (o for d, o in self.chosen if _applies(constraint, d.option.name))
+        others = (
+            other for earlier, other in self.chosen if _applies(constraint, earlier.option.name)
+        )
         values = (_values(_attribute(other, name)) for other in others)
         if constraint.match_attribute is not None:
             return bool(own.intersection(*values))
@@ -271,7 +275,9 @@ def _result(option: RequestOption, offered: OfferedDevice) -> AllocatedDevice:
         tolerations=spec.tolerations,
         share_id="shared" if shared else None,
         # Rounded up to whole units, so that the next claim is not promised too much.
-        consumed_capacity={n: QuantityText(math.ceil(a)) for n, a in (capacity or {}).items()},
+        consumed_capacity={
+            name: QuantityText(math.ceil(amount)) for name, amount in (capacity or {}).items()
+        },
     )
 
 

@@ -121,11 +121,20 @@ class ClusterState:
 
     def claim(self, namespace: str, name: str) -> ResourceClaim | None:
         """Find a claim by name."""
-        return next((c for c in self.claims if claim_key(c) == f"{namespace}/{name}"), None)
+        return next(
+            (claim for claim in self.claims if claim_key(claim) == f"{namespace}/{name}"), None
+        )
 
     def template(self, namespace: str, name: str) -> ResourceClaimTemplate | None:
         """Find a template by name."""
-        return next((t for t in self.templates if claim_key(t) == f"{namespace}/{name}"), None)
+        return next(
+            (
+                template
+                for template in self.templates
+                if claim_key(template) == f"{namespace}/{name}"
+            ),
+            None,
+        )
 
     def class_selectors(self, name: str) -> tuple[DeviceSelector, ...]:
         """Return the selectors of a class, or none if it does not exist."""
@@ -163,8 +172,13 @@ class ClusterState:
         """Return the nodes. Without Node objects, return the nodes that the slices name."""
         if self.nodes:
             return self.nodes
-        names = {s.spec.node_name for s in self.slices if s.spec.node_name}
-        names |= {d.node_name for s in self.slices for d in s.spec.devices or () if d.node_name}
+        names = {slice_.spec.node_name for slice_ in self.slices if slice_.spec.node_name}
+        names |= {
+            device.node_name
+            for slice_ in self.slices
+            for device in slice_.spec.devices or ()
+            if device.node_name
+        }
         return tuple(Node(name, is_known=False) for name in sorted(map(str, names)) or ["any-node"])
 
 
@@ -202,7 +216,10 @@ def read_cluster(objects: Iterable[Readable], *, skip_invalid: bool = False) -> 
             by_kind.setdefault("Pod", []).append(_pod(obj))
     rules = sorted(by_kind.get("DeviceTaintRule", []), key=_name)
     return ClusterState(
-        {c.metadata.name: c for c in by_kind.get("DeviceClass", [])},
+        {
+            device_class.metadata.name: device_class
+            for device_class in by_kind.get("DeviceClass", [])
+        },
         tuple(reduce(_tainted, rules, value) for value in by_kind.get("ResourceSlice", [])),
         tuple(by_kind.get("ResourceClaim", [])),
         tuple(by_kind.get("Node", [])),
@@ -276,7 +293,11 @@ def _pod(obj: Mapping[str, Any]) -> Pod:
     is_decided = extended or (spec.get("nodeName") and metadata.get("uid"))
     required = mapping_at(spec, "affinity", "nodeAffinity", _REQUIRED)
     tolerations = (decode(DeviceToleration, item)[0] for item in items_at(spec, "tolerations"))
-    waiting = (c for c in items_at(status, "conditions") if c.get("reason") == "Unschedulable")
+    waiting = (
+        condition
+        for condition in items_at(status, "conditions")
+        if condition.get("reason") == "Unschedulable"
+    )
     return Pod(
         str(metadata.get("namespace") or "default"),
         _name(obj),
@@ -284,7 +305,10 @@ def _pod(obj: Mapping[str, Any]) -> Pod:
         dict(mapping_at(spec, "nodeSelector")),
         claims,
         affinity=decode(NodeSelector, required)[0] if required else None,
-        tolerations=tuple(replace(t, operator=t.operator or "Equal") for t in tolerations),
+        tolerations=tuple(
+            replace(toleration, operator=toleration.operator or "Equal")
+            for toleration in tolerations
+        ),
         gates=tuple(str(gate.get("name")) for gate in items_at(spec, "schedulingGates")),
         scheduler=str(spec.get("schedulerName") or ""),
         is_created=bool(metadata.get("uid")) and obj["kind"] == "Pod",

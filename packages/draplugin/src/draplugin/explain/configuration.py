@@ -46,7 +46,10 @@ def stored_configuration(claim: ResourceClaim, classes: Mapping[str, DeviceClass
     return [
         _simplified(
             replace(
-                block, requests=tuple(r for r in class_of if class_of[r] in (names or changed))
+                block,
+                requests=tuple(
+                    request for request in class_of if class_of[request] in (names or changed)
+                ),
             ),
             chosen,
         )
@@ -58,15 +61,18 @@ def stored_configuration(claim: ResourceClaim, classes: Mapping[str, DeviceClass
 
 def _has(device_class: DeviceClass | None, block: Block) -> bool:
     own = (config.opaque for config in device_class.spec.config) if device_class else ()
-    wanted = block.opaque and (block.opaque.driver, block.opaque.parsed())
-    return any(opaque and (opaque.driver, opaque.parsed()) == wanted for opaque in own)
+    expected = block.opaque and (block.opaque.driver, block.opaque.parsed())
+    return any(opaque and (opaque.driver, opaque.parsed()) == expected for opaque in own)
 
 
 def _chosen(claim: ResourceClaim, devices: Iterable[AllocatedDevice]) -> dict[str, str]:
     """Map each request name to the name of its chosen option: `request` or `request/subrequest`."""
     # If no device is allocated for a request, use its first option, which the scheduler prefers.
     requests = claim.spec.devices.requests
-    chosen = {r.name: r.options[0].name if r.options else r.name for r in requests}
+    chosen = {
+        request.name: request.options[0].name if request.options else request.name
+        for request in requests
+    }
     for device in devices:
         chosen[device.request.partition("/")[0]] = device.request
     return chosen

@@ -30,7 +30,7 @@ def _other_form(obj: Mapping[str, Any]) -> Cause | None:
     version = version_of(obj)
     for other in VERSIONS:
         candidate = {**obj, "apiVersion": f"{GROUP}/{other}"}
-        if other == version or any(p.unknown for p in read_lenient(candidate)[1]):
+        if other == version or any(problem.unknown for problem in read_lenient(candidate)[1]):
             continue
         converted = convert(candidate, version)
         if not converted.lost:
@@ -61,8 +61,8 @@ def _indented(obj: Mapping[str, Any], error: Cause, errors: tuple[Cause, ...]) -
     if error.reason != "UnknownField" or not isinstance(parent, Mapping):
         return None
     unknown = {other.field for other in errors if other.reason == "UnknownField"}
-    inner = {k: v for k, v in parent.items() if f"{path}.{k}".lstrip(".") in unknown}
-    outer = {k: v for k, v in parent.items() if k not in inner}
+    inner = {key: value for key, value in parent.items() if f"{path}.{key}".lstrip(".") in unknown}
+    outer = {key: value for key, value in parent.items() if key not in inner}
     for target, present in outer.items():
         if not inner or not isinstance(present, Mapping | None) or inner.keys() & (present or {}):
             continue

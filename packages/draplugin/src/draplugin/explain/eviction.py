@@ -46,10 +46,14 @@ def evictions(cluster: ClusterState, devices: Iterable[AllocatedDevice]) -> Iter
 
 def _tolerated_seconds(taint: DeviceTaint, tolerations: Iterable[DeviceToleration]) -> int | None:
     """Return after how many seconds the pods are deleted; None means never."""
-    matching = [t for t in tolerations if t.effect == "NoExecute" and t.tolerates(taint)]
-    if any(t.toleration_seconds is None for t in matching):
+    matching = [
+        toleration
+        for toleration in tolerations
+        if toleration.effect == "NoExecute" and toleration.tolerates(taint)
+    ]
+    if any(toleration.toleration_seconds is None for toleration in matching):
         return None
-    return min((max(t.toleration_seconds or 0, 0) for t in matching), default=0)
+    return min((max(toleration.toleration_seconds or 0, 0) for toleration in matching), default=0)
 
 
 def _find_device(cluster: ClusterState, device_id: DeviceId) -> Device | None:

@@ -32,7 +32,7 @@ def names_read(root: Node) -> list[tuple[str, str, str]]:
     The group is `attributes` or `capacity`.
     """
     paths = dict.fromkeys(_paths(root, {}))
-    return [(m[1], m[2], m[3]) for path in paths if (m := LEAF.match(path))]
+    return [(match[1], match[2], match[3]) for path in paths if (match := LEAF.match(path))]
 
 
 def _paths(node: Node, names: Names) -> Iterator[str]:
@@ -61,7 +61,9 @@ def path_of(node: Node, names: Names) -> str | None:
     """
     match node:
         case Ident(name) if name in names:
-            return path_of(names[name], {n: v for n, v in names.items() if n != name})
+            return path_of(
+                names[name], {other: value for other, value in names.items() if other != name}
+            )
         case Ident("device"):
             return "device"
         case Select(operand, field) if inner := path_of(operand, names):

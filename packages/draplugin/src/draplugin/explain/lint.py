@@ -264,14 +264,16 @@ def _misspellings(value: Any, known: Known) -> Iterator[Cause]:
         *_request_specs(value),
         *([] if claim else [(path, value.spec)]),
     ]
-    for at, owner in owners:
+    for owner_path, owner in owners:
         for index, selector in enumerate(getattr(owner, "selectors", ())):
-            field = f"{at}.selectors[{index}].cel.expression"
+            field = f"{owner_path}.selectors[{index}].cel.expression"
             if correction := correct_selector(selector.expression, known):
                 yield Cause(field, "NeverEqual", str(correction))
             compiled = _compiled(selector.expression)
             for domain in (
-                dict.fromkeys(n[1] for n in guards.names_read(compiled.root)) if compiled else ()
+                dict.fromkeys(name_read[1] for name_read in guards.names_read(compiled.root))
+                if compiled
+                else ()
             ):
                 # If slices are known, `_check_names` reports a misspelt domain instead.
                 if not known.values and (driver := similar_name(domain, known.drivers)):
@@ -283,7 +285,7 @@ def _misspellings(value: Any, known: Known) -> Iterator[Cause]:
         for index, toleration in enumerate(getattr(owner, "tolerations", ())):
             if key := similar_name(toleration.key, known.taints):
                 text = f"no device has the taint {toleration.key}; did you mean `{key}`?"
-                yield Cause(f"{at}.tolerations[{index}].key", "Misspelt", text)
+                yield Cause(f"{owner_path}.tolerations[{index}].key", "Misspelt", text)
     for index, config in enumerate(claim.config if claim else getattr(value.spec, "config", ())):
         if config.opaque and (driver := similar_name(config.opaque.driver, known.drivers)):
             text = (
@@ -356,7 +358,7 @@ def _check_tolerations(path: str, tolerations: Sequence[DeviceToleration]) -> It
         # A toleration without an effect covers NoExecute for the scheduler, but not for the
         # controller that deletes pods: see draplugin.explain.eviction.
         keys = ("", toleration.key)
-        covered = any(t.effect == "NoExecute" and t.key in keys for t in tolerations)
+        covered = any(other.effect == "NoExecute" and other.key in keys for other in tolerations)
         if not toleration.effect and not covered:
             text = (
                 "without effect, a claim can get devices with NoExecute taints, and then its pods"

@@ -35,7 +35,7 @@ def candidate_nodes(cluster: ClusterState, pod: Pod | None) -> tuple[Node, ...]:
     if pod is None:
         return nodes
     if pod.node:
-        return tuple(n for n in nodes if n.name == pod.node) or (Node(pod.node),)
+        return tuple(node for node in nodes if node.name == pod.node) or (Node(pod.node),)
     return tuple(node for node in nodes if exclusion(pod, node) is None)
 
 
@@ -53,7 +53,9 @@ def exclusion(pod: Pod, node: Node) -> Obstacle | None:
         change = "label a node, or change the pod's nodeAffinity"
         return Obstacle(f"node {node.name} does not match the pod's nodeAffinity", change)
     for taint in node.taints:
-        if taint.effect == "PreferNoSchedule" or any(t.tolerates(taint) for t in pod.tolerations):
+        if taint.effect == "PreferNoSchedule" or any(
+            toleration.tolerates(taint) for toleration in pod.tolerations
+        ):
             continue
         if taint.key == "node.kubernetes.io/unschedulable":
             return Obstacle(f"node {node.name} is cordoned", f"run: kubectl uncordon {node.name}")
@@ -100,7 +102,7 @@ def notes(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Itera
     """
     if pod is None:
         is_used = any(
-            e.claim == claim.metadata.name for other in cluster.pods for e in other.claims
+            entry.claim == claim.metadata.name for other in cluster.pods for entry in other.claims
         )
         if claim.metadata.uid and claim.status.allocation is None and not is_used:
             yield "no pod uses this claim, and the scheduler allocates it only for a pod"

@@ -56,19 +56,19 @@ def pools(cluster: ClusterState, node: Node) -> list[Pool]:
 
 
 def _pool(driver: str, name: str, slices: list[ResourceSlice], node: Node) -> Pool | None:
-    newest = max(s.spec.pool.generation for s in slices)
-    current = [s for s in slices if s.spec.pool.generation == newest]
-    accessible = [s for s in current if _is_slice_accessible(s, node)]
+    newest = max(slice_.spec.pool.generation for slice_ in slices)
+    current = [slice_ for slice_ in slices if slice_.spec.pool.generation == newest]
+    accessible = [slice_ for slice_ in current if _is_slice_accessible(slice_, node)]
     if not accessible:
         return None
     devices = tuple(
         OfferedDevice(
             DeviceId(driver, name, device.name),
             device,
-            not s.spec.per_device_node_selection or node.can_access(device),
+            not slice_.spec.per_device_node_selection or node.can_access(device),
         )
-        for s in sorted(accessible, key=lambda s: s.metadata.name)
-        for device in s.spec.devices or ()
+        for slice_ in sorted(accessible, key=lambda slice_: slice_.metadata.name)
+        for device in slice_.spec.devices or ()
     )
     return Pool(driver, name, devices, tuple(current), _problem(accessible, current))
 
@@ -84,7 +84,7 @@ def _problem(accessible: list[ResourceSlice], current: list[ResourceSlice]) -> s
     expected = accessible[0].spec.pool.resource_slice_count
     if expected not in (len(accessible), len(current)):
         return f"incomplete: {len(current)} of {expected} slices"
-    names = Counter(device.name for s in accessible for device in s.spec.devices or ())
+    names = Counter(device.name for slice_ in accessible for device in slice_.spec.devices or ())
     duplicate = next((name for name, count in names.items() if count > 1), None)
     return f"invalid: two devices are named {duplicate}" if duplicate else ""
 

@@ -123,7 +123,9 @@ def _excluded_node(
 ) -> placement.Obstacle | None:
     """Return why the pod cannot run on a node that has the devices, or on any node at all."""
     allocation = claim.status.allocation
-    excluded = [(n, why) for n in cluster.known_nodes() if (why := placement.exclusion(pod, n))]
+    excluded = [
+        (node, why) for node in cluster.known_nodes() if (why := placement.exclusion(pod, node))
+    ]
     for node, why in excluded:
         if allocation is None:
             has_devices = allocate(cluster, claim, node).devices is not None
@@ -162,8 +164,8 @@ def _explain_outcomes(
     rows: tuple[Row, ...],
 ) -> Explanation:
     change = advice.advise(cluster, claim, tuple(outcomes.values()), rows)
-    aborted = next((o for o in outcomes.values() if o.error), None)
-    possible = next((o for o in outcomes.values() if o.devices is not None), None)
+    aborted = next((outcome for outcome in outcomes.values() if outcome.error), None)
+    possible = next((outcome for outcome in outcomes.values() if outcome.devices is not None), None)
     if aborted is not None or possible is None:
         verdict = "waiting" if aborted is None else "error"
         configuration = tuple(expected_configuration(claim, cluster.classes, ()))
@@ -189,7 +191,9 @@ def _refusal(outcomes: Mapping[str, Outcome], aborted: Outcome | None) -> str:
     if aborted is not None:
         node = aborted.node.name
         return f"cannot be allocated: the scheduler aborts on node {node}: {aborted.error}"
-    requests = sorted({o.failed_request for o in outcomes.values() if o.failed_request})
+    requests = sorted(
+        {outcome.failed_request for outcome in outcomes.values() if outcome.failed_request}
+    )
     nodes = f"none of {len(outcomes)} nodes has"
     if len(outcomes) == 1:
         nodes = f"node {next(iter(outcomes))} does not have"
@@ -202,17 +206,21 @@ def _explain_allocated(
     allocation = claim.status.allocation
     assert allocation is not None
     results = allocation.devices.results
-    rows = tuple(Row(r.request, "", str(DeviceId.of(r)), Status.ALLOCATED) for r in results)
+    rows = tuple(
+        Row(result.request, "", str(DeviceId.of(result)), Status.ALLOCATED) for result in results
+    )
     summary = f"is allocated: {', '.join(row.device for row in rows) or 'no devices'}"
     verdict = "allocated"
     change = advice.NO_CHANGE
     selector = allocation.node_selector
-    is_reachable = selector is None or any(selector.matches(n.name, n.labels) for n in nodes)
+    is_reachable = selector is None or any(
+        selector.matches(node.name, node.labels) for node in nodes
+    )
     if pod is not None and not is_reachable:
         summary += "; the pod cannot run on a node that can access these devices"
         verdict = "waiting"
         change = "delete the pod and the claim, so that the claim is allocated again"
-    conditions = [condition for r in results for condition in r.binding_conditions]
+    conditions = [condition for result in results for condition in result.binding_conditions]
     waits = f"the scheduler waits for the binding conditions {', '.join(conditions)}"
     return Explanation(
         *(claim_key(claim), verdict, summary, change),
@@ -227,7 +235,11 @@ def _notes(cluster: ClusterState, claim: ResourceClaim) -> Iterator[str]:
     for name in sorted(class_names(claim)):
         suitable = cluster.classes[name].spec.suitable_nodes
         if suitable is not None:
-            nodes = [n.name for n in cluster.known_nodes() if suitable.matches(n.name, n.labels)]
+            nodes = [
+                node.name
+                for node in cluster.known_nodes()
+                if suitable.matches(node.name, node.labels)
+            ]
             yield (
                 f"class {name} has suitableNodes, which the scheduler ignores; a control-plane"
                 f" controller would use {', '.join(nodes) or 'none of the known nodes'}"

@@ -73,7 +73,7 @@ def device_rows(
 
 def _has_counters(offered: OfferedDevice, left: Counters, usage: Usage) -> bool:
     needed = consumed_counters(offered.id, offered.device).items()
-    return offered.id in usage.consumed or all(left.get(key, 0) >= n for key, n in needed)
+    return offered.id in usage.consumed or all(left.get(key, 0) >= amount for key, amount in needed)
 
 
 def _examine(

@@ -93,12 +93,16 @@ class Known:
             drivers.add(spec.driver)
             for device in spec.devices or ():
                 taints.update(taint.key for taint in device.taints)
-                for qualified, has in device.attributes.items():
+                for qualified, attribute in device.attributes.items():
                     domain, _, name = qualified.rpartition("/")
                     known = values.setdefault(
                         f'device.attributes["{domain or spec.driver}"].{name}', {}
                     )
-                    for value in (has.string_value, has.int_value, has.bool_value):
+                    for value in (
+                        attribute.string_value,
+                        attribute.int_value,
+                        attribute.bool_value,
+                    ):
                         if value is not None:
                             known.setdefault(value, f"{spec.driver}/{spec.pool.name}/{device.name}")
         return cls(frozenset(drivers), frozenset(taints), values)
@@ -134,7 +138,7 @@ def _one_line(expression: str) -> str:
 
     The strings in the expression keep their values.
     """
-    line = re.sub(_STRING_OR_SPACE, lambda it: " " if it["space"] else it[0], expression)
+    line = re.sub(_STRING_OR_SPACE, lambda match: " " if match["space"] else match[0], expression)
     return _printable(line.strip())
 
 
@@ -143,7 +147,9 @@ def _printable(text: str) -> str:
 
     They could not be copied from a terminal otherwise.
     """
-    return "".join(c if c.isprintable() else ascii(c)[1:-1] for c in text)
+    return "".join(
+        character if character.isprintable() else ascii(character)[1:-1] for character in text
+    )
 
 
 def compared(expression: str) -> list[tuple[str, Literal]]:
@@ -172,7 +178,11 @@ def _compared(node: Node, names: guards.Names) -> Iterator[tuple[str, Literal]]:
             )
             if path := guards.path_of(read, names):
                 literals = (value for value in values if isinstance(value, Literal))
-                yield from ((path, it) for it in literals if type(it.value) in (str, int, bool))
+                yield from (
+                    (path, literal)
+                    for literal in literals
+                    if type(literal.value) in (str, int, bool)
+                )
     for child in children(node):
         yield from _compared(child, names)
 

@@ -54,7 +54,11 @@ class Usage:
                     usage.claims[device_id] = claim_key(claim)
                 else:
                     usage.consume(
-                        device_id, {n: parse_amount(q) for n, q in result.consumed_capacity.items()}
+                        device_id,
+                        {
+                            name: parse_amount(text)
+                            for name, text in result.consumed_capacity.items()
+                        },
                     )
         return usage
 
@@ -66,7 +70,9 @@ class Usage:
         """
         key = claim_key(claim)
         if key not in cluster.usage:
-            cluster.usage[key] = Usage.of(c for c in cluster.claims if claim_key(c) != key)
+            cluster.usage[key] = Usage.of(
+                other for other in cluster.claims if claim_key(other) != key
+            )
         return Usage(cluster.usage[key].claims, ChainMap({}, cluster.usage[key].consumed))
 
     def consume(self, device_id: DeviceId, amounts: Mapping[str, Fraction], sign: int = 1) -> None:
@@ -124,7 +130,7 @@ def _consumption(capacity: DeviceCapacity, requested: str | None) -> Fraction:
             raise QuantityError(f"{requested} is too large to be rounded up to a valid step")
         step = parse_amount(valid.step)
         return minimum + math.ceil((number - minimum) / step) * step
-    sufficient = [v for v in map(parse_amount, policy.valid_values) if v >= number]
+    sufficient = [value for value in map(parse_amount, policy.valid_values) if value >= number]
     return sufficient[0] if sufficient else number
 
 
@@ -161,7 +167,9 @@ def available_counters(pools: Iterable[Pool], usage: Usage) -> Counters:
 def consumed_counters(device_id: DeviceId, device: Device) -> Counters:
     """Return what an allocated device consumes of each shared counter."""
     return {
-        (device_id.driver, device_id.pool, consumption.counter_set, name): parse_amount(c.value)
+        (device_id.driver, device_id.pool, consumption.counter_set, name): parse_amount(
+            counter.value
+        )
         for consumption in device.consumes_counters
-        for name, c in consumption.counters.items()
+        for name, counter in consumption.counters.items()
     }

@@ -169,4 +169,8 @@ def items_at(obj: Mapping[str, Any], name: str) -> list[Mapping[str, Any]]:
     Items that are not mappings are replaced with empty mappings.
     """
     items = obj.get(name)
-    return [i if isinstance(i, Mapping) else {} for i in items] if isinstance(items, list) else []
+    return (
+        [item if isinstance(item, Mapping) else {} for item in items]
+        if isinstance(items, list)
+        else []
+    )

@@ -62,7 +62,8 @@ def read_context(found: Sequence[Path], name: str | None) -> Context:
         raise NotConfigured("there is no kube-config: set KUBECONFIG, or create ~/.kube/config")
     configs = [(path, read_object(path)) for path in found]
     name = name or next(
-        (str(c["current-context"]) for _, c in configs if c.get("current-context")), ""
+        (str(config["current-context"]) for _, config in configs if config.get("current-context")),
+        "",
     )
     if not name:
         raise NotConfigured("the kubeconfig has no current-context")

@@ -19,7 +19,11 @@ def from_environment(server: str, environment: Mapping[str, str]) -> str | None:
     port = url.port or (443 if url.scheme == "https" else 80)
     proxy = variable(f"{url.scheme}_proxy")
     exceptions = ("127.0.0.0/8", "::1", *variable("no_proxy").lower().split(","))
-    if not proxy or host == "localhost" or any(_covers(e.strip(), host, port) for e in exceptions):
+    if (
+        not proxy
+        or host == "localhost"
+        or any(_covers(entry.strip(), host, port) for entry in exceptions)
+    ):
         return None
     return proxy if "://" in proxy else f"http://{proxy}"
 

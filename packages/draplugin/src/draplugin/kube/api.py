@@ -119,7 +119,9 @@ class Api:
     async def server_version(self) -> tuple[int, int]:
         """Return the version of the API server as (major, minor)."""
         version = await self._transport.request("GET", "/version", timeout=self.timeout)
-        minor = "".join(c for c in str(version.get("minor", "0")) if c.isdigit())
+        minor = "".join(
+            character for character in str(version.get("minor", "0")) if character.isdigit()
+        )
         return int(version.get("major") or 0), int(minor or 0)
 
     async def dra_version(self, *, refresh: bool = False) -> str:
@@ -262,7 +264,11 @@ class Api:
 
         Raises Conflict if `uid` or `resource_version` is given and does not match the object.
         """
-        given = {k: v for k, v in (("uid", uid), ("resourceVersion", resource_version)) if v}
+        given = {
+            key: value
+            for key, value in (("uid", uid), ("resourceVersion", resource_version))
+            if value
+        }
         options = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": given}
         body = options if given else None
         try:

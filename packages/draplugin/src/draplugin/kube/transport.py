@@ -69,7 +69,9 @@ class _Impersonation:
         found = await self.own.endpoint()
         if refused is not None and refused.authorization == found.authorization:
             found = await self.own.endpoint(found)
-        kept = (it for it in found.headers if not it[0].lower().startswith("impersonate-"))
+        kept = (
+            header for header in found.headers if not header[0].lower().startswith("impersonate-")
+        )
         return replace(found, headers=(*kept, ("Impersonate-User", self.user)))
 
 

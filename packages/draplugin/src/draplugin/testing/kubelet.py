@@ -276,7 +276,7 @@ class FakeKubelet:
         while True:
             try:
                 async for report in registered.client.watch_health(service):
-                    registered.health |= {(d.pool, d.device): d for d in report}
+                    registered.health |= {(health.pool, health.device): health for health in report}
                     async with self._changed:
                         self._changed.notify_all()
                 self.log.append("health stream ended")

@@ -135,7 +135,7 @@ def _cancellable() -> Iterator[None]:
 
 
 def _claims(refs: Sequence[ClaimRef]) -> list[dra_pb2.Claim]:
-    return [dra_pb2.Claim(namespace=r.namespace, name=r.name, uid=r.uid) for r in refs]
+    return [dra_pb2.Claim(namespace=ref.namespace, name=ref.name, uid=ref.uid) for ref in refs]
 
 
 def _device(device: dra_pb2.Device) -> PreparedDevice:

@@ -64,7 +64,9 @@ def validate(
     first, last = SERVED[version]
     if not first <= server <= last:
         server_text = "{}.{}".format(*server)
-        served = ", ".join(v for v, (since, until) in SERVED.items() if since <= server <= until)
+        served = ", ".join(
+            name for name, (since, until) in SERVED.items() if since <= server <= until
+        )
         raise ValueError(
             f"Kubernetes {server_text} does not serve {versions.GROUP}/{version}, only {served}"
         )

@@ -58,7 +58,10 @@ def _check_range(
         field.at("min").add(REQUIRED, "must be set")
         return
     texts = {"min": valid.min, "max": valid.max, "step": valid.step}
-    numbers = {"default": default, **{n: amount(t) for n, t in texts.items() if t is not None}}
+    numbers = {
+        "default": default,
+        **{name: amount(text) for name, text in texts.items() if text is not None},
+    }
     low = numbers["min"]
     high = numbers.get("max")
     for name, is_wrong, message in (

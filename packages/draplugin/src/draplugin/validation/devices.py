@@ -70,8 +70,8 @@ def check_node_selector(field: Field, selector: NodeSelector, *, label_values: b
         terms.add(REQUIRED, "must have at least one term")
     for number, term in enumerate(selector.node_selector_terms):
         for index, requirement in enumerate(term.match_expressions):
-            at = terms.at(number, "matchExpressions", index)
-            _check_label_requirement(at, requirement, label_values)
+            subfield = terms.at(number, "matchExpressions", index)
+            _check_label_requirement(subfield, requirement, label_values)
         for index, requirement in enumerate(term.match_fields):
             _check_field_requirement(terms.at(number, "matchFields", index), requirement)
 

@@ -72,8 +72,10 @@ def check_fully_qualified_name(field: Field, name: str) -> None:
         # Upper case is allowed in the domain of an attribute, but not in a reference to it.
         field.add(INVALID, "the domain must be lower case")
     if not slash:
-        at, reason = (field.at("domain"), REQUIRED) if field.server < (1, 33) else (field, INVALID)
-        at.add(reason, "must have a domain, such as example.com/name")
+        target, reason = (
+            (field.at("domain"), REQUIRED) if field.server < (1, 33) else (field, INVALID)
+        )
+        target.add(reason, "must have a domain, such as example.com/name")
 
 
 def check_metadata(field: Field, meta: ObjectMeta, *, namespaced: bool) -> None:

@@ -36,15 +36,15 @@ def check_device_class(field: Field, obj: DeviceClass) -> None:
     """Validate a DeviceClass."""
     check_metadata(field.at("metadata"), obj.metadata, namespaced=False)
     spec = obj.spec
-    at = field.at("spec")
-    devices.check_selectors(at.at("selectors"), spec.selectors)
-    at.at("config").check_items(spec.config, devices.MAX_CONFIGS, _check_config)
+    subfield = field.at("spec")
+    devices.check_selectors(subfield.at("selectors"), spec.selectors)
+    subfield.at("config").check_items(spec.config, devices.MAX_CONFIGS, _check_config)
     if spec.extended_resource_name is not None:
-        _check_extended_resource(at.at("extendedResourceName"), spec.extended_resource_name)
+        _check_extended_resource(subfield.at("extendedResourceName"), spec.extended_resource_name)
     if spec.suitable_nodes is not None:
         # The server omits `spec` from this path.
-        at = field.at("suitableNodes")
-        devices.check_node_selector(at, spec.suitable_nodes, label_values=False)
+        subfield = field.at("suitableNodes")
+        devices.check_node_selector(subfield, spec.suitable_nodes, label_values=False)
 
 
 def _check_config(field: Field, item: DeviceClassConfiguration | DeviceClaimConfiguration) -> None:
@@ -67,26 +67,35 @@ def check_resource_claim_template(field: Field, obj: ResourceClaimTemplate) -> N
     """Validate a ResourceClaimTemplate."""
     check_metadata(field.at("metadata"), obj.metadata, namespaced=True)
     metadata = obj.spec.metadata
-    at = field.at("spec", "metadata")
-    check_labels_and_annotations(at, metadata)
+    subfield = field.at("spec", "metadata")
+    check_labels_and_annotations(subfield, metadata)
     for name in encode(metadata):
         # A template can pass only labels and annotations on to the claims created from it.
         if name not in ("labels", "annotations"):
-            at.at(name).add(FORBIDDEN, "cannot be set")
+            subfield.at(name).add(FORBIDDEN, "cannot be set")
     _check_claim_spec(field.at("spec", "spec"), obj.spec.spec)
 
 
 def _check_claim_spec(field: Field, spec: claim.ResourceClaimSpec) -> None:
     requested = spec.devices
-    at = field.at("devices")
-    names = {r.name: frozenset(sub.name for sub in r.first_available) for r in requested.requests}
-    at.at("requests").check_items(
-        requested.requests, _MAX_REQUESTS, _check_request, key=lambda r: r.name, key_field="name"
+    subfield = field.at("devices")
+    names = {
+        request.name: frozenset(sub.name for sub in request.first_available)
+        for request in requested.requests
+    }
+    subfield.at("requests").check_items(
+        requested.requests,
+        _MAX_REQUESTS,
+        _check_request,
+        key=lambda request: request.name,
+        key_field="name",
     )
     check_constraint = partial(_check_constraint, names)
-    at.at("constraints").check_items(requested.constraints, _MAX_CONSTRAINTS, check_constraint)
+    subfield.at("constraints").check_items(
+        requested.constraints, _MAX_CONSTRAINTS, check_constraint
+    )
     check_config = partial(_check_claim_configuration, names)
-    at.at("config").check_items(requested.config, devices.MAX_CONFIGS, check_config)
+    subfield.at("config").check_items(requested.config, devices.MAX_CONFIGS, check_config)
     if spec.controller:
         check_driver_name(field.at("controller"), spec.controller)
 
@@ -195,6 +204,8 @@ def check_admin_access(field: Field, obj: ResourceClaim | ResourceClaimTemplate)
     for index, request in enumerate(spec.devices.requests):
         if request.exactly is not None and request.exactly.admin_access:
             # The server reports this path for every API version and also for templates.
-            at = field.at("spec", "devices", "requests", index, "adminAccess")
-            at.add(FORBIDDEN, "the namespace needs the label resource.kubernetes.io/admin-access")
+            subfield = field.at("spec", "devices", "requests", index, "adminAccess")
+            subfield.add(
+                FORBIDDEN, "the namespace needs the label resource.kubernetes.io/admin-access"
+            )
             return

@@ -40,15 +40,15 @@ def check_resource_slice(field: Field, obj: ResourceSlice) -> None:
     """Validate a ResourceSlice."""
     check_metadata(field.at("metadata"), obj.metadata, namespaced=False)
     spec = obj.spec
-    at = field.at("spec")
-    check_driver_name(at.at("driver"), spec.driver)
-    _check_pool(at.at("pool"), spec.pool)
-    _check_node_selection(at, spec)
+    subfield = field.at("spec")
+    check_driver_name(subfield.at("driver"), spec.driver)
+    _check_pool(subfield.at("pool"), spec.pool)
+    _check_node_selection(subfield, spec)
     if spec.shared_counters is not None and spec.devices is not None:
-        at.add(INVALID, "must have only one of sharedCounters and devices")
+        subfield.add(INVALID, "must have only one of sharedCounters and devices")
     devices = spec.devices or ()
-    has_taints_or_counters = any(d.taints or d.consumes_counters for d in devices)
-    at.at("devices").check_items(
+    has_taints_or_counters = any(device.taints or device.consumes_counters for device in devices)
+    subfield.at("devices").check_items(
         devices,
         limits.MAX_DEVICES_WITH_TAINTS if has_taints_or_counters else limits.MAX_DEVICES,
         partial(_check_device, bool(spec.per_device_node_selection)),
@@ -56,10 +56,10 @@ def check_resource_slice(field: Field, obj: ResourceSlice) -> None:
         declarative=False,
     )
     counter_sets = spec.shared_counters or ()
-    at.at("sharedCounters").check_items(
+    subfield.at("sharedCounters").check_items(
         counter_sets,
         _MAX_COUNTER_SETS,
-        lambda at, item: _check_counters(at, "name", item.name, item.counters),
+        lambda item_field, item: _check_counters(item_field, "name", item.name, item.counters),
         key=lambda item: item.name,
     )
 
@@ -134,7 +134,9 @@ def _check_device(per_device: bool, field: Field, device: Device) -> None:
     field.at("consumesCounters").check_items(
         device.consumes_counters,
         _MAX_CONSUMED_COUNTER_SETS,
-        lambda at, item: _check_counters(at, "counterSet", item.counter_set, item.counters),
+        lambda item_field, item: _check_counters(
+            item_field, "counterSet", item.counter_set, item.counters
+        ),
         key=lambda item: item.counter_set,
     )
     _check_device_node_selection(field, device, per_device)
@@ -206,15 +208,17 @@ def _check_binding_conditions(field: Field, device: Device) -> None:
         ("bindingConditions", success, failure),
         ("bindingFailureConditions", failure, success),
     ):
-        at = field.at(name)
-        at.check_items(
-            items, _MAX_BINDING_CONDITIONS, lambda at, name: at.invalid(formats.key_problems(name))
+        subfield = field.at(name)
+        subfield.check_items(
+            items,
+            _MAX_BINDING_CONDITIONS,
+            lambda item_field, name: item_field.invalid(formats.key_problems(name)),
         )
-        at.check_unique(items)
+        subfield.check_unique(items)
         if counterpart and not items:
             text = "bindingConditions and bindingFailureConditions must be set together"
-            at.add(INVALID, text)
+            subfield.add(INVALID, text)
     for index, item in enumerate(failure):
         if item in success:
-            at = field.at("bindingFailureConditions", index)
-            at.add(INVALID, "must not be one of the bindingConditions")
+            subfield = field.at("bindingFailureConditions", index)
+            subfield.add(INVALID, "must not be one of the bindingConditions")

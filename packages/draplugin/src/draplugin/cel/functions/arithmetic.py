@@ -61,11 +61,11 @@ def _divide(a: float, b: float) -> float:
 
 
 def _int(operation: Callable[[int, int], int]) -> Callable[[int, int], int]:
-    return lambda a, b: checked_int(operation(a, b))
+    return lambda left, right: checked_int(operation(left, right))
 
 
 def _uint(operation: Callable[[int, int], int]) -> Callable[[Uint, Uint], Uint]:
-    return lambda a, b: checked_uint(operation(a, b))
+    return lambda left, right: checked_uint(operation(left, right))
 
 
 def _subtract_timestamps(a: Timestamp, b: Timestamp) -> Duration:
@@ -82,7 +82,7 @@ _ORDERS: dict[str, Callable[[int], bool]] = {
 
 
 def _comparison(accepts: Callable[[int], bool]) -> Callable[[Value, Value], bool]:
-    return lambda a, b: accepts(compare(a, b))
+    return lambda left, right: accepts(compare(left, right))
 
 
 def _comparisons() -> Library:
@@ -96,18 +96,31 @@ def _comparisons() -> Library:
 
 FUNCTIONS: Library = {
     **_comparisons(),
-    "!_(bool) bool": lambda a: not a,
+    "!_(bool) bool": lambda operand: not operand,
     "_+_(int, int) int": _int(operator.add),
     "_+_(uint, uint) uint": _uint(operator.add),
-    **{f"_+_({t}, {t}) {t}": operator.add for t in ("double", "string", "bytes", "list(A)")},
-    "_+_(duration, duration) duration": lambda a, b: Duration(checked_int(a.nanos + b.nanos)),
-    "_+_(duration, timestamp) timestamp": lambda d, t: checked_timestamp(t.nanos + d.nanos),
-    "_+_(timestamp, duration) timestamp": lambda t, d: checked_timestamp(t.nanos + d.nanos),
+    **{
+        f"_+_({kind}, {kind}) {kind}": operator.add
+        for kind in ("double", "string", "bytes", "list(A)")
+    },
+    "_+_(duration, duration) duration": lambda left, right: Duration(
+        checked_int(left.nanos + right.nanos)
+    ),
+    "_+_(duration, timestamp) timestamp": lambda duration, timestamp: checked_timestamp(
+        timestamp.nanos + duration.nanos
+    ),
+    "_+_(timestamp, duration) timestamp": lambda timestamp, duration: checked_timestamp(
+        timestamp.nanos + duration.nanos
+    ),
     "_-_(int, int) int": _int(operator.sub),
     "_-_(uint, uint) uint": _uint(operator.sub),
     "_-_(double, double) double": operator.sub,
-    "_-_(duration, duration) duration": lambda a, b: Duration(checked_int(a.nanos - b.nanos)),
-    "_-_(timestamp, duration) timestamp": lambda t, d: checked_timestamp(t.nanos - d.nanos),
+    "_-_(duration, duration) duration": lambda left, right: Duration(
+        checked_int(left.nanos - right.nanos)
+    ),
+    "_-_(timestamp, duration) timestamp": lambda timestamp, duration: checked_timestamp(
+        timestamp.nanos - duration.nanos
+    ),
     "_-_(timestamp, timestamp) duration": _subtract_timestamps,
     "_*_(int, int) int": _int(operator.mul),
     "_*_(uint, uint) uint": _uint(operator.mul),
@@ -117,6 +130,6 @@ FUNCTIONS: Library = {
     "_/_(double, double) double": _divide,
     "_%_(int, int) int": _remainder,
     "_%_(uint, uint) uint": _uint(_remainder),
-    "-_(int) int": lambda a: checked_int(-a),
+    "-_(int) int": lambda operand: checked_int(-operand),
     "-_(double) double": operator.neg,
 }

@@ -65,7 +65,7 @@ def _distinct(items: Items) -> Items:
 
 
 def _is_sorted(items: Items) -> bool:
-    return all(values.compare(a, b) <= 0 for a, b in pairwise(items))
+    return all(values.compare(left, right) <= 0 for left, right in pairwise(items))
 
 
 def _extreme(name: str, sign: int, items: Items) -> Value:
@@ -135,19 +135,23 @@ FUNCTIONS: Library = {
     **dict.fromkeys(("size(map(A, B)) int", "map(A, B).size() int"), len),
     "@in(A, list(A)) bool": lambda item, items: contains(items, item),
     "@in(A, map(A, B)) bool": lambda key, target: target.has(key),
-    **{f"list({t}).isSorted() bool": _is_sorted for t in COMPARABLE},
-    **{f"list({t}).max() {t}": partial(_extreme, "max", 1) for t in COMPARABLE},
-    **{f"list({t}).min() {t}": partial(_extreme, "min", -1) for t in COMPARABLE},
-    **{f"list({t}).sum() {t}": partial(_sum, t, zero) for t, zero in _ZEROS.items()},
+    **{f"list({kind}).isSorted() bool": _is_sorted for kind in COMPARABLE},
+    **{f"list({kind}).max() {kind}": partial(_extreme, "max", 1) for kind in COMPARABLE},
+    **{f"list({kind}).min() {kind}": partial(_extreme, "min", -1) for kind in COMPARABLE},
+    **{f"list({kind}).sum() {kind}": partial(_sum, kind, zero) for kind, zero in _ZEROS.items()},
     "list(A).indexOf(A) int": _index_of,
     "list(A).lastIndexOf(A) int": partial(_index_of, step=-1),
     "sets.contains(list(T), list(T)) bool": _sets_contain,
     "sets.equivalent(list(T), list(T)) bool": (
-        lambda a, b: _sets_contain(a, b) and _sets_contain(b, a)
+        lambda left, right: _sets_contain(left, right) and _sets_contain(right, left)
     ),
-    "sets.intersects(list(T), list(T)) bool": lambda a, b: any(contains(b, item) for item in a),
+    "sets.intersects(list(T), list(T)) bool": lambda left, right: any(
+        contains(right, item) for item in left
+    ),
     "optional.of(V) optional(V)": Optional,
-    "optional.ofNonZeroValue(V) optional(V)": lambda v: NONE if _is_zero(v) else Optional(v),
+    "optional.ofNonZeroValue(V) optional(V)": lambda value: (
+        NONE if _is_zero(value) else Optional(value)
+    ),
     "optional.none() optional(V)": lambda: NONE,
     "optional(V).value() V": _value,
     "optional(V).hasValue() bool": lambda optional: optional.some,
@@ -164,8 +168,11 @@ LISTS: Library = {
     "list(T).slice(int, int) list(T)": _slice,
     "list(list(T)).flatten() list(T)": _flatten,
     "list(dyn).flatten(int) list(dyn)": _flatten,
-    **{f"list({t}).sort() list({t})": lambda items: _sort_by(items, items) for t in COMPARABLE},
-    **{f"list(T).@sortByAssociatedKeys(list({t})) list(T)": _sort_by for t in COMPARABLE},
+    **{
+        f"list({kind}).sort() list({kind})": lambda items: _sort_by(items, items)
+        for kind in COMPARABLE
+    },
+    **{f"list(T).@sortByAssociatedKeys(list({kind})) list(T)": _sort_by for kind in COMPARABLE},
     "lists.range(int) list(int)": _range,
     "list(T).reverse() list(T)": lambda items: items[::-1],
     "list(T).distinct() list(T)": _distinct,

@@ -147,7 +147,9 @@ def double_text(value: float) -> str:
         return "+Inf" if value > 0 else "-Inf"
     if value == 0:
         return "-0" if math.copysign(1, value) < 0 else "0"
-    shortest = next(t for n in range(17) if float(t := f"{value:.{n}e}") == value)
+    shortest = next(
+        text for precision in range(17) if float(text := f"{value:.{precision}e}") == value
+    )
     digits, _, power = shortest.partition("e")
     if not -4 <= int(power) < 6:
         return f"{digits}e{power}"
@@ -203,10 +205,10 @@ def _type_of(value: Value) -> Type:
 FUNCTIONS: Library = {
     "type(A) type(A)": _type_of,
     "dyn(A) dyn": _unchanged,
-    **{f"{t}({t}) {t}": _unchanged for t in COMPARABLE},
+    **{f"{kind}({kind}) {kind}": _unchanged for kind in COMPARABLE},
     "bool(string) bool": _parse_bool,
     "bytes(string) bytes": str.encode,
-    **{f"double({t}) double": float for t in ("int", "uint")},
+    **{f"double({kind}) double": float for kind in ("int", "uint")},
     "double(string) double": _parse_double,
     "duration(string) duration": parse_duration,
     "int(double) int": _double_to_int,
@@ -219,5 +221,5 @@ FUNCTIONS: Library = {
     "uint(double) uint": _double_to_uint,
     "uint(int) uint": checked_uint,
     "uint(string) uint": _parse_uint,
-    **{f"string({t}) string": as_text for t in (*COMPARABLE, "IP", "CIDR")},
+    **{f"string({kind}) string": as_text for kind in (*COMPARABLE, "IP", "CIDR")},
 }

@@ -59,9 +59,9 @@ def _wrapped(number: int) -> int:
 
 def _order(kind: str) -> Library:
     return {
-        f"{kind}.isGreaterThan({kind}) bool": lambda a, b: a.compare(b) > 0,
-        f"{kind}.isLessThan({kind}) bool": lambda a, b: a.compare(b) < 0,
-        f"{kind}.compareTo({kind}) int": lambda a, b: a.compare(b),
+        f"{kind}.isGreaterThan({kind}) bool": lambda left, right: left.compare(right) > 0,
+        f"{kind}.isLessThan({kind}) bool": lambda left, right: left.compare(right) < 0,
+        f"{kind}.compareTo({kind}) int": lambda left, right: left.compare(right),
     }
 
 
@@ -73,8 +73,8 @@ FUNCTIONS: Library = {
     "Quantity.asApproximateFloat() double": Quantity.as_float,
     "Quantity.asInteger() int": _as_integer,
     "Quantity.isInteger() bool": lambda value: value.as_integer() is not None,
-    **{f"Quantity.add({t}) Quantity": _add for t in ("Quantity", "int")},
-    **{f"Quantity.sub({t}) Quantity": partial(_add, sign=-1) for t in ("Quantity", "int")},
+    **{f"Quantity.add({kind}) Quantity": _add for kind in ("Quantity", "int")},
+    **{f"Quantity.sub({kind}) Quantity": partial(_add, sign=-1) for kind in ("Quantity", "int")},
     **_order("Semver"),
     "semver(string) Semver": _version,
     "isSemver(string) bool": is_valid(_version),

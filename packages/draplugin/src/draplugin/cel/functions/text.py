@@ -82,8 +82,8 @@ def _matches(text: str, pattern: str) -> bool:
 
 
 FUNCTIONS: Library = {
-    **{f"size({t}) int": len for t in ("string", "bytes")},
-    **{f"{t}.size() int": len for t in ("string", "bytes")},
+    **{f"size({kind}) int": len for kind in ("string", "bytes")},
+    **{f"{kind}.size() int": len for kind in ("string", "bytes")},
     "string.contains(string) bool": str.__contains__,
     "string.endsWith(string) bool": str.endswith,
     "string.startsWith(string) bool": str.startswith,

@@ -13,16 +13,16 @@ from .library import Library
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _OFFSET = re.compile(r"([+-]?)(\d{2}):(\d{2})\Z", re.ASCII)
 _PARTS: dict[str, Callable[[datetime], int]] = {
-    "getFullYear": lambda t: t.year,
-    "getMonth": lambda t: t.month - 1,
-    "getDayOfYear": lambda t: t.timetuple().tm_yday - 1,
-    "getDayOfMonth": lambda t: t.day - 1,
-    "getDate": lambda t: t.day,
-    "getDayOfWeek": lambda t: t.isoweekday() % 7,
-    "getHours": lambda t: t.hour,
-    "getMinutes": lambda t: t.minute,
-    "getSeconds": lambda t: t.second,
-    "getMilliseconds": lambda t: t.microsecond // 1000,
+    "getFullYear": lambda moment: moment.year,
+    "getMonth": lambda moment: moment.month - 1,
+    "getDayOfYear": lambda moment: moment.timetuple().tm_yday - 1,
+    "getDayOfMonth": lambda moment: moment.day - 1,
+    "getDate": lambda moment: moment.day,
+    "getDayOfWeek": lambda moment: moment.isoweekday() % 7,
+    "getHours": lambda moment: moment.hour,
+    "getMinutes": lambda moment: moment.minute,
+    "getSeconds": lambda moment: moment.second,
+    "getMilliseconds": lambda moment: moment.microsecond // 1000,
 }
 # The nanoseconds of each unit in which a duration can be read.
 _UNITS = {

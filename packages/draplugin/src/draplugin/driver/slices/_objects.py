@@ -44,8 +44,8 @@ def counter_slices(counters: Counters) -> list[list[Object]]:
 def device_object(device: Device, taints: Sequence[Taint]) -> Object:
     """Return the device as JSON, with these taints."""
     return {"name": device.name} | _filled(
-        attributes={name: _attribute(v) for name, v in sorted(device.attributes.items())},
-        capacity={name: _capacity(v) for name, v in sorted(device.capacity.items())},
+        attributes={name: _attribute(value) for name, value in sorted(device.attributes.items())},
+        capacity={name: _capacity(value) for name, value in sorted(device.capacity.items())},
         taints=[encode(taint) for taint in taints],
         allowMultipleAllocations=bool(device.allow_multiple_allocations),
         consumesCounters=_counter_sets("counterSet", device.consumes_counters),
@@ -79,7 +79,10 @@ def _capacity(capacity: str | Capacity) -> Object:
 
 def _counter_sets(key: str, counters: Counters) -> list[Object]:
     return [
-        {key: name, "counters": {counter: {"value": v} for counter, v in sorted(amounts.items())}}
+        {
+            key: name,
+            "counters": {counter: {"value": amount} for counter, amount in sorted(amounts.items())},
+        }
         for name, amounts in sorted(counters.items())
     ]
 
@@ -93,7 +96,9 @@ def own_device(device: Any) -> Device:
     if isinstance(device, Device):
         if not device.capacity:
             return device
-        return replace(device, capacity={n: _own_capacity(c) for n, c in device.capacity.items()})
+        return replace(
+            device, capacity={name: _own_capacity(value) for name, value in device.capacity.items()}
+        )
     given, problems = decode(typed.Device, encode(plain(device)), "device")
     if problems:
         raise DecodeError(problems)

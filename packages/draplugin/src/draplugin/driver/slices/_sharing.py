@@ -34,10 +34,14 @@ def sharing_problem(device: Device, counters: Counters) -> str:
         for name, amounts in checked_counters(device.consumes_counters).items():
             if unknown := amounts.keys() - counters.get(name, {}).keys():
                 return f"the pool has no counter {min(unknown)} in a counter set {name}"
-        for name, it in device.capacity.items():
-            if isinstance(it, Capacity):
-                optional = (it.default, it.minimum, it.maximum, it.step)
-                for amount in (it.value, *it.valid_values, *(a for a in optional if a is not None)):
+        for name, capacity in device.capacity.items():
+            if isinstance(capacity, Capacity):
+                optional = (capacity.default, capacity.minimum, capacity.maximum, capacity.step)
+                for amount in (
+                    capacity.value,
+                    *capacity.valid_values,
+                    *(value for value in optional if value is not None),
+                ):
                     _check_amount(f"capacity {name}", amount)
     except ValueError as error:
         return str(error)

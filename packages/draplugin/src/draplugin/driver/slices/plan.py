@@ -68,7 +68,8 @@ def split(devices: Sequence[Device], most: int = MAX_DEVICES_WITH_TAINTS) -> lis
     group, because an empty slice shows that the driver runs on the node.
     """
     is_advanced = any(
-        d.taints or d.consumes_counters or any(map(is_list, d.attributes.values())) for d in devices
+        device.taints or device.consumes_counters or any(map(is_list, device.attributes.values()))
+        for device in devices
     )
     size = min(most, MAX_DEVICES_WITH_TAINTS if is_advanced else MAX_DEVICES)
     return [devices[start : start + size] for start in range(0, max(len(devices), 1), size)]
@@ -102,7 +103,11 @@ def plan(
     }
     contents = devices | counter_sets
     count = len(contents)
-    usable = {name: s for name, s in stored.items() if name in contents and _can_update(s, pool)}
+    usable = {
+        name: slice_
+        for name, slice_ in stored.items()
+        if name in contents and _can_update(slice_, pool)
+    }
     deletes = tuple(slice_ for name, slice_ in stored.items() if name not in usable)
     missing = [name for name in contents if name not in usable]
     changed = [
@@ -170,7 +175,7 @@ def dropped_fields(sent: Object, stored: Object) -> frozenset[str]:
     The server silently drops a field whose feature gate is off, such as `taints` without
     DRADeviceTaints (off by default from 1.33 to 1.35).
     """
-    kept = {d["name"]: d for d in stored["spec"].get("devices") or ()}
+    kept = {device["name"]: device for device in stored["spec"].get("devices") or ()}
     lost = {"sharedCounters"} & (sent["spec"].keys() - stored["spec"].keys())
     return frozenset(lost).union(
         field
@@ -195,8 +200,12 @@ def _taint_times(current: Iterable[Object]) -> dict[_TaintKey, str]:
 
 def _with_times(device: Device, times: Mapping[_TaintKey, str]) -> list[Taint]:
     return [
-        replace(t, time_added=t.time_added or times.get((device.name, t.key, t.value, t.effect)))
-        for t in device.taints
+        replace(
+            taint,
+            time_added=taint.time_added
+            or times.get((device.name, taint.key, taint.value, taint.effect)),
+        )
+        for taint in device.taints
     ]
 
 
@@ -231,7 +240,13 @@ def _is_current(
 def without_times(devices: Sequence[Object]) -> list[Object]:
     """Return the devices without the `timeAdded` of their taints, for comparison."""
     return [
-        {**device, "taints": [{k: v for k, v in t.items() if k != "timeAdded"} for t in taints]}
+        {
+            **device,
+            "taints": [
+                {key: value for key, value in taint.items() if key != "timeAdded"}
+                for taint in taints
+            ],
+        }
         if (taints := device.get("taints"))
         else device
         for device in devices

@@ -250,7 +250,9 @@ class SlicePublisher(BackgroundTask):
             )
             if not writes:
                 names = {key_of(slice_) for slice_ in current}
-                fields = (fs for name, fs in self._dropped_fields.items() if name in names)
+                fields = (
+                    dropped for name, dropped in self._dropped_fields.items() if name in names
+                )
                 return Publication(
                     devices=len(desired or ()),
                     slices=len(current),
@@ -284,8 +286,8 @@ class SlicePublisher(BackgroundTask):
             own = (self.pool.driver, self.pool.node)
             running = {pool.name for pool in _running if (pool.driver, pool.node) == own}
             self._abandoned = {uid for uid, name in pools.items() if name not in running}
-        wanted = self._abandoned | {uid for uid, name in pools.items() if name == self.pool.name}
-        return [slice_ for slice_ in slices if uid_of(slice_) in wanted]
+        managed = self._abandoned | {uid for uid, name in pools.items() if name == self.pool.name}
+        return [slice_ for slice_ in slices if uid_of(slice_) in managed]
 
     def _valid_devices(self) -> tuple[tuple[Device, ...] | None, tuple[Omission, ...]]:
         if self._desired is None:

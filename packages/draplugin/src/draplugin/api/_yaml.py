@@ -23,7 +23,10 @@ TOO_DEEP = f"it is nested more than {MAX_DEPTH} levels deep"
 MAX_ALIASED = 100_000
 JOINED = "there is a byte order mark inside the file; save the joined files as UTF-8 without BOM"
 _PARSER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-BOM, _INNER_BOM = "\ufeff", "\ufdd0"  # the second is a noncharacter, for internal use
+# The byte order mark.
+BOM = "\ufeff"
+# A Unicode noncharacter that replaces byte order marks inside a text while libyaml parses it.
+_INNER_BOM = "\ufdd0"
 _TAG = "tag:yaml.org,2002:"
 _WORDS: dict[str, Any] = {
     **dict.fromkeys(

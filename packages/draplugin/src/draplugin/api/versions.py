@@ -162,7 +162,8 @@ def _take(node: Any, steps: list[str], path: str) -> Iterator[str]:
 
 def to_v1(obj: Object, version: str) -> Object:
     """Convert an object from `version` to v1 form; objects of other groups are unchanged."""
-    obj, spec = _with_list_items(obj, to_v1, version), obj.get("spec")
+    spec = obj.get("spec")
+    obj = _with_list_items(obj, to_v1, version)
     if version in _OLD_FORM and obj.get("kind") == "ResourceSlice" and isinstance(spec, Mapping):
         spec = {name: value for name, value in spec.items() if name not in _NODE_SELECTION or value}
         obj = {**obj, "spec": spec}

@@ -476,7 +476,8 @@ async def _events(
     async for line in lines:
         try:
             event = json.loads(line)
-            kind, obj = event["type"], event["object"]
+            kind = event["type"]
+            obj = event["object"]
         except (ValueError, KeyError, TypeError) as error:
             raise Unavailable(f"watch of {resource.plural}: invalid line: {error!r}") from error
         if kind in ("ADDED", "MODIFIED", "DELETED"):

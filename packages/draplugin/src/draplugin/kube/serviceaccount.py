@@ -52,7 +52,9 @@ class ServiceAccount:
         """Return the server with the current token and CA certificate from the mounted files."""
         authority = (self._mount / "ca.crt").read_text()
         if self._tls is None or authority != self._authority:
-            self._authority, self._tls = authority, tls_context(authority)
+            self._tls = tls_context(authority)
+            # Stored last, so that a certificate that fails to load is tried again next time.
+            self._authority = authority
         token = (self._mount / "token").read_text().strip()
         return Endpoint(self._server, f"Bearer {token}", self._tls)
 

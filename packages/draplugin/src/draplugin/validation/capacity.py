@@ -26,7 +26,8 @@ def check_request_policy(field: Field, policy: CapacityRequestPolicy, capacity: 
         field.at("default").add(REQUIRED, "must be set with validValues or validRange")
     elif policy.default is not None:
         try:
-            default, most = amount(policy.default), amount(capacity)
+            default = amount(policy.default)
+            most = amount(capacity)
             if policy.valid_range is not None:
                 _check_range(field.at("validRange"), policy.valid_range, default, most)
             elif policy.valid_values:

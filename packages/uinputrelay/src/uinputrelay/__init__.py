@@ -2,7 +2,8 @@
 
 from ._deprecated import old_modules, old_names
 
-TYPE_CHECKING = False  # without the module typing, see handover._store.Kept
+# Defined here to avoid importing `typing`, which costs memory (see handover._store.Kept).
+TYPE_CHECKING = False
 if TYPE_CHECKING:
     from .checks import InvalidValueError
     from .client import Client, SupersededError

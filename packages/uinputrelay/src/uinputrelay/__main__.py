@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import sys
 
-TYPE_CHECKING = False  # without the module typing, see handover._store.Kept
+# Defined here to avoid importing `typing`, which costs memory (see handover._store.Kept).
+TYPE_CHECKING = False
 if TYPE_CHECKING:
     from .handover._store import DescriptorStore
 

@@ -1,8 +1,9 @@
-"""The format marker of all that the relay stores or sends, and the shapes of format 1.
+"""Mark all JSON that the relay stores or sends with a format number, and read the old format 1.
 
-Data without a marker is of format 1 or 2, and is recognised by its shape. The number rises only if
-an earlier reader would misread the data, so a higher one is refused. The marker is never a part of
-``to_mapping``, from which fingerprints and digests are computed.
+Data without the member ``format`` is of format 1 or 2, and is recognised by its shape. The number
+is increased only if an earlier release would misread the data, so a reader refuses a number that is
+higher than its own. The marker is never a part of ``to_mapping``, from which fingerprints and
+digests are computed.
 """
 
 from __future__ import annotations
@@ -17,19 +18,23 @@ from .checks import InvalidValueError
 FORMAT = 2
 MARKER = {"format": FORMAT}
 
-# The members of format 1 by their present names.
+# These tables map the current name of a JSON member to its name in format 1.
 NODE_MEMBERS = {"input_path": "real", "reads": "wakeups"}
 STATE_MEMBERS = {"desired_digest": "wish", "reserved": "held"}
 
 
 class LaterFormatError(InvalidValueError):
-    """A later release has written the data."""
+    """The data is in a newer format than this release of uinputrelay can read."""
 
 
 def members(
     value: object, where: str, earlier: Mapping[str, str] | None = None
 ) -> dict[str, object]:
-    """Return a JSON object of a known format, with its ``earlier`` members under today's names."""
+    """Check the format number of a JSON object, and return its members under their current names.
+
+    ``earlier`` maps current names to the names in format 1. Raises InvalidValueError if ``value``
+    is not an object, and LaterFormatError if its format is too new.
+    """
     found = checks.members(value, where)
     number = checks.integer(found.get("format", FORMAT), f"{where}.format", 1, checks.INT32[1])
     if number > FORMAT:
@@ -40,7 +45,11 @@ def members(
 
 
 def awake(peripheral: Mapping[str, object], where: str) -> object:
-    """Return the member ``awake``. In format 1, ``wake`` was above 0 while a device slept."""
+    """Return the JSON member ``awake`` of a desired peripheral, or None if it is missing.
+
+    For format 1 the value is derived from the member ``wake``, which was above 0 while the device
+    slept.
+    """
     if "awake" in peripheral or "wake" not in peripheral:
         return peripheral.get("awake")
     return not checks.integer(peripheral["wake"], f"{where}.wake", *checks.COUNTER)

@@ -22,7 +22,10 @@ CLIENTS = "clients"  # the name of the listening socket in the store
 
 
 def serve(options: argparse.Namespace) -> int:
-    """Serve with the options of the command, and return its exit status."""
+    """Run ``uinputrelay serve`` with its parsed options, and return the exit status.
+
+    If another relay is running, this relay takes over its mirrors first.
+    """
     store: DescriptorStore = options.store
     handoff = options.handoff or f"{options.socket}.handoff"
     udev_rule = UdevRule(options.udev_rule, options.phys_prefix) if options.udev_rule else None
@@ -32,7 +35,8 @@ def serve(options: argparse.Namespace) -> int:
         _openablenodes.create(options.openable_nodes)
     # A relay that cannot create mirrors does not replace one that can.
     if not store.inherited and not uinput_problem():
-        udev_context()  # takes a while too
+        # Creating the udev context is slow too, so it is done before the running relay ends.
+        udev_context()
         store.take_over(handoff)
     listener = _listen(store, Path(options.socket), options.owner)
     store.socket(HANDOFF, lambda: listen(Path(handoff), kind=socket.SOCK_SEQPACKET)).close()
@@ -55,7 +59,11 @@ def serve(options: argparse.Namespace) -> int:
 
 
 def _listen(store: DescriptorStore, path: Path, owner: int | None) -> socket.socket:
-    """Return the socket for clients: that of the earlier relay, unless its file was removed."""
+    """Return the listening socket for clients.
+
+    The earlier relay's socket is reused. A new socket is created if there is none, or if its file
+    was removed.
+    """
     if not is_in_use(path):
         store.forget(CLIENTS)
     return store.socket(CLIENTS, lambda: listen(path, owner))

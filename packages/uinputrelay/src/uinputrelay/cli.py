@@ -51,7 +51,8 @@ _LARGEST_SNAPSHOT = 2**20  # bytes; a snapshot with every code has a few KiB
 def main(arguments: list[str] | None = None, store: DescriptorStore | None = None) -> int:
     """Run the command and return its exit status. ``serve`` keeps its devices in ``store``."""
     if isinstance(sys.stdout, io.TextIOWrapper):
-        sys.stdout.reconfigure(errors="replace")  # the locale may lack the letters of a name
+        # The locale's encoding may lack some characters of a device's name.
+        sys.stdout.reconfigure(errors="replace")
     options = _parser().parse_args(arguments)
     options.store = store or DescriptorStore()
     logging.basicConfig(
@@ -247,7 +248,7 @@ def _add_mirror(mirror: argparse.ArgumentParser) -> None:
 
 
 def _types(text: str) -> frozenset[int]:
-    """Read ``EV_KEY,EV_ABS``."""
+    """Parse the option ``--types``, such as ``EV_KEY,EV_ABS``, into the numbers of event types."""
     return frozenset(map(_type, text.split(",")))
 
 
@@ -260,7 +261,7 @@ def _type(name: str) -> int:
 
 
 def _axis(text: str) -> tuple[int, Axis]:
-    """Read ``ABS_RX:fuzz=4,flat=8``."""
+    """Parse the option ``--axis``, such as ``ABS_RX:fuzz=4,flat=8``, into a code and settings."""
     name, _, settings = text.partition(":")
     if name not in AXES:
         raise argparse.ArgumentTypeError(
@@ -291,7 +292,11 @@ def _read_snapshot(path: Path) -> Snapshot:
 
 
 def _mirror(options: argparse.Namespace) -> int:
-    """Mirror the given node, or any node that has the saved snapshot, now or later."""
+    """Run ``uinputrelay mirror``, and return the exit status.
+
+    The command mirrors the given input node, or any input node that matches the saved snapshot,
+    even if the device connects later.
+    """
     if options.node is None and options.stored is None:
         print("uinputrelay: specify an input node or --from FILE", file=sys.stderr)
         return 2
@@ -344,7 +349,10 @@ def _find(path: str) -> InputNode:
 
 
 def _is_same_device(before: InputNode, node: InputNode) -> bool:
-    """Compare uniq, or phys (the port) if neither node has a uniq."""
+    """Return whether two input nodes belong to the same physical device.
+
+    The nodes are compared by uniq, or by phys (the port) if neither node has a uniq.
+    """
     if before.uniq or node.uniq:
         return before.uniq == node.uniq
     return before.phys == node.phys

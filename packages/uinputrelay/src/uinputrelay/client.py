@@ -36,7 +36,8 @@ class Client:
 
     Iterating yields the newest observed state after each change, and also after the relay has
     rejected a desired state. It raises SupersededError once a newer client has replaced this one.
-    ``last_error`` is the error in the relay's last message, None if that was a state.
+    ``last_error`` is the error in the relay's last message, or None if that message was an observed
+    state.
     """
 
     def __init__(self, path: str) -> None:
@@ -121,7 +122,7 @@ class Client:
             writer.close()
 
     async def _send(self, writer: asyncio.StreamWriter) -> None:
-        """Send each new desired state, and a ping when there is none for some time."""
+        """Send each new desired state, and a ping after PING_INTERVAL without a new state."""
         if self._desired is not None:
             self._desired_changed.set()
         while True:

@@ -25,7 +25,9 @@ from .model import Observed
 
 _log = logging.getLogger(__name__)
 
-CHECK_INTERVAL = 10.0  # s between checks of the engine, and between states with new counters only
+# Seconds between two checks of the engine. An observed state in which only counters have changed is
+# also sent at this interval.
+CHECK_INTERVAL = 10.0
 _UCRED = struct.Struct("@iII")
 
 
@@ -50,7 +52,8 @@ class Daemon:
 
     ``owner`` is the user id of the socket's owner. Only this user and the user of the relay may
     connect. ``on_alive`` is called every CHECK_INTERVAL seconds unless the engine hangs.
-    ``listener`` is the socket at ``path``, if that exists already.
+    ``listener`` is a socket that already listens at ``path``; without it, ``serve`` creates the
+    socket.
     """
 
     def __init__(
@@ -69,7 +72,9 @@ class Daemon:
         self._connections: set[_Connection] = set()
         self._client: _Connection | None = None
         self._observed: Observed | None = None
-        self._digests: dict[str, str] = {}  # of the newest state -> as its client computes it
+        # Maps the digest of the newest desired state to the digest that a client of format 1
+        # computes for the same state.
+        self._digests: dict[str, str] = {}
         self._listener = listener
 
     async def serve(self, ready: asyncio.Event | None = None) -> None:
@@ -101,7 +106,7 @@ class Daemon:
             self._engine.close()
 
     def _publish_from_thread(self, observed: Observed) -> None:
-        """Publish a state from the engine's thread."""
+        """Pass an observed state from the engine's thread to the event loop, for all peers."""
         self._call_from_thread(lambda: self._publish(observed))
 
     def _call_from_thread(self, function: Callable[[], None]) -> None:
@@ -109,7 +114,10 @@ class Daemon:
             self._loop.call_soon_threadsafe(function)
 
     async def _check_engine(self) -> None:
-        """Check periodically that the engine responds. It publishes counters that have changed."""
+        """Ping the engine periodically, and call ``on_alive`` after each response.
+
+        Each check also makes the engine publish the counters that have changed.
+        """
         while True:
             self._engine.refresh()
             await self._ping_engine()
@@ -243,7 +251,7 @@ def peer_uid(connection: socket.socket) -> int:
 def listen(path: Path, owner: int | None = None, kind: int = socket.SOCK_STREAM) -> socket.socket:
     """Listen on a new socket with mode 0600. Raises SocketInUseError or OSError.
 
-    ``owner`` is a user id, by default that of this process. If no process is listening on an
+    ``owner`` is a user id, by default this process's user. If no process is listening on an
     existing socket, as after a relay was killed, it is replaced.
     """
     listener = socket.socket(socket.AF_UNIX, kind)

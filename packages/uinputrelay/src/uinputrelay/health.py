@@ -17,9 +17,9 @@ _UPTIME = Path("/proc/uptime")
 
 
 class Health:
-    """Writes the files if the directory exists, and logs whenever the process becomes ready or not.
+    """Writes the files for the container's probes, and logs each change of readiness.
 
-    The files of an earlier process are removed.
+    Nothing is written unless the directory exists. The files of an earlier process are removed.
     """
 
     def __init__(self, directory: Path = DIRECTORY) -> None:
@@ -43,7 +43,7 @@ class Health:
             _log.warning("cannot write the files for the probes: %s", error)
 
     def _write(self, name: str, text: str) -> None:
-        """Replace a file at once, so that a probe never reads half of it."""
+        """Replace a file atomically, so that a probe never reads half of it."""
         temporary = self._directory / f".{name}"
         temporary.write_text(f"{text}\n")
         temporary.replace(self._directory / name)

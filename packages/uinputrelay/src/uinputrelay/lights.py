@@ -22,9 +22,10 @@ COLOR = "color"
 
 @dataclass(frozen=True)
 class Lights:
-    """The ``player`` from 1 to 4, and the ``color`` of the light bar as ``#rrggbb``.
+    """The desired lights of a gamepad: its player number, and the colour of its light bar.
 
-    None leaves it as the driver has set it. Raises InvalidValueError for other values.
+    ``player`` is 1 to 4, and ``color`` is ``#rrggbb``. None leaves that light as the driver has set
+    it. Raises InvalidValueError for other values.
     """
 
     player: int | None = None
@@ -43,7 +44,8 @@ def _is_color(value: object) -> bool:
     return isinstance(value, str) and re.fullmatch("#[0-9a-fA-F]{6}", value) is not None
 
 
-# The text for each file. Its path is a pattern, relative to the folder `leds` of the HID device.
+# Maps each sysfs file to the text to write to it. The key is a glob pattern, relative to the folder
+# `leds` of the HID device.
 Values = dict[str, str]
 
 _DUALSENSE_PLAYERS = ({3}, {2, 4}, {1, 3, 5}, {1, 2, 4, 5})
@@ -65,7 +67,10 @@ def _dualsense(lights: Lights) -> Values:
 
 
 def _dualshock(lights: Lights) -> Values:
-    """It has only the light bar, which shows the player unless a colour is given."""
+    """Return the sysfs values that make a DualShock 4 show these lights.
+
+    This gamepad has only a light bar, which shows the player's colour unless a colour is given.
+    """
     color = lights.color or (lights.player and _DUALSHOCK_PLAYERS[lights.player - 1])
     files = (f"*:{name}/brightness" for name in ("red", "green", "blue"))
     return dict(zip(files, _rgb(color), strict=True)) if color else {}
@@ -98,13 +103,14 @@ def shown_by(snapshot: Snapshot) -> frozenset[str]:
 
 
 def led_values(snapshot: Snapshot, lights: Lights) -> Values:
-    """Return what makes the device of this node show these lights."""
+    """Return the sysfs files and texts that make the snapshot's device show these lights."""
     return _FAMILIES.get((snapshot.vendor, snapshot.product), _DARK).values(lights)
 
 
 def restoring(file: str, text: str) -> str:
-    """Return what restores an LED whose file has this text.
+    """Return the text to write later to restore an LED whose sysfs ``file`` contains ``text``.
 
-    The driver makes the light bar of a DualSense blue, and leaves the file at zero.
+    That is ``text`` itself, with one exception: the driver makes the light bar of a DualSense blue,
+    but leaves its file at zero.
     """
     return "0 0 128" if (file, text) == (_DUALSENSE_BAR, "0 0 0") else text

@@ -66,22 +66,26 @@ def _maximum(numbers: Iterable[int | None]) -> int | None:
 @with_old_names
 @dataclass(frozen=True)
 class DesiredPeripheral:
-    """A device to mirror.
+    """A device to mirror, with its desired settings.
 
-    ``address`` is the HID uniq in upper case; for a Bluetooth device this is its address. With an
-    ``adapter``, only input nodes whose HID phys starts with it belong to the device. ``nodes``
-    lists the stored snapshots in a stable order. Input nodes that are not listed get mirrors too,
-    but are not read until they are listed. ``axes`` maps ABS_* codes to settings. ``awake`` is True
-    while the device is connected, False while it sleeps, and None if neither is certain. Its return
-    from a sleep causes one wake press (see ``engine._wakepress``), unless ``wake_press`` is False.
-    With ``exclusive``, no other program on the host receives events of the input nodes, even while
-    no event is forwarded.
-    ``last_disconnection`` is any text that changes with each disconnection, for a device whose
-    input nodes outlive its link. The relay then releases what was held. With ``rumble``, programs
-    can move the motors of the device; a mirror is replaced for that unless its number is reserved.
-    ``lights`` are set at each connection, and restored when they are no longer desired. After
-    ``idle_timeout`` seconds without use by a person, ``PeripheralState.idle`` is set. For that all
-    input nodes are read, even if no event is forwarded; 0 switches it off.
+    * ``address`` is the HID uniq in upper case; for a Bluetooth device this is its address.
+    * With an ``adapter``, only input nodes whose HID phys starts with it belong to the device.
+    * ``nodes`` lists the stored snapshots in a stable order. Input nodes that are not listed get
+      mirrors too, but are not read until they are listed.
+    * ``axes`` maps ABS_* codes to settings.
+    * ``awake`` is True while the device is connected, False while it sleeps, and None if neither is
+      certain. Its return from a sleep causes one wake press (see ``engine._wakepress``), unless
+      ``wake_press`` is False.
+    * With ``exclusive``, no other program on the host receives events of the input nodes, even
+      while no event is forwarded.
+    * ``last_disconnection`` is any text that changes with each disconnection, for a device whose
+      input nodes remain while it is disconnected. When the text changes, the relay releases the
+      pressed keys, contacts and axes.
+    * With ``rumble``, programs can move the motors of the device. The relay replaces a mirror to
+      add force feedback, unless the mirror's number is reserved.
+    * ``lights`` are set at each connection, and restored when they are no longer desired.
+    * After ``idle_timeout`` seconds without use by a person, ``PeripheralState.idle`` is set. For
+      that all input nodes are read, even if no event is forwarded. 0 turns idle detection off.
     """
 
     address: str
@@ -104,7 +108,10 @@ class DesiredPeripheral:
 
 
 class MirrorId(NamedTuple):
-    """Identifies a mirror: the ``ordinal``-th of its device with this fingerprint, from 0."""
+    """Identifies a mirror by the address of its device and the fingerprint of its snapshot.
+
+    ``ordinal`` counts the device's nodes with the same fingerprint, starting at 0.
+    """
 
     address: str
     fingerprint: str
@@ -112,10 +119,11 @@ class MirrorId(NamedTuple):
 
 
 class ReservedNumber(NamedTuple):
-    """A device number that is in use for the mirror of one snapshot, such as by a container.
+    """A device number that is reserved for one mirror, for example because a container uses it.
 
-    No other mirror gets this number. When no number is reserved for a mirror any more, a new mirror
-    replaces it, so that a container that had it can neither read nor change the next one.
+    ``address`` and ``fingerprint`` identify the mirror, and no other mirror gets this number. When
+    no number is reserved for a mirror any more, the relay replaces it with a new mirror, which the
+    previous container can neither read nor change.
     """
 
     major: int
@@ -129,7 +137,8 @@ class ReservedNumber(NamedTuple):
 class DesiredState:
     """The whole desired state. The relay removes all mirrors that it does not contain.
 
-    ``reserved`` has numbers of event nodes, and ``reserved_joysticks`` those of nodes jsN.
+    ``reserved`` lists the reserved numbers of event nodes, and ``reserved_joysticks`` the reserved
+    numbers of joystick nodes (/dev/input/jsN).
     """
 
     peripherals: tuple[DesiredPeripheral, ...] = ()
@@ -162,7 +171,7 @@ class DesiredState:
         return _formats.digest(self.to_mapping())
 
     def to_json(self) -> bytes:
-        """Return the JSON object. Equal states have the same."""
+        """Return this state as JSON. Equal states result in the same bytes."""
         members = self.to_mapping() | _formats.MARKER
         return json.dumps(members, sort_keys=True, separators=(",", ":")).encode()
 
@@ -172,17 +181,21 @@ class DesiredState:
 class NodeState:
     """The observed state of one mirror and its input node.
 
-    ``path``, ``major`` and ``minor`` are None if the mirror could not be created; ``error`` says
-    why. ``device`` identifies the virtual device itself: one that is created later has another
-    value, also if it gets the same number. ``connected`` means that the input node exists, and
-    ``input_path`` is its path. ``replaced`` means that the device has returned with other input
-    nodes and without this one, as after a firmware update; the client can stop listing it.
-    ``reserved`` means that a number is reserved for the mirror. ``differences`` lists how the
-    mirror differs from the snapshot. Four counters start at 0 when the mirror is created and when
-    the relay is restarted: forwarded ``events`` and ``frames``, ``reads`` for the read calls, and
-    ``losses`` for how often the kernel dropped events (SYN_DROPPED). ``rumble`` means that the
-    mirror has force feedback, and ``can_rumble`` that this relay gives it that if desired.
-    ``joystick`` is the minor of a gamepad's node ``/dev/input/jsN``, which is also its N.
+    * ``path``, ``major`` and ``minor`` are None if the mirror could not be created; ``error`` says
+      why.
+    * ``device`` identifies the virtual device itself. A device that is created later has another
+      value, even if it gets the same number.
+    * ``connected`` means that the input node exists, and ``input_path`` is its path.
+    * ``replaced`` means that the device has returned with other input nodes and without this node,
+      as after a firmware update. The client can stop listing the node.
+    * ``reserved`` means that a number is reserved for the mirror.
+    * ``differences`` lists how the mirror differs from the snapshot.
+    * ``events`` and ``frames`` count what was forwarded, ``reads`` counts the read calls, and
+      ``losses`` counts how often the kernel dropped events (SYN_DROPPED). All four start at 0 when
+      the mirror is created and when the relay is restarted.
+    * ``rumble`` means that the mirror has force feedback. ``can_rumble`` means that this relay can
+      give the mirror force feedback if that is desired.
+    * ``joystick`` is the minor of a gamepad's node ``/dev/input/jsN``, which is also its N.
     """
 
     snapshot: Snapshot
@@ -215,7 +228,7 @@ class PeripheralState:
 
     ``error`` says why an input node of the device has no mirror yet. ``idle`` means that nobody has
     used it for its ``idle_timeout``. ``on_usb`` means that a USB device of the host claims to have
-    its address, as a gamepad on a cable does; the events of that one are not forwarded.
+    its address, as a gamepad on a cable does; the events of that USB device are not forwarded.
     """
 
     address: str
@@ -275,7 +288,10 @@ class Observed:
 
 
 def _present(**members: object) -> dict[str, object]:
-    """Leave out optional members that are not used, so that such states keep their digests."""
+    """Return only the optional JSON members that are set, which means not empty, zero or False.
+
+    A state that does not use a newer member therefore keeps its digest.
+    """
     return {name: value for name, value in members.items() if value}
 
 

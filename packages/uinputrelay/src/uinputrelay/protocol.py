@@ -58,13 +58,20 @@ def desired_line(desired: DesiredState) -> bytes:
 
 
 def observed_line(observed: Observed, digests: Mapping[str, str] | None = None) -> bytes:
-    """Encode an observed state. ``digests`` is the result of that function for the client."""
+    """Encode an observed state as one line for the client.
+
+    ``digests`` is the result of the function ``digests`` for the client's last desired state.
+    """
     wish = (digests or {}).get(observed.desired_digest, observed.desired_digest)
     return _encode({**_formats.MARKER, "observed": observed.to_mapping() | {"wish": wish}})
 
 
 def digests(line: bytes, desired: DesiredState) -> dict[str, str]:
-    """Map the digest of a valid request to the one that its client expects, if that differs."""
+    """Map the relay's digest of a desired state to the digest that a client of format 1 expects.
+
+    ``line`` is the valid request from which ``desired`` was read. The result is empty if the
+    request is of a later format.
+    """
     wish = json.loads(line).get("wish") if b'"wish"' in line else None
     return {} if wish is None else {desired.digest: _formats.digest(wish)}
 

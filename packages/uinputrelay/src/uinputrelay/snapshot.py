@@ -106,8 +106,8 @@ class Snapshot:
     def can_type(self) -> bool:
         """Whether the text console of the host would react to this node: a keyboard or a remote.
 
-        Gamepads only have other keys, such as arrows. One with a key below KEY_HOME can type, too:
-        those are letters, digits, Enter, Ctrl, Alt and SysRq.
+        The keys that gamepads usually have, such as arrows, do not count. A gamepad can type only
+        if it has a key below KEY_HOME: these are letters, digits, Enter, Ctrl, Alt and SysRq.
         """
         is_gamepad = "joystick" in inputid.classes(self.capabilities)
         end = codes.KEY_HOME if is_gamepad else codes.BTN_MISC

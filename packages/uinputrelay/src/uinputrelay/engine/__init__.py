@@ -1,4 +1,7 @@
-"""The engine, which makes the mirrors match the desired state: ``_plan`` decides, the rest acts."""
+"""The engine, which makes the mirrors match the desired state.
+
+``_plan`` makes the decisions, and the other modules carry them out.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,10 @@ __all__ = ["Engine"]
 
 
 def __getattr__(name: str) -> object:
-    """Return a name that this package had as a module. Its parts are imported only when needed."""
+    """Look up a public name in ``_reconcile`` or ``_plan``, which are imported on first use.
+
+    This keeps the names importable that earlier releases defined in a single module ``engine``.
+    """
     for part in ("._reconcile", "._plan"):
         if not name.startswith("_") and hasattr(module := import_module(part, __name__), name):
             return getattr(module, name)

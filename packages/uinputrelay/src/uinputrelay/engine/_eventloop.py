@@ -11,10 +11,13 @@ from collections.abc import Callable
 _log = logging.getLogger(__name__)
 
 RESYNC = 60.0  # s, the longest time between two calls of ``reconcile``
-LOOK = 2.0  # s between two calls of ``on_look``; each takes as long as forwarding 90 events
+# Seconds between two calls of ``on_look``. Each call takes as long as forwarding 90 events.
+LOOK = 2.0
 RETRY = 0.1  # s, the first delay after a failure
-LONGEST_PAUSE = 2.0  # s after repeated exceptions; forwarding threads go on meanwhile
-IMMEDIATELY = float("-inf")  # as a delay for ``schedule``: at the end of the current or next step
+# The longest back-off after repeated exceptions, in seconds. The forwarding threads keep running.
+LONGEST_PAUSE = 2.0
+# A delay for ``schedule`` that means: reconcile at the end of the current or the next step.
+IMMEDIATELY = float("-inf")
 NEVER = float("inf")
 
 Handler = Callable[[], object]
@@ -23,9 +26,9 @@ Handler = Callable[[], object]
 class EventLoop:
     """Calls a handler for each readable descriptor, and ``reconcile`` when it is due.
 
-    ``on_look`` is called every two seconds with the present time, while ``set_looking`` says so.
-    ``on_wake`` is called after ``wake``. Only ``wake`` and ``stop`` may be called from other
-    threads.
+    ``on_look`` is a periodic callback: while ``set_looking`` has enabled it, the loop calls it
+    every two seconds with the current time. ``on_wake`` is called after ``wake``. Only ``wake`` and
+    ``stop`` may be called from other threads.
     """
 
     def __init__(
@@ -54,7 +57,7 @@ class EventLoop:
         self._epoll.register(fd, select.EPOLLIN)
 
     def set_looking(self, is_looking: bool) -> None:
-        """Start, continue or end the calls of ``on_look``."""
+        """Enable or disable the periodic calls of ``on_look``. A running timer is not restarted."""
         self._look_due = min(self._look_due, self._clock() + LOOK) if is_looking else NEVER
 
     def schedule(self, delay: float) -> None:
@@ -62,11 +65,18 @@ class EventLoop:
         self._reconcile_due = min(self._reconcile_due, self._clock() + delay)
 
     def restart_timer(self) -> None:
-        """Restart the time until the next ``reconcile``; called at the beginning of each."""
+        """Schedule the next ``reconcile`` for RESYNC seconds from now, replacing an earlier time.
+
+        The engine calls this at the beginning of each ``reconcile``.
+        """
         self._reconcile_due = self._clock() + RESYNC
 
     def step(self, timeout: float = 0) -> None:
-        """Wait up to ``timeout`` seconds for something to happen, and do what is due."""
+        """Run one iteration of the loop, waiting at most ``timeout`` seconds for a descriptor.
+
+        The iteration calls the handlers of readable descriptors, and then ``on_look`` and
+        ``reconcile`` if they are due.
+        """
         until_due = min(self._reconcile_due, self._look_due) - self._clock()
         for fd, _ in self._epoll.poll(max(0, min(timeout, until_due)), len(self._handlers)):
             self._handlers[fd]()
@@ -78,7 +88,7 @@ class EventLoop:
             self._reconcile()
 
     def run(self) -> None:
-        """Step until ``stop``. After an exception the loop continues, with a back-off.
+        """Call ``step`` until ``stop`` is called. After an exception, continue with a back-off.
 
         An exception that repeats the one before it is not logged again.
         """

@@ -1,7 +1,8 @@
-"""Create mirrors and placeholders with the planned minor numbers.
+"""Create mirrors and placeholders with the minor numbers that ``mirrors._numbers`` has planned.
 
-If another program creates an input device at the same time, the kernel may assign another number
-than planned. The factory then makes a new plan.
+A placeholder is an empty input device that occupies a reserved number while the mirror for that
+number does not exist. If another program creates an input device at the same time, the kernel may
+assign another number than planned. The factory then makes a new plan.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ class MirrorFactory:
     """Creates missing mirrors, and owns the placeholders.
 
     The phys of every device starts with ``prefix``. ``uinput`` is the path of /dev/uinput. ``kept``
-    has the devices of an earlier relay, and keeps the new ones.
+    supplies the placeholders of an earlier relay, and stores each new device for a later relay.
     """
 
     def __init__(self, prefix: str, uinput: str, kept: KeptMirrors) -> None:
@@ -54,10 +55,12 @@ class MirrorFactory:
     ) -> bool:
         """Create a mirror for each node without one, and placeholders for free reserved numbers.
 
-        ``joysticks`` are the reserved numbers of nodes jsN. Return False if device numbers could
-        not be allocated. If a single mirror cannot be created, the ``error`` of its node says why.
+        ``joysticks`` are the reserved numbers of joystick nodes (/dev/input/jsN). Return False if
+        device numbers could not be allocated. If a single mirror cannot be created, the ``error``
+        of its node says why.
         """
-        # No mirror has this fingerprint, so it does not get such a number for its event node.
+        # Joystick nodes with high minors share their numbers with event nodes. No mirror has an
+        # empty fingerprint, so no mirror gets such a number for its event node.
         shared = (n._replace(fingerprint="") for n in joysticks if n.minor not in _joysticks.MINORS)
         reserved = (*reserved, *shared)
         try:
@@ -77,7 +80,11 @@ class MirrorFactory:
         reserved: Sequence[ReservedNumber],
         joysticks: Sequence[ReservedNumber],
     ) -> bool:
-        """Occupy the reserved numbers of nodes jsN, with their own mirrors if these are missing."""
+        """Occupy each reserved number of a joystick node (jsN) with its mirror or a placeholder.
+
+        A missing mirror for which such a number is reserved is created here. Return False if the
+        device numbers could not be allocated.
+        """
         minors = {number.minor for number in joysticks if number.major == INPUT_MAJOR}
         missing = [mirror_id for mirror_id, node in nodes.items() if node.mirror is None]
         needs_devices = minors and (missing or minors - _numbers.used_minors())
@@ -89,13 +96,18 @@ class MirrorFactory:
                 done = self._execute_plans({mirror_id: nodes[mirror_id]}, reserved)
             if not done:
                 return False
-            self._joysticks.occupy(minors)  # if the mirror could not be created
+            # Put the placeholder back if the mirror could not be created.
+            self._joysticks.occupy(minors)
         return True
 
     def _execute_plans(
         self, nodes: Mapping[MirrorId, MirroredNode], reserved: Sequence[ReservedNumber]
     ) -> bool:
-        """Make and execute plans until no device is missing. Raises OSError for a placeholder."""
+        """Create the missing mirrors and placeholders, with a new plan after each failed attempt.
+
+        Return False if MAX_PLANS plans were not enough. Raises OSError if a placeholder cannot be
+        created.
+        """
         failed: set[MirrorId] = set()
         for _ in range(MAX_PLANS):
             missing = [k for k, n in nodes.items() if n.mirror is None and k not in failed]
@@ -106,7 +118,7 @@ class MirrorFactory:
         return False
 
     def close(self) -> None:
-        """Close the placeholders. They stay if another process keeps them."""
+        """Close the placeholders. A device continues to exist if another process has it open."""
         for placeholder in self._placeholders.values():
             placeholder.close()
         self._placeholders.clear()
@@ -119,7 +131,11 @@ class MirrorFactory:
         reserved: Sequence[ReservedNumber],
         failed: set[MirrorId],
     ) -> bool:
-        """Execute a plan. Return False if the kernel assigned another number than planned."""
+        """Create and destroy devices as the steps of a plan say.
+
+        Return False if a new plan is needed: the kernel assigned another number than planned, or a
+        mirror could not be created. The id of such a mirror is added to ``failed``.
+        """
         temporary: list[Mirror] = []
         try:
             for step in steps:

@@ -1,4 +1,4 @@
-"""Which devices nobody has used for their ``idle_timeout``."""
+"""Find the devices that nobody has used for their ``idle_timeout``."""
 
 from __future__ import annotations
 
@@ -9,7 +9,11 @@ from ._node import MirroredNode
 
 
 class IdleDevices:
-    """``nodes`` is the engine's own mapping. A device that cannot be watched counts as used."""
+    """Records when a person last used each device, to find the idle devices.
+
+    ``nodes`` is the engine's own mapping, not a copy. A device counts as used if one of its input
+    nodes cannot be watched.
+    """
 
     def __init__(self, nodes: Mapping[MirrorId, MirroredNode]) -> None:
         self._nodes = nodes
@@ -30,7 +34,7 @@ class IdleDevices:
         self._last_use = {k: at for k, at in self._last_use.items() if k in watched}
 
     def among(self, peripherals: Iterable[DesiredPeripheral]) -> set[str]:
-        """Return the addresses of the idle ones."""
+        """Return the addresses of the peripherals that were unused for their ``idle_timeout``."""
         return {
             each.address
             for each in peripherals

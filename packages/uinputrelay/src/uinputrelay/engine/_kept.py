@@ -1,12 +1,15 @@
-"""Continue with the mirrors, the input nodes and the desired state of an earlier relay.
+"""Store mirrors, input nodes and the desired state for the next relay, and restore them there.
 
-Each mirror is kept with its id, its index and its snapshot, and each open input node with the id of
-its mirror, so that identical nodes of one device are not confused. An input node that is grabbed
-stays so. Grabbing it again would let other programs receive events for some milliseconds.
+To "keep" a descriptor means to put it into the ``DescriptorStore``, where it survives a restart of
+the relay. Each mirror is kept with its id, its index and its snapshot. Each open input node is kept
+with the id of its mirror, so that identical nodes of one device are not confused. An input node
+that is grabbed stays grabbed, because grabbing it again would let other programs receive events for
+some milliseconds.
 
-A mirror with force feedback is kept with a file of its effects. A relay without rumble must not
-continue with it, because it would never answer an upload. So its snapshot has another key, and such
-a relay gives it up as unreadable.
+A mirror with force feedback is kept with a file of its effects. A relay without support for rumble
+must not use such a mirror, because it would never answer the upload of an effect. The record
+therefore stores the snapshot under another JSON key, and such a relay discards the mirror as
+unreadable.
 """
 
 from __future__ import annotations
@@ -55,7 +58,10 @@ class KeptMirror:
 
 
 class KeptMirrors:
-    """Keeps the mirrors and placeholders, whose phys starts with ``prefix``."""
+    """Stores mirrors and placeholders for a later relay, and restores an earlier relay's devices.
+
+    The phys of each of these devices starts with ``prefix``.
+    """
 
     def __init__(self, store: DescriptorStore, prefix: str) -> None:
         self._store = store
@@ -70,7 +76,11 @@ class KeptMirrors:
         *,
         rumble: bool = False,
     ) -> Rumble | None:
-        """Keep a new mirror until it is destroyed, and serve its rumble. Raises OSError."""
+        """Store a new mirror for a later relay, until the mirror is destroyed. Raises OSError.
+
+        With ``rumble``, start and return the ``Rumble`` that answers the mirror's force feedback
+        requests. Otherwise return None.
+        """
         name = f"{_MIRROR}{mirror.device}"
         record = {
             "address": mirror_id.address,
@@ -86,13 +96,17 @@ class KeptMirrors:
         return self._serve(name, mirror.owner)
 
     def keep_placeholder(self, placeholder: Mirror, label: str = "") -> None:
-        """Keep a placeholder until it is destroyed. Its phys ends with the label or its minor."""
+        """Store a placeholder for a later relay, until the placeholder is destroyed.
+
+        ``label`` is the last part of the placeholder's phys, and defaults to its minor number.
+        """
         self._keep(f"{_PLACEHOLDER}{label or placeholder.minor}", placeholder)
 
     def _serve(self, name: str, owner: int) -> Rumble:
-        """Serve the force feedback of a mirror, with the effects of an earlier relay if any.
+        """Start and return the ``Rumble`` that answers the force feedback requests of a mirror.
 
-        Raises OSError, or ValueError if those effects cannot be read.
+        It continues with the effects that an earlier relay has stored, if there are any. Raises
+        OSError, or ValueError if those effects cannot be read.
         """
         if not IS_INSTALLED:
             raise OSError(NOT_INSTALLED)
@@ -104,10 +118,11 @@ class KeptMirrors:
         return Rumble(owner, table)
 
     def _keep_reader(self, name: str, mirror: Mirror) -> None:
-        """Keep this relay's descriptor of the mirror's evdev node, so that it is not the last one.
+        """Store a duplicate of this relay's descriptor of the mirror's evdev node.
 
-        Closing that would wait for an upload (drivers/input/evdev.c, evdev_release), which waits
-        for the next relay, which waits for the end of this one.
+        The duplicate prevents a deadlock when this relay ends. Closing the last descriptor would
+        wait for a pending upload of an effect (drivers/input/evdev.c, evdev_release). The upload
+        waits for the next relay, which waits for the end of this relay.
         """
         self._store.forget(f"{_READER}{name}")
         self._store.keep(f"{_READER}{name}", mirror.reader)
@@ -121,11 +136,11 @@ class KeptMirrors:
         device.on_destroy = partial(self._forget, name)
 
     def restore(self) -> Iterator[KeptMirror]:
-        """Yield each mirror of the earlier relay. Those that cannot be used are destroyed."""
+        """Yield each mirror of the earlier relay, and destroy the mirrors that cannot be used."""
         for name, kept in self._store.take_all(_MIRROR):
             try:
                 mirror_id, index, snapshot, has_rumble = _read_mirror(kept.record)
-                # First, because the mirror cannot be opened while an upload waits.
+                # Answer force feedback first: the mirror cannot be opened while an upload waits.
                 rumble = self._serve(name, kept.fd) if has_rumble else None
             except (ValueError, OSError) as error:
                 _log.warning("cannot continue with a mirror: %s", error)
@@ -140,7 +155,7 @@ class KeptMirrors:
                 yield KeptMirror(mirror_id, index, snapshot, mirror, rumble)
             elif rumble is not None:
                 rumble.stop()
-        # These are left if a relay without rumble has run in between.
+        # Such entries are left over if a relay without support for rumble has run in between.
         for name in (*self._store.names(_EFFECTS), *self._store.names(_READER)):
             self._store.forget(name)
 
@@ -155,7 +170,7 @@ class KeptMirrors:
     def _restore(self, name: str, fd: int, spec: MirrorSpec, phys: str) -> Mirror | None:
         """Return a device of the earlier relay, or None if it is not as expected."""
         try:
-            # The name of a mirror ends with that of its input device.
+            # A mirror's name in the store ends with the sysfs name of its input device, inputN.
             device = continue_mirror(spec, phys, fd, name.rpartition("/")[2])
         except OSError as error:
             _log.warning("cannot continue with %s: %s", phys, error)
@@ -166,7 +181,7 @@ class KeptMirrors:
 
 
 class KeptInputs:
-    """Opens input nodes, and keeps them until they are closed."""
+    """Opens input nodes, and stores their descriptors for a later relay until they are closed."""
 
     def __init__(self, store: DescriptorStore) -> None:
         self._store = store
@@ -179,7 +194,10 @@ class KeptInputs:
                 store.forget(name)
 
     def open(self, node: InputNode, mirror_id: MirrorId, snapshot: Snapshot) -> Source:
-        """Open an input node, or continue with its events. Raises OSError or WrongDeviceError."""
+        """Open an input node, or reuse the earlier relay's descriptor with its queued events.
+
+        Raises OSError or WrongDeviceError.
+        """
         name = f"{_INPUT}{node.sysfs_path}"
         kept = self._store.take(name)
         source = Source(node.path, node.identity, snapshot, kept)
@@ -196,18 +214,21 @@ class KeptInputs:
         return source
 
     def attached(self) -> dict[str, MirrorId]:
-        """Map the sysfs path of each input node that is not opened again yet to its mirror."""
+        """Map the sysfs path of each input node of the earlier relay to the id of its mirror.
+
+        Input nodes that this relay has already reused with ``open`` are left out.
+        """
         names = self._store.names(_INPUT)
         return {name.removeprefix(_INPUT): self._records[name][0] for name in names}
 
     def close_others(self) -> None:
-        """Close the input nodes of the earlier relay that have not been opened."""
+        """Close the input nodes of the earlier relay that this relay has not reused."""
         for name in self._store.names(_INPUT):
             self._store.forget(name)
 
 
 def keep_desired(store: DescriptorStore, desired: DesiredState) -> None:
-    """Keep the desired state, which is in effect until a client sends another one."""
+    """Store the desired state for a later relay, which applies it until a client sends another."""
     store.keep_data(_DESIRED, desired.to_json())
 
 
@@ -222,7 +243,10 @@ def restore_desired(store: DescriptorStore) -> DesiredState | None:
 
 
 def _read_mirror(record: bytes) -> tuple[MirrorId, int, Snapshot, bool]:
-    """Return the id, index and snapshot of a mirror, and whether it rumbles. Raises ValueError."""
+    """Parse the stored record of a mirror. Raises ValueError.
+
+    Return the mirror's id, its index, its snapshot, and whether it has force feedback.
+    """
     members = _formats.members(json.loads(record), "mirror")
     snapshot = Snapshot.from_mapping(members.get(_WITH_RUMBLE, members.get(_SNAPSHOT)))
     address = checks.text(members.get("address"), "mirror.address", MAX_ADDRESS)
@@ -241,8 +265,8 @@ def _read_mirror(record: bytes) -> tuple[MirrorId, int, Snapshot, bool]:
 def _check_effects(kept: Kept) -> None:
     """Raise ValueError if a file of effects has a later format or is incomplete.
 
-    The marker is in the record, which 0.2.0 ignores and leaves empty. The file is empty until a
-    program uses force feedback.
+    The format marker is in the descriptor's record, which release 0.2.0 ignores and leaves empty.
+    The file is empty until a program uses force feedback.
     """
     _formats.members(json.loads(kept.record or b"{}"), "effects")
     if 0 < (size := os.fstat(kept.fd).st_size) < SIZE:
@@ -250,7 +274,10 @@ def _check_effects(kept: Kept) -> None:
 
 
 def _read_input(record: bytes) -> tuple[MirrorId, bool]:
-    """Return the mirror of an input node, and whether the node is grabbed. Raises ValueError."""
+    """Parse the stored record of an input node. Raises ValueError.
+
+    Return the id of the node's mirror, and whether the node is grabbed.
+    """
     members = _formats.members(json.loads(record), "input")
     address, fingerprint, ordinal = checks.items(members.get("mirror"), "input.mirror", 3)
     mirror_id = MirrorId(

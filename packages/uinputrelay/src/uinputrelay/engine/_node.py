@@ -5,8 +5,9 @@
                         +----------------+------------+
 
 Without a mirror, ``error`` says why. The input node is not read while none of its event types is
-desired. It is closed then, unless it is desired exclusively: then it stays grabbed, with an event
-mask that lets nothing pass. A watched node stays open too, and its events are only counted.
+desired. It is closed then, unless exclusive access is desired: then it stays grabbed, with an event
+mask that lets nothing pass. A node that is watched for idle detection stays open too, and its
+events are only counted.
 
 While the input node is read, a thread of its own forwards the events. Each method that uses the
 forwarder or the queue of the input node first calls ``pause``. The engine calls ``resume``.
@@ -49,14 +50,17 @@ MAX_POSTPONED = 50
 
 
 class MirroredNode:
-    """A snapshot with its mirror and forwarder, and with its input node while that exists.
+    """One mirror with its forwarder, and with its input node while the device is connected.
 
-    ``index`` is the last part of the mirror's phys. ``was_desired`` is set once the desired state
-    has listed the node. ``before_start`` is called once, before the first event is read.
-    ``replaced`` and ``reserved`` are explained in ``NodeState``. ``awaits_release`` means that the
-    input node cannot be grabbed yet, because a key is pressed. ``inputs`` keeps the open input node
-    for a later relay. ``part_of`` is set for a second mirror (see ``_split``), which has no input
-    node: the node with that id forwards to it. ``rumble`` serves a mirror with force feedback.
+    * ``index`` is the last part of the mirror's phys.
+    * ``was_desired`` is set once the desired state has listed the node.
+    * ``before_start`` is called once, before the first event is read.
+    * ``replaced`` and ``reserved`` are explained in ``NodeState``.
+    * ``awaits_release`` means that the input node cannot be grabbed yet, because a key is pressed.
+    * ``inputs`` stores the open input node for a later relay.
+    * ``part_of`` is set for a second mirror, which gets the keyboard keys of another node (see
+      ``mirrors._split``) and has no input node. It is the id of the node that forwards to it.
+    * ``rumble`` answers the force feedback requests of the mirror, if it has force feedback.
     """
 
     def __init__(
@@ -102,7 +106,7 @@ class MirroredNode:
 
     @property
     def is_watched(self) -> bool:
-        """Whether ``was_used`` knows the answer."""
+        """Whether the input node is watched for idle detection, which ``was_used`` needs."""
         return self._watch is not None
 
     def was_used(self) -> bool:
@@ -113,9 +117,9 @@ class MirroredNode:
             return True
 
     def resume(self, on_end: Callable[[MirroredNode, Source, OSError | None], None]) -> None:
-        """Start the thread, if events are desired. After a failure, set ``error``.
+        """Start the forwarding thread if events are forwarded or watched, and it is not running.
 
-        ``ForwardingThread`` explains ``on_end``.
+        A failure sets ``error``. ``ForwardingThread`` explains when ``on_end`` is called.
         """
         source = self.source
         forwarder = self.forwarder
@@ -132,7 +136,7 @@ class MirroredNode:
             self._fail(f"cannot start forwarding: {error}")
 
     def pause(self) -> None:
-        """End the thread. The kernel queues the events until ``resume``."""
+        """End the forwarding thread. The kernel queues the events until ``resume``."""
         thread = self._thread
         self._thread = None
         if thread is not None:
@@ -146,28 +150,35 @@ class MirroredNode:
                 self.forwarder.forward()
 
     def set_before_start(self, call: Callable[[], None]) -> None:
-        """Call this once, before the first event of the attached input node is read."""
+        """Register a callback that runs once, before the first event of the input node is read."""
         self.before_start = call
 
     def set_before_next(self, call: Callable[[], None] | None) -> None:
-        """Call this once, before the next events are forwarded. None cancels an earlier call."""
+        """Register a callback that runs once, before the next events are forwarded.
+
+        None removes a callback that was registered earlier.
+        """
         if self.forwarder is not None and (call or self.forwarder.before_next):
             self.pause()
             self.forwarder.before_next = call
 
     def use_stored(self, snapshot: Snapshot) -> None:
-        """Use the client's snapshot, with the rest positions that were found since."""
+        """Adopt the client's snapshot, but keep the rest positions that the relay has found."""
         self.snapshot = with_rests(snapshot, self.snapshot)
 
     def facts(self) -> Node:
-        """Return what a plan needs to know about this node."""
+        """Return the current state of this node as an immutable ``Node``, the input of ``plan``."""
         outdated = self.mirror is not None and self.mirror.is_outdated
         flags = (self.was_desired, self.replaced, self.reserved, outdated)
         facts = (self.snapshot, self.index, self.input_node, self.target)
         return Node(*facts, *flags, has_rumble=self.rumble is not None)
 
     def follow(self, planned: Node, *, renew: bool) -> list[Mirror]:
-        """Become the planned node, except for its input node. With ``renew``, return the mirror."""
+        """Copy the snapshot, the target and the flags of the planned node, but not its input node.
+
+        With ``renew``, also remove the mirror and return it in a list, for the caller to destroy.
+        Otherwise the list is empty.
+        """
         self.use_stored(planned.snapshot)
         taken = self.take_mirror() if renew else []
         self.target = planned.target
@@ -178,7 +189,10 @@ class MirroredNode:
         return taken
 
     def set_keyboard(self, keyboard: Mirror | None) -> None:
-        """Forward the keys that type to this second mirror. After a failure, set ``error``."""
+        """Forward this node's keyboard keys to the second mirror ``keyboard``; None stops that.
+
+        A failure sets ``error``.
+        """
         if self.forwarder is not None and self.forwarder.keyboard is not keyboard:
             self.pause()
             try:
@@ -187,7 +201,7 @@ class MirroredNode:
                 self.fail(error)
 
     def look_for_rests(self, now: float) -> None:
-        """Observe whether the device is still. ``now`` is in seconds.
+        """Sample the axes to find their rest positions. ``now`` is in seconds.
 
         This reads the state of the mirror, since reading the pressed keys of the input node would
         discard its queued events.
@@ -203,7 +217,7 @@ class MirroredNode:
             forwarder.rests = rest_positions(self.snapshot)
 
     def set_mirror(self, mirror: Mirror, rumble: Rumble | None = None) -> None:
-        """Use this new mirror."""
+        """Assign a mirror to this node, create its forwarder, and clear ``error``."""
         self.mirror = mirror
         self.rumble = rumble
         self._flats = {}
@@ -211,13 +225,16 @@ class MirroredNode:
         self.error = ""
 
     def lack_mirror(self, error: OSError) -> None:
-        """Note why the mirror could not be created."""
+        """Record in ``error`` why the mirror could not be created, and log the first failure."""
         if not self.error:
             _log.warning("%s: cannot create the mirror: %s", self.address, error)
         self.error = f"cannot create the mirror: {error}"
 
     def take_mirror(self) -> list[Mirror]:
-        """Remove the mirror from this node, if it has one. The input node stays open."""
+        """Remove the mirror from this node and return it in a list, which is empty without one.
+
+        The mirror is not destroyed, and the input node stays open.
+        """
         if self.mirror is None or self.forwarder is None:
             return []
         self.pause()
@@ -226,7 +243,8 @@ class MirroredNode:
         self._stop_rumble()
         self._end_watch()
         if self.source is not None and not self.forwarder.is_forwarding:
-            with suppress(OSError):  # the next forwarder must not get what was only watched
+            # The next forwarder must not receive events that were queued only for idle detection.
+            with suppress(OSError):
                 self.source.mask(frozenset())
                 self.source.discard()
         taken = self.mirror
@@ -241,14 +259,21 @@ class MirroredNode:
             rumble.stop()
 
     def pass_output(self) -> None:
-        """Let rumble reach the input node if that is desired, and discard other output."""
+        """Handle what programs write to the mirror.
+
+        Rumble is directed to the input node while it is desired. A mirror without force feedback
+        discards its queued output, such as LED events.
+        """
         if self.rumble is not None:
             self.rumble.drive(self.input_node if self.target.rumble else None)
         elif self.mirror is not None:
             self.mirror.drain()
 
     def attach(self, input_node: InputNode) -> bool:
-        """Use this input node. Return False if it is already attached or was just detached."""
+        """Make ``input_node`` the input node of this mirror, and return whether that is a change.
+
+        Return False, and do nothing, if it is already attached or was just detached.
+        """
         attached = self.input_node.sysfs_path if self.input_node else ""
         if input_node.sysfs_path in (attached, self._last_detached):
             return False
@@ -276,7 +301,10 @@ class MirroredNode:
         self._close_source()
 
     def release(self) -> None:
-        """Release what is held on the input node, and forward that. A failure sets ``error``."""
+        """Release the pressed keys, contacts and axes of the input node, and forward these events.
+
+        A failure sets ``error``.
+        """
         if self.input_node is None:
             return
         self.pause()
@@ -296,7 +324,10 @@ class MirroredNode:
             self.forwarder.press(codes.KEY_UNKNOWN)
 
     def reconcile(self) -> None:
-        """Read the input node as ``target`` requires. After a failure, set ``error``."""
+        """Open, configure or close the input node as ``target`` requires.
+
+        A failure sets ``error``.
+        """
         try:
             if not self._forwards_as_desired():
                 self.pause()
@@ -307,7 +338,10 @@ class MirroredNode:
             self.fail(error)
 
     def _forwards_as_desired(self) -> bool:
-        """Return whether the thread can continue. Programs of the host can change the axes."""
+        """Return whether the forwarding thread is running with the desired settings.
+
+        The axis settings are read from the kernel, because programs of the host can change them.
+        """
         return (
             self._thread is not None
             and self.source is not None
@@ -372,9 +406,9 @@ class MirroredNode:
     def _set_exclusive(self, forwarder: Forwarder, source: Source) -> None:
         """Grab the input node or release it, as desired.
 
-        While a key is pressed, that is postponed for some seconds: other programs would never learn
-        that the key was released. If key events are forwarded, the mirror has the same keys
-        pressed. Reading them from the input node would discard its queued key events.
+        While a key is pressed, the grab is postponed for some seconds, because other programs would
+        never learn that the key was released. If key events are forwarded, the pressed keys are
+        read from the mirror. Reading them from the input node would discard its queued key events.
         """
         self.awaits_release = False
         if self.target.exclusive and not source.is_exclusive:
@@ -439,7 +473,10 @@ class MirroredNode:
         self._close_source()
 
     def close(self, *, destroy: bool = False) -> None:
-        """Close the input node and the mirror. With ``destroy``, no later relay gets the mirror."""
+        """Close the input node and the mirror.
+
+        With ``destroy``, the mirror is destroyed, so that no later relay inherits it.
+        """
         self.pause()
         try:
             self._stop_reading()

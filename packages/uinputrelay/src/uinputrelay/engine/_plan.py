@@ -1,7 +1,9 @@
 """Decide which mirrors exist, which input node belongs to each, and what is forwarded.
 
 ``plan`` is a pure function of the desired state, the nodes that the engine has, and the input nodes
-that it has found. ``_reconcile`` observes these and executes the result.
+that it has found. ``_reconcile`` observes these and executes the result. A node is "listed" if the
+desired state contains its snapshot. A "second mirror" gets the keyboard keys of a node that is more
+than a keyboard (see ``mirrors._split``).
 """
 
 from __future__ import annotations
@@ -20,15 +22,18 @@ from ..mirrors._split import keyboard_part
 from ..model import MAX_NODES, Axis, DesiredPeripheral, DesiredState, MirrorId
 from ..snapshot import Snapshot
 
-RECONNECT_TIMEOUT = 2.0  # s; by then a device that has reconnected has its known input nodes
+# Seconds within which all known input nodes of a device appear after it has reconnected.
+RECONNECT_TIMEOUT = 2.0
 
 
 @dataclass(frozen=True)
 class NodeTarget:
-    """The event types to forward (None for all) and the axis settings of the input node.
+    """The desired settings of one input node.
 
-    With ``exclusive``, no other program receives its events. With ``rumble``, programs can move the
-    motors of the device. With ``watched``, the relay notices whether a person uses it.
+    ``types`` are the event types to forward, or None for all. ``axes`` maps ABS_* codes to their
+    fuzz and flat. With ``exclusive``, no other program receives the node's events. With ``rumble``,
+    programs can move the motors of the device. With ``watched``, the relay detects whether a person
+    uses the device.
     """
 
     types: frozenset[int] | None = frozenset()
@@ -50,7 +55,11 @@ class NodeTarget:
 
 @dataclass(frozen=True)
 class Node:
-    """A mirrored node as it is, or as it has to be. ``MirroredNode`` explains the fields."""
+    """The current or planned state of one mirrored node.
+
+    ``outdated`` means that an earlier release created the mirror differently, and ``has_rumble``
+    that the mirror has force feedback. ``MirroredNode`` explains the other fields.
+    """
 
     snapshot: Snapshot
     index: int
@@ -76,9 +85,10 @@ class Found(NamedTuple):
 class Plan:
     """The nodes that have to exist, in the order in which their mirrors are created.
 
-    A node that is not listed is removed. The nodes in ``renewed`` get another mirror. ``errors``
-    says by address why an input node gets none. After each of the ``delays`` (s) the plan changes
-    without any event.
+    The engine removes every node that is not in ``nodes``, and replaces the mirror of each node in
+    ``renewed``. ``errors`` maps the address of a device to the reason why one of its input nodes
+    gets no mirror. ``delays`` are the times, in seconds from now, at which the engine has to plan
+    again even if no event arrives.
     """
 
     nodes: dict[MirrorId, Node]
@@ -87,14 +97,18 @@ class Plan:
     delays: list[float] = field(default_factory=list)
 
     def keyboards(self) -> dict[MirrorId, MirrorId]:
-        """Map each node that forwards keys to a second mirror to the id of that one."""
+        """Map the id of each node that forwards keys to a second mirror to that mirror's id."""
         return {n.part_of: i for i, n in self.nodes.items() if n.part_of and n.target.includes_keys}
 
 
 def attached_inputs(
     desired: DesiredState, known: Mapping[MirrorId, Node], inherited: Mapping[str, MirrorId]
 ) -> dict[str, MirrorId]:
-    """Map the sysfs path of each input node that has a mirror, in this relay or the one before."""
+    """Map the sysfs path of each attached input node to the id of its mirror.
+
+    ``known`` are the nodes of this relay. ``inherited`` are the input nodes of the earlier relay,
+    which count only if their mirror is known or desired.
+    """
     wanted = {*known, *(i for peripheral in desired.peripherals for i in nodes_by_id(peripheral))}
     return {
         **{path: mirror_id for path, mirror_id in inherited.items() if mirror_id in wanted},
@@ -111,7 +125,11 @@ def plan(
     mirror_unlisted: bool = True,
     offers_rumble: bool = True,
 ) -> Plan:
-    """Return the plan. ``found`` has the input nodes of each address, in order of registration."""
+    """Decide which mirrors have to exist, and which input node and settings each of them gets.
+
+    ``known`` are the engine's current nodes. ``found`` maps the address of each device to its input
+    nodes, in order of registration. ``attached`` is the result of ``attached_inputs``.
+    """
     result = Plan(dict(known))
     for peripheral in desired.peripherals:
         _add_listed(result.nodes, peripheral)
@@ -127,11 +145,16 @@ def plan(
 
 
 def _is_renewed(known: Node, planned: Node) -> bool:
-    """Return whether a node gets another mirror. That never happens while its number is reserved.
+    """Return whether the mirror of a node has to be replaced with a new mirror.
 
-    Afterwards a container may still have a descriptor that would receive the events of the next
-    one. It may also have changed the axes (EVIOCSABS), which applies to all readers. And uinput
-    cannot add or remove force feedback.
+    A mirror is never replaced while its number is reserved. Otherwise it is replaced in these
+    cases:
+
+    * The reservation has just ended. The container may still have a descriptor that would receive
+      the events of the next container. It may also have changed the axes (EVIOCSABS), which applies
+      to all readers.
+    * Force feedback has to be added or removed, which uinput cannot do for an existing device.
+    * An earlier release created the mirror differently (``outdated``).
     """
     differs = known.outdated or known.has_rumble != planned.target.rumble
     return not planned.reserved and (known.reserved or differs)
@@ -146,9 +169,10 @@ def _add_listed(nodes: dict[MirrorId, Node], peripheral: DesiredPeripheral) -> N
 
 
 def with_rests(stored: Snapshot, own: Snapshot) -> Snapshot:
-    """Return the client's snapshot, which has what the device first reported.
+    """Return the client's snapshot ``stored``, with the rest positions of the relay's ``own``.
 
-    Rest positions that were found since are kept, until the client has stored them too.
+    The client's snapshot contains what the device first reported. The rest positions that the relay
+    has found since then take precedence, because the client may not have stored them yet.
     """
     rests = own.rests or stored.rests
     return stored if rests == stored.rests else replace(stored, rests=rests)
@@ -169,9 +193,10 @@ def _assign_inputs(
     *,
     mirror_unlisted: bool,
 ) -> None:
-    """Give each input node of a device to its node, and add a node for each new one.
+    """Assign each input node of a device to its node in ``result``, or add a node for it.
 
-    Whether a new one has replaced a listed one is only certain if all of them could be read.
+    A new input node can replace a listed node. That is decided only if all input nodes of the
+    device could be read, because it is not certain otherwise.
     """
     nodes = result.nodes
     ages = {each.input_node: each.age for each in found}
@@ -201,9 +226,11 @@ def _assign_inputs(
 def _replaced(
     expected: Mapping[MirrorId, Snapshot], missing: set[MirrorId], new: Snapshot
 ) -> set[MirrorId]:
-    """Return the missing nodes that a new one replaces: all if none is left, or those of its name.
+    """Return the ids of the missing nodes that the new input node ``new`` replaces.
 
-    Others may return, as the node of a Wii Remote's Nunchuk does after another extension.
+    If all expected nodes are missing, it replaces all of them. Otherwise it replaces only the
+    missing nodes with the same name. The others may return, as the node of a Wii Remote's Nunchuk
+    does after another extension was plugged in.
     """
     if missing == expected.keys():
         return missing
@@ -224,10 +251,11 @@ def _delay(mirror_id: MirrorId, age: float, *, has_missing: bool) -> float:
 def _desired_nodes(
     nodes: Mapping[MirrorId, Node], desired: DesiredState, *, offers_rumble: bool
 ) -> Iterable[tuple[MirrorId, Node]]:
-    """Yield the nodes that stay, with their targets. Those that are not listed are not read.
+    """Yield the id and the planned state of each node that continues to exist.
 
-    A node that is not listed stays while its input node exists, or until the client has seen it.
-    A second mirror is left to ``_with_keyboards`` then.
+    A node that the desired state does not list forwards no events. It stays while its input node
+    exists, or if the client has never listed it yet. A second mirror that is not listed is skipped
+    here, because ``_with_keyboards`` adds it.
     """
     peripherals = {each.address: (each, nodes_by_id(each)) for each in desired.peripherals}
     keyboards = _keyboards(nodes)
@@ -251,9 +279,10 @@ def _desired_nodes(
 
 
 def _keyboards(nodes: Mapping[MirrorId, Node]) -> dict[MirrorId, tuple[MirrorId, Snapshot]]:
-    """Map the id of each second mirror to that of its node, and to its own snapshot.
+    """Map the id of each second mirror to the id of its main node and to its own snapshot.
 
-    A node and the one that has replaced it can have the same keys. The newer one counts.
+    A node and its replacement can have the same keys, and therefore the same second mirror. The
+    replacement is the main node then.
     """
     return {
         mirror_id._replace(fingerprint=part.fingerprint): (mirror_id, part)
@@ -265,7 +294,10 @@ def _keyboards(nodes: Mapping[MirrorId, Node]) -> dict[MirrorId, tuple[MirrorId,
 def _with_keyboards(
     nodes: dict[MirrorId, Node], known: Mapping[MirrorId, Node], desired: DesiredState
 ) -> dict[MirrorId, Node]:
-    """Add the second mirrors. One that is not listed gets the event types of its node."""
+    """Add a node for each second mirror to ``nodes``, and return ``nodes``.
+
+    A second mirror that the desired state does not list gets the event types of its main node.
+    """
     for mirror_id, (whole_id, part) in _keyboards(nodes).items():
         whole = nodes[whole_id]
         node = nodes.get(mirror_id) or replace(

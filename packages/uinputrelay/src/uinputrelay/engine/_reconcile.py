@@ -47,23 +47,31 @@ from ._wakepress import WakePresses
 
 _log = logging.getLogger(__name__)
 
-UDEV_DELAY = 0.01  # s; collects the dozens of messages that a connecting controller causes
+# Seconds from a udev message to the next reconcile, unless the message is about a new evdev node. A
+# connecting controller causes dozens of messages, which are then handled together.
+UDEV_DELAY = 0.01
 MAX_RETRY = 5.0  # s; the delay doubles with each consecutive failure
 _NO_COUNTS: dict[str, Any] = dict.fromkeys(("events", "frames", "losses", "reads"), 0)
 
 
 @with_old_names
 class Engine:
-    """Mirrors input nodes. Only ``submit``, ``refresh``, ``ping`` and ``stop`` are thread-safe.
+    """Creates the mirrors of a desired state, and forwards the events of input nodes to them.
 
-    ``phys_prefix`` identifies the mirrors: their phys is ``<prefix>/<address>/<index>``.
-    ``select`` decides which input nodes belong to a peripheral, by default from the addresses of
-    HID devices. ``hid_record`` is a file that keeps these addresses over a restart of the process
-    (see ``inputs._addresses``). With ``mirror_unlisted``, input nodes that the desired state does
-    not list are mirrored too. ``on_change`` is called from the engine's thread with the whole
-    observed state whenever anything but a counter has changed. The engine continues with what an
-    earlier one has kept in ``store``. ``udev_rule`` is kept up to date with the devices that the
-    host uses too.
+    Only ``submit``, ``refresh``, ``ping`` and ``stop`` are thread-safe.
+
+    * ``phys_prefix`` identifies the mirrors: their phys is ``<prefix>/<address>/<index>``.
+    * ``select`` decides which input nodes belong to a peripheral, by default from the addresses of
+      HID devices.
+    * ``hid_record`` is a file that stores these addresses over a restart of the process (see
+      ``inputs._addresses``).
+    * With ``mirror_unlisted``, input nodes that the desired state does not list are mirrored too.
+    * ``on_change`` is called from the engine's thread with the whole observed state whenever
+      anything but a counter has changed.
+    * ``store`` contains the mirrors and the desired state of an earlier engine, with which this
+      engine continues.
+    * ``udev_rule`` hides devices from the host. The engine updates its exceptions, which are the
+      peripherals that are not ``exclusive``.
     """
 
     def __init__(
@@ -135,13 +143,13 @@ class Engine:
         self._continued.clear()
 
     def apply(self, desired: DesiredState) -> Observed:
-        """Make reality match the whole desired state, and return the whole observed state."""
+        """Make the mirrors match the whole desired state, and return the whole observed state."""
         self._wake_presses.set_peripherals(desired.peripherals)
         lost = disconnected(self._desired, desired)
         self._desired = desired
         self._digest = desired.digest
-        # Before it is reported as applied: a relay that is killed afterwards must not return to the
-        # state before, which may read nothing.
+        # Store the state before it is reported as applied. If the relay is killed afterwards, the
+        # next relay must not return to the previous state, which may forward no events.
         keep_desired(self._store, desired)
         if self._udev_rule is not None:
             self._udev_rule.set_shared(p.address for p in desired.peripherals if not p.exclusive)
@@ -198,9 +206,13 @@ class Engine:
         self._loop.stop()
 
     def close(self) -> None:
-        """Close every input node and every mirror. Mirrors stay if another process keeps them."""
+        """Close every input node and every mirror.
+
+        A mirror continues to exist if another process, such as the relay's parent, has it open.
+        """
         for node in sorted(self._nodes.values(), key=lambda node: node.part_of is not None):
-            node.close()  # second mirrors last, because their nodes release keys on them
+            # Second mirrors are closed last, because their main nodes release keys on them.
+            node.close()
         self._mirrors.close()
         self._nodes.clear()
         self._discovery.close()
@@ -210,7 +222,7 @@ class Engine:
 
     @contextmanager
     def _forwarding(self) -> Iterator[None]:
-        """Let the threads run. None of them outlives ``step`` or ``run``."""
+        """Run the forwarding threads during the block. None outlives ``step`` or ``run``."""
         try:
             with self._resuming(may_resume=True):
                 self._resume_all()
@@ -221,7 +233,7 @@ class Engine:
 
     @contextmanager
     def _resuming(self, *, may_resume: bool) -> Iterator[None]:
-        """Allow or forbid the start of threads. Those that run are not affected."""
+        """Allow or forbid new forwarding threads during the block. Running threads continue."""
         before = self._may_resume
         self._may_resume = may_resume
         try:
@@ -242,7 +254,11 @@ class Engine:
         self._loop.set_looking(any(n.is_read or n.is_watched for n in self._nodes.values()))
 
     def _handle_thread_end(self, node: MirroredNode, source: Source, error: OSError | None) -> None:
-        """Forward the events that follow a wake press, or close an input node that has failed."""
+        """Handle the end of a node's forwarding thread, and start the threads again.
+
+        Without an ``error``, the thread has ended so that the engine can send a wake press and
+        forward the events that follow it. With an ``error``, the input node is closed.
+        """
         if node.source is not source:  # it was closed meanwhile
             return
         try:
@@ -257,7 +273,7 @@ class Engine:
     # Callbacks of the event loop
 
     def _call_soon(self, call: Callable[[], None]) -> None:
-        """Make the engine's thread call this. Can be called from any thread."""
+        """Queue ``call`` to run in the engine's thread. Can be called from any thread."""
         self._calls.append(call)
         self._loop.wake()
 
@@ -266,10 +282,10 @@ class Engine:
         try:
             for _ in range(len(self._calls)):
                 self._calls.popleft()()
-            for _ in range(len(self._inbox)):  # the first state may be that of an earlier relay
+            for _ in range(len(self._inbox)):  # the first state may come from an earlier relay
                 self._apply_next()
         except BaseException:
-            self._loop.wake()  # for what is left
+            self._loop.wake()  # handle the remaining calls and states in the next step
             raise
         if self._refresh and self.observe() != self._reported:
             self._reported = None
@@ -277,7 +293,11 @@ class Engine:
         self._refresh = False
 
     def _apply_next(self) -> None:
-        """Apply the oldest submitted state. The newest stays if it fails: no client repeats it."""
+        """Apply the oldest desired state that ``submit`` has queued.
+
+        If that fails and no newer state is queued, the state is queued again, because the client
+        does not send it again.
+        """
         desired = self._inbox.popleft()
         self._reported = None  # report even if nothing changed
         try:
@@ -344,7 +364,7 @@ class Engine:
     def _find(
         self, peripheral: DesiredPeripheral, input_nodes: list[InputNode], attached: Container[str]
     ) -> list[Found]:
-        """Return the input nodes of a device."""
+        """Return the input nodes of a device, each with its snapshot and its age."""
         selected, error = self._select(peripheral, input_nodes, attached)
         if error:
             self._errors[peripheral.address] = error
@@ -368,7 +388,10 @@ class Engine:
             return None
 
     def _set_nodes(self, planned: Plan) -> bool:
-        """Remove and add nodes and their mirrors. Return whether numbers could be allocated."""
+        """Add and remove nodes and their mirrors as planned.
+
+        Return whether the device numbers could be allocated.
+        """
         keyboards = planned.keyboards()
         for mirror_id, existing in self._nodes.items():
             if mirror_id not in keyboards or keyboards[mirror_id] in planned.renewed:
@@ -385,7 +408,8 @@ class Engine:
         complete = self._mirrors.create_missing(self._nodes, *reserved)
         for mirror_id in keyboards.keys() & self._nodes.keys():
             self._nodes[mirror_id].set_keyboard(self._nodes[keyboards[mirror_id]].mirror)
-        for mirror in released:  # only now, so that the new mirrors have other numbers
+        # Destroy the old mirrors last, so that the new mirrors get other numbers.
+        for mirror in released:
             mirror.destroy(wait=False)
         return complete
 
@@ -427,7 +451,7 @@ class Engine:
     # The observed state
 
     def _peripheral_state(self, peripheral: DesiredPeripheral) -> PeripheralState:
-        """Return the state of a peripheral: first its desired nodes in order, then its others."""
+        """Return the observed state of a peripheral, with its desired nodes first and in order."""
         order = list(nodes_by_id(peripheral))
         order += [i for i in self._nodes if i.address == peripheral.address and i not in order]
         states = tuple(self._node_state(self._nodes[i]) for i in order if i in self._nodes)

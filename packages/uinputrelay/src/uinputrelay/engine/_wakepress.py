@@ -1,15 +1,15 @@
 """Send wake presses: a press and release of KEY_UNKNOWN when a device returns from its sleep.
 
 A wake press wakes up programs that have turned off their screen. ``DesiredPeripheral.awake`` says
-whether a device sleeps. While it does, the device is owed one press, which it gets when the first
-of these events shows that it has returned:
+whether a device sleeps. While it does, one press is pending for the device. The press is sent when
+the first of these events shows that the device has returned:
 
 * An input node of the device appears. The press is sent before the first event of the node.
 * An input node that existed during the sleep has a new event. The press is sent before that event.
   (bluetoothd keeps the input nodes of keyboards while they are disconnected.)
 * The client says that the device is awake, and an input node existed during the sleep.
 
-The press goes to the mirror of the first node that has a keyboard key, is no gamepad, and whose
+The press goes to the mirror of the first node that has a keyboard key, is not a gamepad, and whose
 EV_KEY events are forwarded. If there is no such node at that time, or without
 ``DesiredPeripheral.wake_press``, no press is sent.
 """
@@ -26,12 +26,15 @@ from ._node import MirroredNode
 
 
 class WakePresses:
-    """The wake presses that devices are owed. ``nodes`` is the engine's own mapping."""
+    """Tracks which devices have slept, and sends a wake press when such a device returns.
+
+    ``nodes`` is the engine's own mapping, not a copy.
+    """
 
     def __init__(self, nodes: Mapping[MirrorId, MirroredNode]) -> None:
         self._nodes = nodes
         self._peripherals: dict[str, DesiredPeripheral] = {}
-        self._awake: dict[str, bool] = {}  # as last known
+        self._awake: dict[str, bool] = {}  # by address, the last value that was not None
         self._owed: set[str] = set()
 
     def set_peripherals(self, peripherals: Iterable[DesiredPeripheral]) -> None:
@@ -41,10 +44,10 @@ class WakePresses:
         self._owed &= self._peripherals.keys()
 
     def update(self) -> None:
-        """Note which devices have fallen asleep, and send the press of those that are awake again.
+        """Record which devices have fallen asleep, and send the press for each that has woken up.
 
-        Call this after the input nodes were scanned: those that exist already do not mean that the
-        device has returned, also if this relay has just started.
+        Call this after the input nodes were scanned. An input node that exists already does not
+        mean that the device has returned, even if this relay has just started.
         """
         for address, peripheral in self._peripherals.items():
             if peripheral.awake is None or peripheral.awake is self._awake.get(address):
@@ -57,7 +60,7 @@ class WakePresses:
         self._press_before_next_event()
 
     def input_appeared(self, node: MirroredNode) -> None:
-        """Send the press that a device is owed before the first event of its new input node."""
+        """Send a device's pending wake press before the first event of its new input node."""
         if node.address not in self._owed:
             return
         press = partial(self._press_now, node.address)
@@ -67,16 +70,17 @@ class WakePresses:
             press()
 
     def _press_before_next_event(self) -> None:
-        """Send each press that is owed before the next event of any existing input node."""
+        """Arrange that each pending wake press precedes the next event of any open input node."""
         for node in self._nodes.values():
             is_due = node.address in self._owed and node.source is not None
             node.set_before_next(partial(self._press_now, node.address) if is_due else None)
 
     def _press_now(self, address: str) -> None:
-        """Send the press that a returned device is owed, once the node that gets it is being read.
+        """Send the pending wake press of a device, if the node that receives it is being read.
 
-        Until then the press stays owed: the nodes of a device appear one after another, and its
-        link may fail again while it connects.
+        Until that node is read, the press stays pending: the nodes of a device appear one after
+        another, and its link may fail again while it connects. If no node can receive a press, the
+        press is dropped.
         """
         if address not in self._owed:
             return
@@ -87,7 +91,7 @@ class WakePresses:
             receiver.press_now()
 
     def _receiver(self, address: str) -> MirroredNode | None:
-        """Return the first node that meets the conditions for a press."""
+        """Return the first desired node of a device that can receive a wake press, or None."""
         peripheral = self._peripherals[address]
         desired = nodes_by_id(peripheral) if peripheral.wake_press else {}
         nodes = (self._nodes[mirror_id] for mirror_id in desired if mirror_id in self._nodes)
@@ -95,6 +99,10 @@ class WakePresses:
 
 
 def _receives_press(node: MirroredNode) -> bool:
-    """Whether a node can get a press. Some gamepads have a keyboard key, such as KEY_RECORD."""
+    """Return whether the mirror of a node can receive a wake press.
+
+    The node needs a keyboard key and has to forward EV_KEY. Second mirrors are excluded, and so are
+    gamepads, some of which have a keyboard key such as KEY_RECORD.
+    """
     is_remote = node.snapshot.has_keyboard_key and not is_gamepad(node.snapshot)
     return is_remote and node.part_of is None and node.target.includes_keys

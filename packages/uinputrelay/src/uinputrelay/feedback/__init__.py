@@ -1,1 +1,1 @@
-"""What goes to a device: rumble and lights. Both are off unless the desired state asks for them."""
+"""Send rumble and lights to a device. Both are off unless the desired state asks for them."""

@@ -1,4 +1,4 @@
-"""The effects that programs have uploaded to a mirror, and the strengths of the motors that follow.
+"""Store the force feedback effects of a mirror, and compute the motor strengths from them.
 
 A gamepad knows only the strengths of its two motors. The kernel computes them from effects
 (drivers/input/ff-memless.c), and sends a report for each change: 1,000 a second for an effect of
@@ -28,7 +28,11 @@ SIZE = _GAIN.size + EFFECTS * _SLOT.size
 
 
 class Effect(NamedTuple):
-    """Strengths up to FULL, and times in ms. With the ``length`` 0 it has no end."""
+    """One force feedback effect that a program has uploaded.
+
+    Strengths and levels range up to FULL, and times are in milliseconds. An effect with the
+    ``length`` 0 has no end.
+    """
 
     strong: int = 0
     weak: int = 0
@@ -41,7 +45,11 @@ class Effect(NamedTuple):
 
 
 class Play(NamedTuple):
-    """An effect is played so many ``times`` ``since`` this instant (s), each after its delay."""
+    """A running playback of an effect.
+
+    It started at ``since``, in seconds, and plays the effect ``times`` times. The effect's delay
+    precedes each repetition.
+    """
 
     since: float
     times: int
@@ -49,7 +57,10 @@ class Play(NamedTuple):
 
 @dataclass
 class Effects:
-    """The uploaded effects and those that are played, by their numbers. ``now`` is in seconds."""
+    """The uploaded effects of one mirror and their playbacks, both by effect number.
+
+    The argument ``now`` of the methods is the current time in seconds.
+    """
 
     uploaded: dict[int, Effect] = field(default_factory=dict)
     gain: int = FULL
@@ -68,7 +79,10 @@ class Effects:
         self.uploaded.pop(number, None)
 
     def handle(self, code: int, value: int, now: float) -> None:
-        """Handle an EV_FF event. uinput passes on any code and value that a program has written."""
+        """Apply an EV_FF event, which sets the gain, or starts or stops an effect.
+
+        uinput passes on any code and value that a program has written, so both can be invalid.
+        """
         if code == codes.FF_GAIN and 0 <= value <= FULL:
             self.gain = value
         elif code in self.uploaded and value > 0:
@@ -77,23 +91,24 @@ class Effects:
             self.plays.pop(code, None)
 
     def strengths(self, now: float) -> tuple[Strengths, float]:
-        """Return the strengths of the motors, and for how many seconds they stay so."""
+        """Return the strengths of both motors, and the seconds until they next change."""
         parts = [_part(self.uploaded[number], play, now) for number, play in self.plays.items()]
         strong, weak = (sum(part[motor] for part, _ in parts) for motor in (0, 1))
         lasts = min((milliseconds for _, milliseconds in parts), default=inf) / 1000
         return (min(strong * self.gain // FULL, FULL), min(weak * self.gain // FULL, FULL)), lasts
 
     def to_bytes(self) -> bytes:
-        """Return what a later relay needs: the kernel cannot be asked for an effect again.
+        """Serialise the gain and the uploaded effects for a later relay.
 
-        The plays are left out, because a stop can be lost while no relay reads the mirror.
+        The kernel cannot be asked for an effect again. Playbacks are left out, because the event
+        that stops a playback can be lost while no relay reads the mirror.
         """
         slots = ((n in self.uploaded, *self.uploaded.get(n, Effect())) for n in range(EFFECTS))
         return _GAIN.pack(self.gain) + b"".join(_SLOT.pack(*slot) for slot in slots)
 
     @classmethod
     def from_bytes(cls, data: bytes) -> Effects:
-        """Read the result of ``to_bytes``. Data of another size has no effects."""
+        """Parse the result of ``to_bytes``. For data of another size, return an empty table."""
         if len(data) != SIZE:
             return cls()
         slots = enumerate(_SLOT.iter_unpack(data[_GAIN.size :]))
@@ -102,13 +117,13 @@ class Effects:
 
 
 def _times_left(effect: Effect, play: Play, now: float) -> int:
-    """Return how many repetitions have not ended."""
+    """Return how many repetitions of a playback have not ended yet."""
     ended = (now - play.since) * 1000 // (effect.delay + effect.length) if effect.length else 0
     return max(play.times - int(ended), 0)
 
 
 def _part(effect: Effect, play: Play, now: float) -> tuple[Strengths, float]:
-    """Return what one effect adds to the strengths, and for how many ms that stays so."""
+    """Return the motor strengths of one playback, and the milliseconds until they next change."""
     if not _times_left(effect, play, now):
         return OFF, inf
     length = effect.length or inf
@@ -123,6 +138,6 @@ def _part(effect: Effect, play: Play, now: float) -> tuple[Strengths, float]:
 
 
 def _between(level: int, effect: Effect, share: float) -> Strengths:
-    """Return the strengths that are this share of the way from a level to those of the effect."""
+    """Interpolate both motor strengths between ``level`` (share 0) and the effect's (share 1)."""
     strong, weak = (round(level + (peak - level) * share) for peak in (effect.strong, effect.weak))
     return strong, weak

@@ -18,20 +18,27 @@ from ..lights import Values, restoring
 
 _log = logging.getLogger(__name__)
 
-SETTLE = 0.25  # s for which all LEDs have to exist
-PATIENCE = 20.0  # s until they have to exist; hid-nintendo asks the device many things before
+# Seconds for which all LEDs of a device have to exist before the relay writes to them.
+SETTLE = 0.25
+# The longest wait for the LEDs to appear, in seconds. hid-nintendo sends many requests to the
+# device before it registers them.
+PATIENCE = 20.0
 _KEPT = "lights"
 
 
 def folder_of(node: InputNode) -> Path:
-    """Return the folder of the LEDs. The node is ``input/inputN/eventN`` in its HID device."""
+    """Return the sysfs folder with the LEDs of the device that an input node belongs to.
+
+    The node is ``input/inputN/eventN`` in the folder of its HID device.
+    """
     return Path(node.sysfs_path).parent.parent.parent / "leds"
 
 
 class Leds:
-    """``schedule`` requests another ``update`` after a delay (s).
+    """Sets the LEDs of devices through sysfs, and restores their original values afterwards.
 
-    What the LEDs showed before is kept in ``store``, so that a later relay can restore them.
+    ``schedule`` requests another call of ``update`` after a delay in seconds. The original values
+    are stored in ``store``, so that a later relay can restore them.
     """
 
     def __init__(

@@ -21,7 +21,8 @@ from ._effects import OFF, Strengths
 _log = logging.getLogger(__name__)
 
 PACE = 0.02  # s between two writes
-# s. The effect ends unless it is played again, so that the motors also stop if the relay hangs.
+# The effect lasts LENGTH seconds and is played again every REPEAT seconds, so that the motors also
+# stop if the relay hangs.
 LENGTH = 2.0
 REPEAT = 1.0
 RETRY = 1.0  # s
@@ -38,7 +39,11 @@ class Motors:
         self._written = self._failed = -inf
 
     def follow(self, strengths: Strengths, now: float) -> float:
-        """Write these strengths if that is due. Return when to call again with the same ones."""
+        """Set the motors to these strengths, as often as the rate limit PACE allows.
+
+        Return the time at which the caller has to call again, even if the strengths stay the same.
+        All times are in seconds.
+        """
         if now < self._failed + RETRY:
             return self._failed + RETRY
         try:
@@ -46,7 +51,8 @@ class Motors:
             if now >= self._due(strengths):
                 self._write(device, strengths)
                 self._written = now
-        # python-evdev has several classes of errors, and the caller has to go on answering.
+        # python-evdev raises several classes of errors, and the calling thread has to continue to
+        # answer force feedback requests.
         except Exception as error:
             if self._failed == -inf:
                 _log.warning("cannot rumble with %s: %s; retrying", self.node.path, error)
@@ -73,9 +79,10 @@ class Motors:
         return device
 
     def _write(self, device: evdev.InputDevice[str], strengths: Strengths) -> None:
-        """An update alone would also restart the effect, but with the kernel's next tick.
+        """Upload and play a rumble effect with these strengths, or stop it if they are OFF.
 
-        A stop before that tick would leave the motors running (ff-memless.c, ml_ff_playback).
+        An upload alone would also restart the effect, but only with the kernel's next tick. A stop
+        before that tick would leave the motors running (ff-memless.c, ml_ff_playback).
         """
         if strengths != OFF:
             self._effect.u.ff_rumble_effect = ff.Rumble(*strengths)

@@ -34,7 +34,11 @@ def read_events(owner: int) -> list[tuple[int, int, int]]:
 
 
 def answer(owner: int, store: Callable[[int, Effect | None], None]) -> None:
-    """Let a waiting request succeed, after ``store`` has got its effect, or None to erase it."""
+    """Answer a program's pending request to upload or erase an effect with success, if one waits.
+
+    Before the answer, ``store`` is called with the effect's number and the effect, or with None
+    instead of the effect if it is erased.
+    """
     upload = ff.UInputUpload()
     erase = ff.UInputErase()
     if _succeeds(owner, _BEGIN_UPLOAD, upload):
@@ -53,7 +57,10 @@ def _succeeds(owner: int, request: int, argument: ctypes.Structure) -> bool:
 
 
 def effect_of(raw: ff.Effect) -> Effect:
-    """Read an effect. As in ff-memless.c, a wave drives both motors, whatever its form."""
+    """Convert the kernel's struct ff_effect to an ``Effect``.
+
+    As in ff-memless.c, a periodic effect drives both motors, whatever its waveform.
+    """
     times = raw.ff_replay.delay, raw.ff_replay.length
     if raw.type == codes.FF_RUMBLE:
         rumble = raw.u.ff_rumble_effect

@@ -1,8 +1,8 @@
-"""The thread that answers the force feedback of one mirror, and makes the device follow it.
+"""The thread that answers one mirror's force feedback requests and drives the device's motors.
 
 Every request succeeds, even while the device sleeps: it only changes the table of effects. The
 thread never uses the mirror's evdev node and takes no lock, because a program that waits for an
-answer blocks every other use of that node, also that by the engine.
+answer blocks every other use of that node, even by the engine.
 """
 
 from __future__ import annotations
@@ -33,17 +33,20 @@ NOT_INSTALLED = "rumble needs python-evdev, which is the extra uinputrelay[rumbl
 
 _log = logging.getLogger(__name__)
 
-# s. The event that announces a request can be lost: the kernel's ring for 16 events is empty after
-# an overflow, and an earlier relay may have read it.
+# Seconds after which the thread checks for a request without an announcement. The event that
+# announces a request can be lost: the kernel's ring buffer for 16 events is empty after an
+# overflow, and an earlier relay may have read the event.
 QUIET = 0.25
-# A program must not use up the relay's CPU time. It can upload and play all effects in one period.
+# The thread makes at most STEPS steps in PERIOD, so that a program cannot use up the relay's CPU
+# time. That is enough to upload and play all effects in one period.
 STEPS, PERIOD = 40, 0.02  # s
 
 
 class Rumble:
-    """Serves the uinput device ``owner`` until ``stop``.
+    """A thread that answers the force feedback requests of a mirror and drives a device's motors.
 
-    It takes over ``table``, a file with the effects that a later relay continues with.
+    ``owner`` is the mirror's uinput descriptor. ``table`` is the descriptor of a file in which the
+    uploaded effects are stored for a later relay; ``stop`` closes it.
     """
 
     def __init__(self, owner: int, table: int) -> None:
@@ -72,7 +75,10 @@ class Rumble:
         return fd
 
     def drive(self, node: InputNode | None) -> None:
-        """Drive the motors of this input node from now on, and stop those of the one before."""
+        """Send rumble to the motors of this input node, and stop the previous node's motors.
+
+        With None, rumble reaches no device.
+        """
         before = self._node
         self._node = node
         if _sysfs_path(node) != _sysfs_path(before):
@@ -100,7 +106,10 @@ class Rumble:
             self._use(None)
 
     def _step(self, now: float) -> float:
-        """Do what is due, and return the time of the next step unless a program does something."""
+        """Handle the pending events and requests, and update the motors.
+
+        Return the time at which the next step is due if no program sends anything before.
+        """
         if self._read(now) or now >= self._answered + QUIET:
             _requests.answer(self._owner, lambda number, effect: self._store(number, effect, now))
             self._answered = now

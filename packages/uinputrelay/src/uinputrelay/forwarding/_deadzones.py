@@ -1,7 +1,8 @@
 """Report positions near the centre of an axis as the centre.
 
-A claim states the size of this dead zone as the axis's flat. The kernel only tells it to readers
-(drivers/input/evdev.c has no filter for it; the legacy joydev had one), so the relay applies it.
+A claim states the size of this dead zone as the axis's flat. The kernel only reports the flat to
+readers (drivers/input/evdev.c has no filter for it; the legacy joydev had one), so the relay
+applies it.
 """
 
 from __future__ import annotations
@@ -29,18 +30,18 @@ class DeadZones:
     zones: Mapping[int, tuple[int, int]]
 
     def position(self, code: int, value: int) -> int:
-        """Return the position to report for a position of the device."""
+        """Return the centre of an axis if ``value`` is inside its dead zone, or else ``value``."""
         flat, middle = self.zones.get(code, (-1, 0))
         return middle if abs(value - middle) <= flat else value
 
     def positions(self, axes: Mapping[int, int]) -> dict[int, int]:
-        """Return the positions to report for these axes, by ABS_* code."""
+        """Return the position of each axis, by ABS_* code, after applying the dead zones."""
         return {code: self.position(code, value) for code, value in axes.items()}
 
     def events(self, data: bytes) -> bytes:
-        """Return raw events with the positions to report.
+        """Return raw events in which each position inside a dead zone is replaced with the centre.
 
-        The kernel drops those that equal the last position, and frames without any change.
+        The kernel drops events that repeat the last position, and frames without any change.
         """
         changed = bytearray(data)
         for start in range(0, len(data), EVENT_SIZE):

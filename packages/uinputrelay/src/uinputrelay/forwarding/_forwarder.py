@@ -57,7 +57,10 @@ class Readable(Protocol):
 
 
 class Counters(ctypes.Structure):
-    """The read calls, and what was written to the mirror: `struct counters` of forward.c."""
+    """Counts the read calls, and the events and frames that were written to the mirror.
+
+    The layout equals `struct counters` of forward.c.
+    """
 
     _fields_ = tuple((name, ctypes.c_ulonglong) for name in ("reads", "events", "frames"))
 
@@ -67,7 +70,8 @@ class Forwarder:
 
     ``counters`` and ``losses``, which counts SYN_DROPPED, never decrease. ``before_next`` is called
     once, before the next events are forwarded. ``rests`` are the rest positions of the axes.
-    ``keyboard`` is the second mirror of a node that has two. ``uses`` gets each forwarded event.
+    ``keyboard`` is the second mirror of a node that has two. ``uses`` counts the forwarded events
+    for idle detection.
     """
 
     def __init__(self, mirror: Mirror, rests: Mapping[int, int]) -> None:
@@ -92,7 +96,7 @@ class Forwarder:
     def start(self, source: Readable, types: frozenset[int] | None) -> None:
         """Forward these event types from now on, and synchronize the mirror with the device.
 
-        Pressed keys of added types are pressed, those of removed types are released.
+        If EV_KEY is added, the mirror gets the pressed keys. If it is removed, they are released.
         """
         if source is self._source:
             if types == self._types:
@@ -114,11 +118,14 @@ class Forwarder:
             self._synchronize(forward=True)
 
     def set_keyboard(self, keyboard: Mirror | None, keys: frozenset[int]) -> None:
-        """Forward these keys to a second mirror, and release them on the one before."""
+        """Forward ``keys`` to the second mirror ``keyboard``, or to no second mirror if it is None.
+
+        Keys that are pressed on the previous second mirror are released.
+        """
         try:
             if self.keyboard is not None:
                 self._emit(State(keys=self.keyboard.state().keys), State())
-        finally:  # the one before may be destroyed next
+        finally:  # the previous second mirror may be destroyed next
             self.keyboard = keyboard
             self._moved_keys = keys
         self._synchronize(forward=True)
@@ -192,7 +199,10 @@ class Forwarder:
         self.counters.frames += bytes(map(or_, data[_TYPES], data[_CODES])).count(0)
 
     def _write_whole_frames(self, data: bytes) -> None:
-        """Write the whole frames, and keep an unfinished one: if its end is lost, it is dropped."""
+        """Write the complete frames to the mirror, and buffer an unfinished frame at the end.
+
+        The buffered frame is dropped if its end is lost.
+        """
         end = last_report(data)
         if end == 0 and len(data) >= BATCH_BYTES:
             end = len(data)  # a frame that is longer than a batch cannot be kept whole
@@ -201,7 +211,7 @@ class Forwarder:
         self._unfinished = data[end:]
 
     def _recover(self, before: bytes) -> None:
-        """Forward the whole frames before a loss, then synchronize."""
+        """Recover from SYN_DROPPED: forward the complete frames ``before`` it, then synchronize."""
         self._write_before_loss(before)
         self.losses += 1
         try:
@@ -212,14 +222,14 @@ class Forwarder:
             # The device was removed; the next call of ``forward`` raises this error again.
 
     def _write_before_loss(self, before: bytes) -> None:
-        """Write the whole frames, and drop the beginning of the one whose end was lost."""
+        """Write the complete frames that precede a SYN_DROPPED, and drop the unfinished frame."""
         data = self._unfinished + before
         self._unfinished = b""
         if end := last_report(data):
             self._write(data[:end])
 
     def _synchronize(self, *, forward: bool) -> None:
-        """Read the state of the device while no event is queued, and write the difference.
+        """Make the mirror's state match the device's state, by writing the difference as events.
 
         Queued events are forwarded first, or discarded without ``forward``, as after a loss.
         EVIOCGKEY discards queued key events, since the state that it returns includes them. If
@@ -238,14 +248,14 @@ class Forwarder:
         self._emit(current, self._centred(select_types(target, idle, self._types)))
 
     def state(self) -> State:
-        """Return the state that the readers of both mirrors know."""
+        """Return the state of the mirror, including the pressed keys of the second mirror."""
         state = self._mirror.state()
         if self.keyboard is None:
             return state
         return replace(state, keys=state.keys | self.keyboard.state().keys)
 
     def _centred(self, state: State) -> State:
-        """Return the state with the positions to report for axes that have a dead zone."""
+        """Return the state with each axis that is inside its dead zone moved to the centre."""
         if self.dead_zones is None:
             return state
         return replace(state, axes=self.dead_zones.positions(state.axes))
@@ -279,7 +289,10 @@ class Forwarder:
 
 
 class Discarder:
-    """Takes the place of a forwarder on a node that is only watched. Its events reach no mirror."""
+    """Counts the events of an input node for idle detection, and forwards none of them.
+
+    It replaces the ``Forwarder`` of a node that is watched while no event type is desired.
+    """
 
     def __init__(self, fd: int, uses: Uses) -> None:
         self._fd = fd
@@ -290,7 +303,10 @@ class Discarder:
         self.copy_target = _null_device()
 
     def forward(self, data: bytes = b"") -> None:
-        """Count these events, or else one batch. Raises as ``Forwarder.forward`` does."""
+        """Count the events in ``data`` for idle detection. Without any, read and count one batch.
+
+        Raises the same errors as ``Forwarder.forward``.
+        """
         data = data or os.read(self._fd, BATCH_BYTES)
         if self.uses is not None:
             self.uses.note(data)

@@ -33,14 +33,15 @@ _log = logging.getLogger(__name__)
 COMPILED = Path(__file__).with_name("forward.so")
 # Loaded at once, because the relay may be unable to read the file after dropping its privileges.
 LIBRARY = ctypes.CDLL(str(COMPILED)) if COMPILED.exists() else None
-# epoll reports the input node once for each wake-up by the kernel. That saves it a look at the node
-# before each sleep, but the node is only reported again if it is armed again or has new events.
+# Edge-triggered: epoll reports the input node once for each wake-up by the kernel. That saves epoll
+# a check of the node before each sleep, but it reports the node again only if the node is armed
+# again or has new events.
 _INPUT = select.EPOLLIN | select.EPOLLET
 _Zone = ctypes.c_longlong * 3  # `struct dead_zone` of forward.c
 
 
 class Receiver(Protocol):
-    """What the thread needs of a ``Forwarder``."""
+    """The interface of ``Forwarder`` and ``Discarder`` that the forwarding thread uses."""
 
     counters: Counters
     before_next: Callable[[], None] | None
@@ -52,15 +53,17 @@ class Receiver(Protocol):
         """The descriptor to which whole frames can be copied, or -1."""
 
     def forward(self, data: bytes = b"") -> None:
-        """Handle these events, or else one batch of the input node."""
+        """Handle the events in ``data``. Without any, read and handle a batch of the input node."""
 
 
 class ForwardingThread:
-    """Forwards the events of the input node ``fd``. Until ``stop``, only it uses ``forwarder``.
+    """A thread that passes the events of the input node ``fd`` to ``forwarder``.
+
+    No other thread may use ``forwarder`` until ``stop`` has returned.
 
     If the thread cannot continue, it ends and calls ``on_end``: with an OSError (ENODEV if the
     device was removed), or with None if there are events and the forwarder has a ``before_next``.
-    That call involves other nodes, so it is left to the engine.
+    The callback ``before_next`` involves other nodes, so the engine's thread has to run it.
     """
 
     def __init__(
@@ -117,7 +120,10 @@ class ForwardingThread:
             self._epoll.modify(self._fd, _INPUT)
 
     def _wait(self) -> bytes:
-        """Copy whole frames until the forwarder is needed. Return events that were read for it."""
+        """Wait until the Python forwarder is needed, and return the events already read for it.
+
+        If possible, forward.c copies whole frames to the mirror meanwhile.
+        """
         mirror = self._forwarder.copy_target
         if self._library is None or mirror < 0:
             self._epoll.poll(None, 2)
@@ -131,7 +137,7 @@ class ForwardingThread:
 
 
 def _zones(dead_zones: DeadZones | None) -> object:
-    """Return the argument ``zones`` of forward.c."""
+    """Convert dead zones to the C array ``zones`` that forward.c expects; None stays None."""
     if dead_zones is None:
         return None
     zones = (_Zone * CODE_COUNTS[codes.EV_ABS])()

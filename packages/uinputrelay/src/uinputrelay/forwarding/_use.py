@@ -22,16 +22,19 @@ from ..mirrors._split import is_gamepad
 from ..snapshot import Snapshot
 
 TYPES = frozenset({codes.EV_KEY, codes.EV_REL, codes.EV_ABS})
-# Parts of an axis's range. For a DualSense: 16 of 256 steps, 0.125 g, and 8 degrees per second.
+# The noise of an axis is its range divided by one of these numbers. For a DualSense, that is 16 of
+# 256 steps for a control, 0.125 g for acceleration, and 8 degrees per second for rotation.
 _CONTROL = 16
 _ACCELERATION = 64
 _ROTATION = 512
-_AT_STOP = 6  # in a diagonal, each axis of a stick is a seventh from its end
+# A position within a sixth of the range from an end counts as that end. When a stick is pushed
+# diagonally, each of its axes is a seventh of the range from its end.
+_AT_STOP = 6
 _NEVER = 1 << 40
 
 
 def noise(snapshot: Snapshot) -> dict[int, int]:
-    """Return how far each axis can move by itself.
+    """Return, by ABS_* code, how far each axis can move without a person touching the device.
 
     ABS_MISC and the codes after it are left out: hid-input puts counters and vendor data there.
     """
@@ -48,10 +51,11 @@ def noise(snapshot: Snapshot) -> dict[int, int]:
 
 
 def is_held(snapshot: Snapshot, code: int, position: int) -> bool:
-    """Return whether a control of a gamepad is at a stop that is not its rest.
+    """Return whether a person holds an axis of a gamepad at an end that is not its rest position.
 
-    No hand keeps still anywhere else, but a worn stick or a throttle does. A node without buttons
-    is no gamepad: the camera of a Wii Remote reports its maximum while it sees nothing.
+    Other constant positions do not count: a hand cannot keep an axis still there, but a worn stick
+    or a throttle does stay there. A node without buttons is not a gamepad: the camera of a Wii
+    Remote reports its maximum while it sees nothing.
     """
     rests = rest_positions(snapshot) if is_gamepad(snapshot) else {}
     if code not in rests or not snapshot.codes(codes.EV_KEY):
@@ -81,7 +85,7 @@ class Uses(ctypes.Structure):
         return uses
 
     def note(self, data: bytes) -> None:
-        """Count these events."""
+        """Count each key event, relative movement, and axis movement beyond noise in raw events."""
         for kind, code, value in _ioctls.decode(data):
             if kind == codes.EV_ABS:
                 self.move(code, value)
@@ -89,7 +93,7 @@ class Uses(ctypes.Structure):
                 self.count += 1
 
     def move(self, code: int, position: int) -> None:
-        """Count a position, if it is far enough from the last one that has counted."""
+        """Count a use if an axis has moved beyond its noise from its last counted position."""
         axis = self.axes[code]
         if abs(position - axis.position) > axis.noise:
             axis.position = position
@@ -97,14 +101,16 @@ class Uses(ctypes.Structure):
 
 
 class UseWatch:
-    """Watches an input node. The thread that reads its events counts them in ``events``.
+    """Detects whether a person uses one input node, for idle detection.
 
-    What is held causes no events, and the types that are not forwarded are filtered out. So the
-    state is read too, with another descriptor: EVIOCGKEY discards the queued key events.
+    The thread that reads the node's events counts them in ``events``. That is not enough, because a
+    held key or stick causes no events, and event types that are not forwarded are filtered out. So
+    this class also polls the node's state. It uses a descriptor of its own, because EVIOCGKEY
+    discards the queued key events of the descriptor.
     """
 
     def __init__(self, node: InputNode, snapshot: Snapshot) -> None:
-        """Raises OSError or WrongDeviceError."""
+        """Open the input node for polling its state. Raises OSError or WrongDeviceError."""
         self.events = Uses.of(snapshot)
         self._polled = Uses.of(snapshot)
         self._count = -1
@@ -119,7 +125,10 @@ class UseWatch:
             raise
 
     def was_used(self, snapshot: Snapshot) -> bool:
-        """Return whether it was used since the last call; at first True. Raises OSError."""
+        """Return whether a person has used the input node since the last call. Raises OSError.
+
+        The first call returns True.
+        """
         positions = {code: _ioctls.absinfo(self._fd, code).value for code in self._codes}
         for code, position in positions.items():
             self._polled.move(code, position)

@@ -1,1 +1,4 @@
-"""Keep all descriptors while the relay restarts or is replaced. This package imports little."""
+"""Keep all descriptors open while the relay restarts or is replaced.
+
+These modules import as little as possible, so that the relay's parent process stays small.
+"""

@@ -8,11 +8,15 @@ _MFD_CLOEXEC = 1  # linux/memfd.h
 
 
 def memory_file(name: str) -> int:
-    """Return the descriptor of a new file, which needs no writable folder. Raises OSError."""
+    """Create an anonymous file in memory (memfd), and return its descriptor. Raises OSError.
+
+    Such a file needs no writable folder.
+    """
     if hasattr(os, "memfd_create"):
         return os.memfd_create(name)
-    # A Python that is built for glibc before 2.27 lacks it, such as that of conda-forge. The glibc
-    # with which it runs has it. The import is here because of the parent's memory.
+    # A Python that was built for glibc before 2.27, such as conda-forge's, lacks os.memfd_create.
+    # The glibc with which it runs provides the function. ctypes is imported only here, to save
+    # memory in the relay's parent process.
     import ctypes
 
     libc = ctypes.CDLL(None, use_errno=True)

@@ -33,7 +33,10 @@ _LAST_CAPABILITY = "/proc/sys/kernel/cap_last_cap"
 
 
 def drop() -> None:
-    """Drop these privileges irrevocably. Raises OSError if the kernel refuses."""
+    """Irrevocably drop all capabilities, set no_new_privs, and deny core dumps and ptrace.
+
+    Raises OSError if the kernel refuses.
+    """
     libc = ctypes.CDLL(None, use_errno=True)
     if os.geteuid() == 0:
         # Without pathlib, which the parent process of the relay would load only for this.

@@ -6,8 +6,8 @@ duplicate of each (see ``_supervisor``). A restarted relay continues with them, 
 relay of another container. Programs that read a mirror do not notice either.
 
 Each packet on the SOCK_SEQPACKET sockets between these processes contains a name, NUL and a record,
-and has at most one descriptor. With a descriptor, it is kept under this name. Without one, the name
-is forgotten. An empty name means that all descriptors have been sent.
+and has at most one descriptor. The receiver stores the descriptor under this name. A packet without
+a descriptor deletes the name. An empty name means that all descriptors have been sent.
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ from ._memory_file import memory_file
 
 HANDOFF = "handoff"  # the listening socket on which another relay takes over
 _PREDECESSOR = "predecessor "
-_MAX_PACKET = 1 << 16  # bytes; the snapshot of a node with every code takes a quarter
-_TIMEOUT = 30.0  # s, for another process to send what it has
+_MAX_PACKET = 1 << 16  # bytes; the snapshot of a node with every code takes a quarter of this
+_TIMEOUT = 30.0  # s, for the running relay's parent to send its descriptors
 
 
 class Kept:
-    """A descriptor, and what its user has recorded about it.
+    """A file descriptor that is stored for a later relay, with a ``record`` that describes it.
 
     This is a plain class, because the modules typing and dataclasses would take a third of the
     parent's memory.
@@ -39,7 +39,10 @@ class Kept:
 
 
 def send(channel: socket.socket, name: str, kept: Kept | None = None) -> None:
-    """Send one packet. Raises OSError."""
+    """Send a name, with the descriptor and record of ``kept`` if any, as one packet.
+
+    Raises OSError.
+    """
     record = b"" if kept is None else kept.record
     socket.send_fds(channel, [name.encode(), b"\0", record], [] if kept is None else [kept.fd])
 
@@ -57,10 +60,11 @@ def receive(channel: socket.socket) -> tuple[str, Kept | None] | None:
 
 
 class DescriptorStore:
-    """The descriptors that this relay has from an earlier one, and those that it keeps for a later.
+    """Passes file descriptors from an earlier relay to this relay, and on to a later relay.
 
-    ``channel`` is connected to the parent process. Without one, nothing is kept. ``inherited`` has
-    the descriptors of the earlier relay that nothing uses yet.
+    ``channel`` is connected to the parent process, which stores the descriptors. Without a channel,
+    nothing is stored. ``inherited`` contains the descriptors of the earlier relay that nothing uses
+    yet.
     """
 
     def __init__(
@@ -70,11 +74,17 @@ class DescriptorStore:
         self.inherited = dict(inherited or {})
 
     def keep(self, name: str, fd: int, record: bytes = b"") -> None:
-        """Let the parent process keep a duplicate, which replaces an earlier one of this name."""
+        """Store a duplicate of ``fd`` and its record in the parent process, for a later relay.
+
+        The duplicate replaces an earlier descriptor with this name.
+        """
         self._send(name, Kept(fd, record))
 
     def keep_data(self, name: str, data: bytes) -> None:
-        """Let the parent process keep some data, which can be larger than a record."""
+        """Store bytes in the parent process, for a later relay.
+
+        The data can be larger than the record of a descriptor.
+        """
         if self.channel is None:
             return
         fd = memory_file(name)
@@ -85,7 +95,7 @@ class DescriptorStore:
             os.close(fd)
 
     def forget(self, name: str) -> None:
-        """Let the parent process close its duplicate, and close an inherited one."""
+        """Close the parent process's descriptor with this name, and an unused inherited copy."""
         kept = self.take(name)
         if kept is not None:
             os.close(kept.fd)
@@ -100,7 +110,7 @@ class DescriptorStore:
         return self.inherited.pop(name, None)
 
     def take_data(self, name: str) -> bytes:
-        """Return what ``keep_data`` has kept, or no bytes."""
+        """Remove and return the bytes that an earlier relay stored with ``keep_data``, or b""."""
         kept = self.take(name)
         if kept is None:
             return b""
@@ -110,15 +120,15 @@ class DescriptorStore:
             os.close(kept.fd)
 
     def names(self, prefix: str) -> list[str]:
-        """List the inherited descriptors whose name starts with ``prefix``."""
+        """Return the names of the inherited descriptors that start with ``prefix``."""
         return [name for name in self.inherited if name.startswith(prefix)]
 
     def take_all(self, prefix: str) -> list[tuple[str, Kept]]:
-        """Return the inherited descriptors whose name starts with ``prefix``, with their names."""
+        """Remove and return each inherited name that starts with ``prefix``, and its descriptor."""
         return [(name, self.inherited.pop(name)) for name in self.names(prefix)]
 
     def socket(self, name: str, create: Callable[[], socket.socket]) -> socket.socket:
-        """Return an inherited socket, or create one and keep it."""
+        """Return the inherited socket with this name, or create and store a new socket."""
         kept = self.take(name)
         if kept is not None:
             return socket.socket(fileno=kept.fd)
@@ -127,10 +137,10 @@ class DescriptorStore:
         return created
 
     def take_over(self, path: str) -> None:
-        """Inherit everything from the relay that listens on ``path``, and end it.
+        """Inherit all descriptors from the relay that listens on ``path``, and end that relay.
 
-        Its parent process stays, and continues with another relay as soon as all processes of this
-        container have ended. If no relay is running, this does nothing.
+        The parent process of that relay stays, and starts a relay again as soon as all processes of
+        this container have ended. If no relay is running, this does nothing.
         """
         with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as running:
             try:

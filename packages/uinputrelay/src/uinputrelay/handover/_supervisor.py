@@ -5,8 +5,8 @@
         +-------another relay connects--> the relay is killed and its descriptors are sent;
                                           if the other relay ends, the next one inherits them
 
-This process does nothing else, so that nothing can make it end. It imports little: it exists on
-each node, and has 5 MiB of its own.
+This process does nothing else, so that nothing can make it end. It imports as little as possible,
+because it runs on each node. It uses 5 MiB of private memory.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _ENDING = (signal.SIGTERM, signal.SIGINT)
 
 
 class Supervisor:
-    """Runs the function ``relay`` in a child process, again whenever it ends, until SIGTERM."""
+    """Runs the function ``relay`` in a child process, and restarts it until SIGTERM arrives."""
 
     def __init__(self, relay: Callable[[DescriptorStore], int]) -> None:
         self._relay = relay
@@ -41,15 +41,16 @@ class Supervisor:
         self._is_ending = False
         self._has_started = False
         self._delay = DELAY
-        # Python writes to it for each signal. Otherwise one that arrives just before a call of poll
-        # would have no effect until poll returns.
+        # Python writes to this pipe for each signal. Otherwise a signal that arrives just before a
+        # call of poll would have no effect until poll returns.
         self._signals, self._signals_in = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
 
     def run(self) -> int:
-        """Return the exit status. This also returns in the child process, when the relay ends.
+        """Run the relay in a child process, restart it when it ends, and return the exit status.
 
-        A relay that could not start is not restarted: it has kept nothing, or it has reported an
-        error before any relay was alive.
+        This method also returns in the child process, when the relay ends. A relay that could not
+        start is not restarted. That is the case if no descriptor is stored, or if it has exited
+        with an error before any relay has reported that it is alive.
         """
         _privileges.raise_file_limit()
         signal.set_wakeup_fd(self._signals_in)
@@ -58,8 +59,8 @@ class Supervisor:
         while True:
             started = time.monotonic()
             channel, other_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-            # Python ignores an exception in the hooks of fork, such as that of logging. And the
-            # handler has to know the child.
+            # Block the signals during the fork. Python ignores an exception in the hooks of fork,
+            # such as the hook of logging. And the signal handler needs the child's process id.
             signal.pthread_sigmask(signal.SIG_BLOCK, _ENDING)
             self._child = os.fork()
             if self._child == 0:
@@ -104,9 +105,10 @@ class Supervisor:
             os.kill(self._child, signal.SIGTERM)
 
     def _serve(self, channel: socket.socket) -> socket.socket | None:
-        """Keep what the relay sends until it ends or hangs, or until another relay connects.
+        """Store the descriptors that the relay sends, until it ends or hangs or another connects.
 
-        Return the connection of the other relay.
+        A relay that hangs is killed. If another relay connects to take over, kill the running relay
+        and return the new connection. Otherwise return None.
         """
         while True:
             handoff = self._kept[HANDOFF].fd if HANDOFF in self._kept else -1
@@ -126,7 +128,10 @@ class Supervisor:
                 return None
 
     def _poll(self, timeout: float | None, *fds: int) -> list[int]:
-        """Return the readable descriptors, and also return after a signal. ``timeout`` is in s."""
+        """Wait for at most ``timeout`` seconds, and return the descriptors that are readable.
+
+        A signal also ends the wait. The result then contains the descriptor of the signal pipe.
+        """
         poll = select.poll()
         for fd in (self._signals, *fds):
             if fd >= 0:
@@ -137,7 +142,10 @@ class Supervisor:
         return ready
 
     def _receive(self, channel: socket.socket) -> bool:
-        """Keep or forget one descriptor. Return False if the relay has ended."""
+        """Receive one packet from the relay, and store or close the descriptor that it names.
+
+        An empty name means that the relay is alive. Return False if the relay has ended.
+        """
         packet = receive(channel)
         if packet is None:
             return False
@@ -160,7 +168,7 @@ class Supervisor:
         return os.waitstatus_to_exitcode(status)
 
     def _hand_over(self, successor: socket.socket) -> None:
-        """Send all descriptors to another relay, and wait until that has ended.
+        """Send all descriptors to another relay, and wait until that relay has ended.
 
         The duplicates stay here, so that a relay that fails at its start does not end any mirror.
         """

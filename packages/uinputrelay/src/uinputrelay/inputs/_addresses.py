@@ -32,10 +32,11 @@ _log = logging.getLogger(__name__)
 # 0x09 (drivers/hid/hid-playstation.c, dualsense_create; all of drivers/hid read in Linux 6.1.194
 # and 6.12.117). hid-sony does so for USB devices only; other drivers write serial numbers.
 REPLACES_UNIQ = frozenset({"playstation"})
-# include/uapi/linux/netlink.h; group 1 has the kernel's events, group 2 those of udevd
+# include/uapi/linux/netlink.h; group 1 carries the kernel's events, and group 2 udevd's events
 _NETLINK_KOBJECT_UEVENT = 15
 _KERNEL_GROUP = 1
-# The default is full after about a hundred events, and creating one mirror causes several.
+# The default receive buffer is full after about a hundred events, and creating one mirror causes
+# several.
 _RECEIVE_BUFFER = 8 << 20  # bytes
 _SO_RCVBUFFORCE = 33  # include/uapi/asm-generic/socket.h
 _MAX_EVENT = 8192  # bytes; the kernel's limit for the properties is 2048
@@ -65,9 +66,9 @@ class HidDevice(NamedTuple):
 class HidDevices:
     """Records the ``add`` events of HID devices. Poll ``fd`` and call ``receive``.
 
-    With a ``record``, the addresses of connected devices are also in that file, so that they
-    outlive the process. They are valid until the next boot. The socket is kept in the ``store``, so
-    that the next process receives what happens until it has started.
+    With a ``record``, the addresses of connected devices are also written to that file, so that
+    they outlive the process. They are valid until the next boot. The socket is kept in the
+    ``store``, so that the next process receives the events that arrive before it has started.
     """
 
     def __init__(
@@ -120,10 +121,12 @@ class HidDevices:
             self._save()
 
     def identify(self, sysfs_path: str, properties: Mapping[str, str]) -> HidDevice:
-        """Return a HID device, given its current properties in sysfs.
+        """Return a HID device with the addresses that were recorded when it was added.
 
-        The driver is read after the properties, so that one that replaces them meanwhile is seen.
-        The property DRIVER does not count: a device can have a name with a newline and "DRIVER=".
+        Without a record, the addresses come from ``properties``, the current properties in sysfs.
+        They are unconfirmed if the device's driver replaces the address. The driver's name is read
+        after the properties, so that a driver that replaces them meanwhile is noticed. The property
+        DRIVER is not used: a device can have a name with a newline and "DRIVER=".
         """
         if sysfs_path not in self._added:
             addresses = _addresses(properties)

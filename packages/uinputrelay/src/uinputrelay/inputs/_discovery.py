@@ -67,9 +67,10 @@ class Discovery:
         hid_record: Path | None = None,
         store: DescriptorStore | None = None,
     ) -> None:
-        """Nodes whose phys starts with ``own_prefix`` are mirrors and are never listed.
+        """Start listening for the notifications of the kernel and of udevd.
 
-        ``hid_record`` and ``store`` are explained in ``HidDevices``.
+        Nodes whose phys starts with ``own_prefix`` are mirrors and are never listed. ``hid_record``
+        and ``store`` are explained in ``HidDevices``.
         """
         self._own = own_prefix
         self._inputs = inputs
@@ -110,7 +111,10 @@ class Discovery:
         return is_added
 
     def take_announced(self) -> set[str]:
-        """Return the sysfs paths to which udev has applied its rules, or is about to; once."""
+        """Return the sysfs paths that were announced as added or changed since the last call.
+
+        udev has applied its rules to these devices, or is about to.
+        """
         announced = self._announced
         self._announced = set()
         return announced
@@ -150,7 +154,7 @@ class Discovery:
         )
 
     def _has_own_entry(self, device: pyudev.Device) -> bool:
-        """Return whether udev's database has this device, and not only its predecessor.
+        """Return whether udev's database entry is for this device, and not for a removed device.
 
         The entries are named by device number (/run/udev/data/c13:64), which the kernel can reuse
         before udevd has handled the removal. A node that is read then can be incomplete:
@@ -176,7 +180,7 @@ def udev_context() -> pyudev.Context:
 
 
 def _event_nodes(inputs: Path) -> dict[str, str]:
-    """Map the link target of each evdev node to its name."""
+    """Map the target of each ``eventN`` link in the folder ``inputs`` to the link's name."""
     names: dict[str, str] = {}
     # Without pathlib, which needs several times as long as the system calls.
     for name in os.listdir(inputs) if inputs.is_dir() else ():  # noqa: PTH208

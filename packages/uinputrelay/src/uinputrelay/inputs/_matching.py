@@ -50,10 +50,11 @@ def nodes_by_id(peripheral: DesiredPeripheral) -> dict[MirrorId, DesiredNode]:
 def with_listed_name(
     snapshot: Snapshot, peripheral: DesiredPeripheral, present: Container[str]
 ) -> Snapshot:
-    """Return the snapshot, with the name of a listed node that is otherwise the same.
+    """Return the snapshot, renamed to match a listed node that differs only in its name.
 
-    One of the two names has to be provisional. ``present`` are the names of the device's input
-    nodes.
+    A node is listed if the desired state contains it. The snapshot is renamed only if one of the
+    two names is provisional, such as the shortened name that an LE device advertises. ``present``
+    are the names of the device's existing input nodes, and none of these is given to the snapshot.
     """
     listed = {node.snapshot.fingerprint: node.snapshot.name for node in peripheral.nodes}
     if snapshot.fingerprint in listed:
@@ -68,11 +69,12 @@ def with_listed_name(
 
 
 def as_listed_part(snapshot: Snapshot, peripheral: DesiredPeripheral) -> Snapshot:
-    """Return the listed part of a snapshot while the device is in use, or else the snapshot.
+    """Return the reduced form of a snapshot if the desired state lists it, or else the snapshot.
 
-    Each input node has EV_SYN, so a snapshot without it was converted from a program that stores
-    only what a mirror declares. The whole one replaces it at a connection when no program would
-    notice.
+    Each input node has EV_SYN, so a listed snapshot without it was converted from a program that
+    stores only what a mirror declares. While events of the device are forwarded, an input node is
+    matched with that reduced snapshot. The complete snapshot replaces it when the device connects
+    while no events are forwarded, so that no program notices.
     """
     listed = {node.snapshot.fingerprint for node in peripheral.nodes}
     if snapshot.fingerprint in listed or all(n.types == frozenset() for n in peripheral.nodes):
@@ -83,7 +85,11 @@ def as_listed_part(snapshot: Snapshot, peripheral: DesiredPeripheral) -> Snapsho
 
 
 def _is_provisional(short: str, full: str) -> bool:
-    """The kernel may append words to both, such as "Mouse" (hid-input.c, hidinput_allocate)."""
+    """Return whether ``short`` can be the provisional name of the device that is named ``full``.
+
+    A provisional name is a shortened name, or bluetoothd's default for a device without a name. The
+    kernel may append words to both names, such as "Mouse" (hid-input.c, hidinput_allocate).
+    """
     if short.startswith(_UNNAMED):
         return full.endswith(short.removeprefix(_UNNAMED))
     ends = (end for end in range(1, len(short) + 1) if short[end : end + 1] in ("", " "))

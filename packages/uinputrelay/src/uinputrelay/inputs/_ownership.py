@@ -3,9 +3,10 @@
 One device at a time is mirrored as a peripheral:
 
 * HID devices of other addresses, and of other adapters if the peripheral has one, are ignored.
-* If several have the address, the attached one stays. Without one, the first that was connected is
-  chosen. Others of the same model are mirrored with it, because an LE device has one HID device for
-  each of its HID services (BlueZ ``profiles/input/hog-lib.c``). The rest wait until it disconnects.
+* If several HID devices have the address, a device that is already attached to a mirror stays.
+  Otherwise the device that connected first is chosen. Others of the same model are mirrored with
+  it, because an LE device has one HID device for each of its HID services (BlueZ
+  ``profiles/input/hog-lib.c``). The rest wait until it disconnects.
 * A HID device whose address is unconfirmed waits until it reconnects (see ``_addresses``).
 
 An input node without a HID device belongs to no peripheral, because nothing proves its address.
@@ -28,8 +29,8 @@ class Selection(NamedTuple):
     error: str = ""
 
 
-# Arguments: the peripheral, all input nodes in order of registration, and the sysfs paths of the
-# attached ones.
+# A function that selects the input nodes of a peripheral. Its arguments are the peripheral, all
+# input nodes in order of registration, and the sysfs paths of the attached input nodes.
 Select = Callable[[DesiredPeripheral, Sequence[InputNode], Container[str]], Selection]
 
 
@@ -55,8 +56,11 @@ def _model(hid: HidDevice) -> str:
 
 
 def _is_of(peripheral: DesiredPeripheral, hid: HidDevice) -> bool:
-    """Compare the addresses of device and adapter, ignoring case. Drivers may append to phys."""
-    is_mirror = f"/{peripheral.address}/" in hid.phys  # of a relay with another prefix
+    """Return whether a HID device has the address of the peripheral, and of its adapter if set.
+
+    Case is ignored. Only the beginning of phys is compared, because drivers may append to it.
+    """
+    is_mirror = f"/{peripheral.address}/" in hid.phys  # made by a relay with another prefix
     if hid.uniq.upper() != peripheral.address or is_mirror:
         return False
     return peripheral.adapter is None or hid.phys.upper().startswith(peripheral.adapter)

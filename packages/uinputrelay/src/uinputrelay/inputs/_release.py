@@ -1,7 +1,7 @@
-"""Release what was held when a device lost its link, on an input node that outlives the link.
+"""Release the keys that were pressed when a device disconnected, if its input node remains.
 
-bluetoothd keeps the input nodes of keyboards (UserspaceHID=persist) and tells the kernel nothing,
-which then repeats a held key for ever. Events that are written to the node count as the device's
+bluetoothd keeps the input nodes of keyboards (UserspaceHID=persist) and does not notify the kernel,
+which then repeats a pressed key forever. Events that are written to the node count as the device's
 own (drivers/input/evdev.c, evdev_write), so they end the repeat, and reach the mirror or the host.
 """
 
@@ -33,7 +33,10 @@ def disconnected(before: DesiredState, desired: DesiredState) -> set[str]:
 
 
 def release(node: InputNode, snapshot: Snapshot) -> None:
-    """Put all keys, contacts and axes to rest. Raises OSError or WrongDeviceError."""
+    """Write events to an input node that release its keys and contacts and reset its axes.
+
+    The axes move to their rest positions. Raises OSError or WrongDeviceError.
+    """
     fd = open_checked(node.path, node.identity, os.O_RDWR)
     try:
         held = StateReader(snapshot.absinfo).read(fd)

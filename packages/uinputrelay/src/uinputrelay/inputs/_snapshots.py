@@ -1,8 +1,9 @@
 """Read the snapshot of each input node, after udev has applied its rules to the node.
 
-The rules can change its keys and axes, or load a driver that replaces it. A node that is known as
-it is does not wait for them, because a device that wakes may type at once. A node is read again
-when udev handles it again, as ``udevadm trigger`` makes it do after a change of the hwdb.
+The rules can change its keys and axes, or load a driver that replaces it. A node that already
+matches a known fingerprint does not wait for the rules, because a device that wakes may type at
+once. A node is read again when udev handles it again, as ``udevadm trigger`` makes it do after a
+change of the hwdb.
 """
 
 from __future__ import annotations
@@ -41,14 +42,17 @@ class InputSnapshots:
         self._due = {k: at for k, at in self._due.items() if k in self._first_seen}
 
     def read_again(self, sysfs_paths: Iterable[str]) -> None:
-        """Read these nodes again soon, if they were read."""
+        """Schedule the nodes with these paths to be read again after SETTLE seconds.
+
+        Nodes that have no snapshot yet are ignored.
+        """
         for path in self._snapshots.keys() & set(sysfs_paths):
             self._due[path] = self._clock() + SETTLE
 
     def get(self, node: InputNode, known: Collection[str] = ()) -> Snapshot | None:
         """Return the snapshot of a node, or None while it waits for udev.
 
-        ``known`` has the fingerprints that do not wait. Raises OSError, WrongDeviceError or
+        A node whose fingerprint is in ``known`` does not wait. Raises OSError, WrongDeviceError or
         InvalidValueError if the node cannot be read.
         """
         path = node.sysfs_path
@@ -82,7 +86,7 @@ class InputSnapshots:
         return snapshot
 
     def take_changed(self) -> set[str]:
-        """Return the sysfs paths of the nodes that were known until udev changed them, once."""
+        """Return the sysfs paths of the nodes whose fingerprint has changed since the last call."""
         changed = self._changed
         self._changed = set()
         return changed
@@ -100,7 +104,11 @@ class InputSnapshots:
 
 
 def _as_first_reported(found: Snapshot, first: Snapshot) -> Snapshot:
-    """Leave out the fuzz and flat that the relay has set since, and what a player is holding."""
+    """Return the snapshot ``found`` with the value, fuzz and flat of each axis from ``first``.
+
+    This leaves out the fuzz and flat that the relay has set since the first snapshot, and the
+    position in which a person is holding the axis.
+    """
     axes = dict(found.absinfo)
     for code in axes.keys() & first.absinfo.keys():
         old = first.absinfo[code]

@@ -24,7 +24,9 @@ from ..model import Axis
 from ..snapshot import AbsInfo, Snapshot
 
 _ALL_TYPES = frozenset(range(EV_CNT))
-_ROUNDS = 8  # corrections of a value that keeps changing; after that, the next report corrects it
+# The most attempts to correct an axis value that keeps changing. After that, the device's next
+# report corrects it.
+_ROUNDS = 8
 
 
 class WrongDeviceError(Exception):
@@ -40,7 +42,10 @@ class Identity:
 
 
 def check_identity(fd: int, path: str, expected: Identity) -> None:
-    """Raise WrongDeviceError if this descriptor of ``path`` is of another device, or OSError."""
+    """Raise WrongDeviceError unless the open input node has the expected uniq and phys.
+
+    ``path`` is only used in the message. Raises OSError if the node cannot be queried.
+    """
     identity = Identity(_ioctls.uniq(fd), _ioctls.phys(fd))
     if identity != expected:
         raise WrongDeviceError(
@@ -60,7 +65,10 @@ def open_checked(path: str, expected: Identity, access: int = os.O_RDONLY) -> in
 
 
 def _kept_fd(kept: Kept | None, expected: Identity) -> int | None:
-    """Return the descriptor that an earlier relay had, or None if that is of another device."""
+    """Return an earlier relay's descriptor if it belongs to the expected device, or else None.
+
+    A descriptor of another device, or of a device that has disconnected, is closed.
+    """
     if kept is None:
         return None
     with suppress(OSError):  # ENODEV: the device has disconnected
@@ -82,8 +90,8 @@ def snapshot_of(path: str, expected: Identity) -> Snapshot:
 class Source:
     """An open input node. ``fd`` is read by the forwarder.
 
-    ``is_continued`` means that the descriptor is that of an earlier relay. ``on_close`` is called
-    before it is closed, and ``on_exclusive`` when ``is_exclusive`` has changed.
+    ``is_continued`` means that the descriptor was inherited from an earlier relay. ``on_close`` is
+    called before the descriptor is closed, and ``on_exclusive`` when ``is_exclusive`` has changed.
     """
 
     def __init__(
@@ -111,13 +119,17 @@ class Source:
     def mask(self, types: frozenset[int] | None) -> None:
         """Receive only these event types; None for all.
 
-        The kernel returns each play of an effect to the node's readers (drivers/input/input.c,
-        input_get_disposition). On the mirror, such an event would be the play of a program.
+        EV_FF is always filtered out. The kernel echoes each event that starts an effect to the
+        node's readers (drivers/input/input.c, input_get_disposition). On the mirror, such an event
+        would look as if a program had started an effect.
         """
         _ioctls.set_mask(self.fd, (_ALL_TYPES if types is None else types) - {codes.EV_FF})
 
     def set_exclusive(self, exclusive: bool) -> None:
-        """Receive the events alone, or let other programs receive them too. Raises OSError."""
+        """Grab the input node so that no other program receives its events, or end the grab.
+
+        Raises OSError.
+        """
         if exclusive == self.is_exclusive:
             return
         with suppress(OSError):  # EINVAL: this descriptor has not grabbed the node
@@ -153,7 +165,7 @@ class Source:
             self._correct_value(code, empty_queue)
 
     def has_axes(self, desired: Mapping[int, Axis]) -> bool:
-        """Return whether ``set_axes`` would change nothing."""
+        """Return whether all axes already have the fuzz and flat that ``set_axes`` would set."""
         return not any(self._changed_axes(desired))
 
     def _changed_axes(self, desired: Mapping[int, Axis]) -> Iterator[tuple[int, AbsInfo]]:
@@ -169,7 +181,7 @@ class Source:
                 yield code, current._replace(fuzz=fuzz, flat=flat)
 
     def _correct_value(self, code: int, empty_queue: Callable[[], bytes]) -> None:
-        """Set the value of an axis to that of its last queued event, until no newer one follows."""
+        """Set an axis to the value of its last queued event, and repeat while newer ones arrive."""
         for _ in range(_ROUNDS):
             last = last_value(empty_queue(), code)
             current = _ioctls.absinfo(self.fd, code)

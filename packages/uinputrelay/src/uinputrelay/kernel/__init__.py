@@ -6,7 +6,10 @@ from importlib import import_module
 
 
 def __getattr__(name: str) -> object:
-    """Return a name that this package had as a module. Its parts are imported only when needed."""
+    """Look up a public name in ``_ioctls``, which is imported on first use.
+
+    This keeps the names importable that earlier releases defined in a single module ``kernel``.
+    """
     for part in ("._ioctls",):
         if not name.startswith("_") and hasattr(module := import_module(part, __name__), name):
             return getattr(module, name)

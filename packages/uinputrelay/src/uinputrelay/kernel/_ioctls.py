@@ -42,7 +42,10 @@ def _ioc(direction: int, family: str, number: int, size: int) -> int:
 
 
 def request_pair(number: int, size: int) -> tuple[int, int]:
-    """Return the ioctls with which uinput's owner begins and ends a request of force feedback."""
+    """Return the two uinput ioctls that begin and end the answer to a force feedback request.
+
+    ``number`` is the command number of the first ioctl, and ``size`` the size of the argument.
+    """
     return _ioc(_READ | _WRITE, "U", number, size), _ioc(_WRITE, "U", number + 1, size)
 
 
@@ -243,14 +246,15 @@ def set_mask(fd: int, types: frozenset[int] | None) -> None:
 def set_grab(fd: int, grabbed: bool) -> None:
     """Deliver the events of a node only to this descriptor, or to all readers again (EVIOCGRAB).
 
-    While it is grabbed, the kernel's own handlers do not receive the events either, such as the
-    keyboard of the virtual terminals. Raises OSError with EBUSY if another process has grabbed it.
+    While the node is grabbed, the kernel's own handlers do not receive the events either, such as
+    the keyboard of the virtual terminals. Raises OSError with EBUSY if another process has grabbed
+    it.
     """
     ioctl(fd, EVIOCGRAB, int(grabbed), "EVIOCGRAB")
 
 
 def in_background(call: Callable[[], None]) -> None:
-    """Run a call that closes or destroys a device without waiting for it.
+    """Run a call that closes or destroys a device in a new thread, and do not wait for it.
 
     The kernel waits for every processor then, several times (drivers/input/evdev.c, evdev_release;
     drivers/input/input.c, input_close_device and input_unregister_handle: synchronize_rcu). That
@@ -258,7 +262,8 @@ def in_background(call: Callable[[], None]) -> None:
     """
     try:
         threading.Thread(target=call, daemon=True).start()
-    except RuntimeError:  # the limit of threads; an input node that stayed open would stay grabbed
+    # No thread can be started. An input node that stayed open would stay grabbed.
+    except RuntimeError:
         call()
 
 

@@ -1,9 +1,11 @@
 """Determine the rest position of each axis, to which a mirror returns when its device disconnects.
 
-An axis rests at its centre or at an end. Its code and range say which, because any reading may show
-what a player is doing. Readings only decide what these leave open, and only by a position that a
-player does not hold: ABS_Z and ABS_RZ are the triggers of some gamepads, and the right stick of
-others. The readings are the first one, and the last long period in which the device was at rest.
+An axis rests at its centre or at an end. Its code and range decide which, because a person may be
+moving the axis whenever its position is read. Measured positions decide only the cases that code
+and range leave open, and only if a person would not hold the axes in that position. For example,
+ABS_Z and ABS_RZ are the triggers of some gamepads, and the right stick of others. Two measurements
+are used: the positions in the first snapshot, and the positions during the last long period in
+which the device was at rest.
 """
 
 from __future__ import annotations
@@ -21,7 +23,7 @@ from ..snapshot import AbsInfo, Snapshot
 from ._state import State
 
 # Axes that return to their centre with any range: sticks, rudder pedals, steering wheels. Others do
-# if their range is signed, as that of a hat is. The Wii Balance Board has weights on its hat axes.
+# if their range is signed, like a hat's range. The Wii Balance Board has weights on its hat axes.
 _STICKS = frozenset({codes.ABS_X, codes.ABS_Y, codes.ABS_RUDDER, codes.ABS_WHEEL})
 _RX_RY = frozenset({codes.ABS_RX, codes.ABS_RY})
 _Z_RZ = frozenset({codes.ABS_Z, codes.ABS_RZ})
@@ -42,9 +44,10 @@ _maximum = attrgetter("maximum")
 
 
 class StillPeriods:
-    """Finds a period in which the device did not change, with each axis where it can rest.
+    """Finds the rest positions of a device's axes, by waiting for a period without any input.
 
-    Small changes are ignored, because released sticks are never quite still.
+    A period counts only if each axis is at a position where it can rest. Small changes are ignored,
+    because released sticks are never quite still.
     """
 
     def __init__(self, snapshot: Snapshot) -> None:
@@ -61,7 +64,11 @@ class StillPeriods:
         return bool(self._codes)
 
     def observe(self, state: State, now: float) -> None:
-        """Compare the state of the device with the last ones. ``now`` is in seconds."""
+        """Record one sample of the device's state, taken at ``now`` seconds.
+
+        When the axes have not moved and no key was pressed for SHORTEST_STILL_PERIOD, their
+        positions become the rest positions, if they are plausible.
+        """
         axes = {code: state.axes[code] for code in self._codes & state.axes.keys()}
         if state.keys or not self._are_equal(axes, self._axes):
             self._axes = axes
@@ -72,7 +79,7 @@ class StillPeriods:
             self._found = rests if self._are_equal(self._axes, rests) else self._found
 
     def new_rests(self) -> Mapping[int, int]:
-        """Return the rest positions that were found; none if they equal the known ones."""
+        """Return the rest positions that were found, or {} if they equal the known positions."""
         known = self._snapshot.rests or rest_positions(self._snapshot)
         return {} if self._are_equal(self._found, known) else self._found
 
@@ -87,8 +94,9 @@ def rest_positions(snapshot: Snapshot) -> dict[int, int]:
     """Return the rest position of each axis that has one, by ABS_* code.
 
     Positions on a surface have none, because a lifted finger has no position. Knobs that stay where
-    they were turned and the ABS_MT_* codes of contacts have none either. ``Snapshot.rests`` is only
-    a reading, since earlier releases have stored deflected sticks in it.
+    they were turned and the ABS_MT_* codes of contacts have none either. ``Snapshot.rests`` is
+    treated as a measurement that may be wrong, since earlier releases have stored deflected sticks
+    in it.
     """
     classes = set(inputid.classes(snapshot.capabilities))
     is_pointer = bool(classes & _POINTERS) and not snapshot.has_gamepad_controls
@@ -148,7 +156,10 @@ def _is_rudder_a_dial(snapshot: Snapshot) -> bool:
 
 
 def _right_stick(axes: Axes, readings: Iterable[Reading]) -> frozenset[int]:
-    """Return the codes of the right stick; the other two are triggers, if the device has them."""
+    """Return the codes of the right stick, which are ABS_RX and ABS_RY, or ABS_Z and ABS_RZ.
+
+    The other pair are the triggers, if the device has them.
+    """
     if not axes.keys() >= _Z_RZ:
         return _RX_RY
     if not axes.keys() >= _RX_RY:

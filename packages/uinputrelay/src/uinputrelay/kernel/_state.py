@@ -54,7 +54,10 @@ def at_rest(current: State, rests: Mapping[int, int]) -> State:
 
 
 def select_types(target: State, idle: State, types: frozenset[int] | None) -> State:
-    """Return ``target`` for these event types (None for all) and ``idle`` for the others."""
+    """Return a state that equals ``target`` for the event ``types``, and ``idle`` for the others.
+
+    None stands for all event types.
+    """
     if types is None:
         return target
     axes = target if codes.EV_ABS in types else idle

@@ -1,1 +1,1 @@
-"""Create mirrors, choose their numbers, and keep them from the console and programs of the host."""
+"""Create mirrors, choose their numbers, and hide them from the host's console and programs."""

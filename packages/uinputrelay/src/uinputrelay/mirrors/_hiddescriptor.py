@@ -49,10 +49,12 @@ ABSOLUTE = {code: _X + code for code in range(codes.ABS_X, codes.ABS_WHEEL + 1)}
 def report_descriptor(
     keys: int, relative: Iterable[int], absolute: Iterable[int], mark: int = 0
 ) -> bytes:
-    """Declare a number of keys without a code, and axes of `RELATIVE` and `ABSOLUTE`.
+    """Return a HID report descriptor that declares ``keys`` keys and the given axes.
 
-    Only the first key has a code, which is BTN_0: without one, the device would have no EV_KEY.
-    ``mark`` tells descriptors apart. It has no effect, because no field follows it.
+    ``relative`` and ``absolute`` are event codes from `RELATIVE` and `ABSOLUTE`. The keys get their
+    codes later. Only the first key has a code from the start, which is BTN_0: without it, the
+    device would have no EV_KEY. ``mark`` is a number that tells descriptors apart. It has no
+    effect, because no field follows it.
     """
     return b"".join(
         (

@@ -1,8 +1,9 @@
-"""Keep the reserved numbers of jsN nodes from other devices, as ``_numbers`` does for event nodes.
+"""Prevent other devices from getting the reserved numbers of joystick nodes (/dev/input/jsN).
 
-The kernel gives a device with an axis the lowest free one, from 0 to 15 (drivers/input/joydev.c,
-joydev_connect). Further ones get minors from 256, like event nodes, so ``_numbers`` protects those.
-Each device here also takes an event number: the caller has to occupy the reserved ones first.
+``_numbers`` does the same for event nodes. The kernel gives a device with an axis the lowest free
+joystick number, from 0 to 15 (drivers/input/joydev.c, joydev_connect). Further joystick nodes get
+minors from 256, like event nodes, so ``_numbers`` protects those. Each placeholder that this module
+creates also takes an event number, so the caller has to occupy the reserved event numbers first.
 """
 
 from __future__ import annotations
@@ -30,7 +31,11 @@ _SPEC = MirrorSpec(
 
 
 class JoystickPlaceholders:
-    """Devices that occupy jsN. ``keep`` gets each new one, and ``kept`` are an earlier relay's."""
+    """Placeholder devices that occupy the reserved numbers of joystick nodes (jsN).
+
+    ``kept`` are the placeholders of an earlier relay. ``keep`` is called with each new placeholder,
+    to store it for a later relay.
+    """
 
     def __init__(
         self, prefix: str, uinput: str, kept: Iterable[Mirror], keep: Callable[[Mirror, str], None]
@@ -46,23 +51,29 @@ class JoystickPlaceholders:
         return frozenset(self._devices)
 
     def occupy(self, reserved: Set[int]) -> None:
-        """Have a placeholder on each of these numbers that would be free, and on no other."""
+        """Create a placeholder on each reserved joystick number that is free.
+
+        A placeholder whose number is no longer reserved is destroyed.
+        """
         for minor in self._devices.keys() - reserved:
             self._devices.pop(minor).destroy()
         free = sorted((reserved & MINORS) - used_minors()) if reserved else []
-        # Without the module no device gets such a number.
+        # Without the kernel module joydev, no device gets a joystick number.
         for minor in free if free and "Name=joydev" in _HANDLERS.read_text() else ():
             with self.only_free(minor):
                 device = self._create(minor)
             if device.joystick == minor:
                 self._devices[minor] = device
                 self._keep(device, f"js{minor}")
-            else:  # another program was faster; its device leads to the next attempt
+            else:  # another program took the number; its new device triggers the next attempt
                 device.close()
 
     @contextmanager
     def only_free(self, minor: int) -> Iterator[None]:
-        """Make this the lowest free number during the block. Raises OSError."""
+        """Make ``minor`` the lowest free joystick number during the block. Raises OSError.
+
+        Temporary devices occupy the free numbers below it, and its own placeholder is destroyed.
+        """
         with ExitStack() as temporary:
             for lower in sorted(set(range(minor)) - used_minors()):
                 temporary.enter_context(closing(self._create(lower)))
@@ -74,7 +85,7 @@ class JoystickPlaceholders:
         return Mirror(_SPEC, f"{self._prefix}/placeholder/js{minor}", self._uinput)
 
     def close(self) -> None:
-        """Close the placeholders. They stay if another process keeps them."""
+        """Close the placeholders. A device continues to exist if another process has it open."""
         for device in self._devices.values():
             device.close()
         self._devices.clear()

@@ -1,10 +1,10 @@
-"""The mirror of a keyboard, which the text console of the host does not receive.
+"""Create the mirror of a keyboard so that the host's text console does not receive its keys.
 
 When an input device appears, the kernel connects it with its console, SysRq and Ctrl-Alt-Del if it
-has a keyboard key (drivers/input/input.c, input_attach_handler). It does not look again. The keys
-of a uinput device cannot be changed later, but a HID device has a keymap. Such a mirror is
-therefore a HID device without keyboard keys, which gets them afterwards. Events are written to its
-evdev node, so that readers receive them unchanged.
+has a keyboard key (drivers/input/input.c, input_attach_handler). The kernel never repeats this
+check. The keys of a uinput device cannot be changed later, but a HID device has a keymap. Such a
+mirror is therefore a HID device without keyboard keys, which gets them afterwards. Events are
+written to its evdev node, so that readers receive them unchanged.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ _UHID_MINOR = 239  # include/linux/miscdevice.h
 
 
 class HidMirror(Mirror):
-    """A HID device whose input device has the keys and axes of a ``spec``.
+    """The mirror of a keyboard: a HID device (uhid) with the keys and axes of a ``spec``.
 
     Its bus is virtual, and it has no LEDs: the kernel would log a warning for each event that a
     reader writes to them.
@@ -53,20 +53,25 @@ class HidMirror(Mirror):
         owner: int | None = None,
         sysname: str = "",
     ) -> None:
-        """See ``Mirror``. ``owner`` needs the ``sysname`` of the input device, ``inputN``."""
+        """Create the HID device, or use the device that another process has created with ``owner``.
+
+        With ``owner``, ``sysname`` has to be the name of its input device, ``inputN``. ``Mirror``
+        describes the errors.
+        """
         self._sysname = sysname
         self.is_outdated = not spec.is_hid
         super().__init__(spec, phys, path, owner=owner)
 
     @property
     def fd(self) -> int:
-        """Takes input_event bytes."""
+        """The descriptor to which the relay writes events, which is the mirror's own evdev node."""
         return self._query_node()
 
     def _create(self, spec: MirrorSpec, phys: str) -> tuple[str, ...]:
         keys = spec.types[codes.EV_KEY]
         relative, absolute = (spec.types.get(kind, ()) for kind in (codes.EV_REL, codes.EV_ABS))
-        # For some time, a mirror and the one that replaces it differ in nothing else.
+        # The random mark identifies this device in sysfs. A mirror and its replacement exist
+        # together for some time, and differ in nothing else.
         descriptor = report_descriptor(len(keys), relative, absolute, secrets.randbits(31))
         _, vendor, product, version = spec.ids
         identity = (spec.name, phys.encode(), _uniq(phys).encode(), len(descriptor))
@@ -85,7 +90,10 @@ class HidMirror(Mirror):
         return ()
 
     def _continue(self, spec: MirrorSpec, phys: str) -> None:
-        """Up to 0.2.0 the uniq was random."""
+        """Check an inherited mirror, and mark it as outdated if its uniq is not its address.
+
+        Releases up to 0.2.0 gave a mirror a random uniq.
+        """
         super()._continue(spec, phys)
         self.is_outdated |= _ioctls.uniq(self.reader) != _uniq(phys)
 
@@ -97,7 +105,10 @@ class HidMirror(Mirror):
 
 
 def _uniq(phys: str) -> str:
-    """Return the address in a mirror's phys, as the input node has it. Programs store it."""
+    """Return the uniq for a mirror: the device's address from the mirror's phys, in lower case.
+
+    The input node has the same uniq, and programs store it.
+    """
     return phys.rpartition("/")[0].rpartition("/")[2].lower()
 
 
@@ -134,9 +145,10 @@ def create_mirror(spec: MirrorSpec, phys: str, uinput: str = UINPUT) -> Mirror:
 
 
 def continue_mirror(spec: MirrorSpec, phys: str, owner: int, sysname: str) -> Mirror:
-    """Return the mirror ``sysname`` that another process has created with ``owner``.
+    """Return a ``Mirror`` for the device that another process has created with ``owner``.
 
-    An earlier release created all mirrors with uinput. Raises OSError.
+    ``sysname`` is the name of its input device, ``inputN``. The descriptor decides the class, and
+    not ``spec``, because an earlier release created all mirrors with uinput. Raises OSError.
     """
     if os.minor(os.fstat(owner).st_rdev) == _UHID_MINOR:
         return HidMirror(spec, phys, owner=owner, sysname=sysname)

@@ -97,7 +97,7 @@ def plan(
 def assign(
     missing: Sequence[MirrorId], reserved: Sequence[ReservedNumber], free: Container[int]
 ) -> dict[int, MirrorId]:
-    """Assign a free reserved minor to each missing mirror that has one.
+    """Map a free reserved minor to each missing mirror for which such a minor is reserved.
 
     Of identical nodes that are missing together, the n-th gets the n-th reserved minor.
     """
@@ -120,7 +120,7 @@ def _create_in_order(
     assigned: dict[int, MirrorId],
     missing: Sequence[MirrorId],
 ) -> Iterator[Step]:
-    """Occupy the free minors in the order in which the kernel assigns them."""
+    """Yield the steps that create devices, in the order in which the kernel assigns free minors."""
     unassigned = [mirror_id for mirror_id in missing if mirror_id not in assigned.values()]
     ahead = set(assigned) | (reserved - placeholders)
     for minor in MINORS:

@@ -1,8 +1,9 @@
-"""Device nodes that a container in a user namespace can open.
+"""Create device nodes that a container in a user namespace can open.
 
-There a runtime cannot create nodes. It mounts those of the host, which only root may open (runc,
-issue 2121). These have the mode 0666, in a folder that only root can enter. The relay drops the
-right to create nodes, so it makes one for each number that a mirror can get.
+In a user namespace, the container runtime cannot create device nodes. It mounts the host's nodes,
+which only root may open (runc, issue 2121). The nodes that this module creates have the mode 0666,
+in a folder that only root can enter. The relay later drops the right to create nodes, so it creates
+one in advance for each number that a mirror can get.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from pathlib import Path
 _log = logging.getLogger(__name__)
 
 MAJOR = 13
-# Those of joydev, of evdev, and the dynamic ones of both (drivers/input/input.c).
+# The minors of joydev, of evdev, and the dynamic minors of both (drivers/input/input.c).
 MINORS = (*range(16), *range(64, 96), *range(256, 1024))
 
 

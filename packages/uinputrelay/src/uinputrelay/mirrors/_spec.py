@@ -7,11 +7,11 @@ program for 30 s, even after SIGKILL. It never declares:
 * fuzz: the kernel would filter the events of an axis a second time.
 * the keys and the switch with which the kernel turns radios off and on (net/rfkill/input.c,
   rfkill_ids): the kernel has already received them from the input node. With a mirrored key it
-  would receive each press twice, and the second one reverts the first (seen with 7.2). A mirrored
-  switch is off when the mirror is created, which turns off every radio of the host.
+  would receive each press twice, and the second one reverts the first (seen with Linux 7.2). A
+  mirrored switch is off when the mirror is created, which turns off every radio of the host.
 
-The mirror of a keyboard is a HID device (see ``_keyboard``). That has no LEDs and sounds. A node
-that is more than a keyboard has two mirrors (see ``_split``).
+The mirror of a keyboard is a HID device (see ``_keyboard``). Such a mirror has no LEDs and sounds.
+A node that is more than a keyboard has two mirrors (see ``_split``).
 """
 
 from __future__ import annotations
@@ -104,7 +104,7 @@ def _name(text: str, differences: list[str]) -> bytes:
     if not raw:
         differences.append('name: "?" instead of an empty name, which uinput does not accept')
         return b"?"
-    # By whole characters: python-evdev cannot open a device whose name is not UTF-8.
+    # Shorten by whole characters: python-evdev cannot open a device whose name is not UTF-8.
     while len(short := text.encode("utf-8", "surrogateescape")) > _MAX_NAME_BYTES:
         text = text[:-1]
     if short != raw:

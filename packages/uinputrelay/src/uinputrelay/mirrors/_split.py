@@ -1,8 +1,10 @@
-"""Decide which nodes need two mirrors: one for the keys that type, and one for everything else.
+"""Decide which nodes need two mirrors: one for the keyboard keys, and one for everything else.
 
-Only a HID mirror keeps such keys from the console of the host (see ``_keyboard``). But it has few
-axes, no properties, and a virtual bus, with which SDL does not recognise a gamepad. So a node that
-is more than a keyboard gets a uinput mirror without these keys, and a keyboard of its own for them.
+Only a HID mirror hides keyboard keys from the console of the host (see ``_keyboard``). But a HID
+mirror supports few axes and no properties, and has a virtual bus, with which SDL does not recognise
+a gamepad. So a node that is more than a keyboard, such as a gamepad with letter keys, gets two
+mirrors. The first is a uinput device without the keyboard keys. The "second mirror" is a HID
+keyboard with only these keys.
 """
 
 from __future__ import annotations
@@ -21,7 +23,7 @@ _HID_CODES: Mapping[int, Container[int]] = {
     codes.EV_REL: RELATIVE,
     codes.EV_ABS: ABSOLUTE,
     codes.EV_MSC: {codes.MSC_SCAN},
-    codes.EV_SW: {codes.SW_RFKILL_ALL},  # no mirror has that one
+    codes.EV_SW: {codes.SW_RFKILL_ALL},  # every mirror omits this switch
 }
 # The console's keymap ends here. Gamepads use some later keys as buttons, such as KEY_BACK.
 _END_OF_CONSOLE_KEYS = 128
@@ -41,14 +43,20 @@ def is_gamepad(snapshot: Snapshot) -> bool:
 
 
 def is_keyboard(snapshot: Snapshot) -> bool:
-    """Return whether a node can type, and a HID mirror has all of it."""
+    """Return whether a node is a plain keyboard or remote, whose only mirror is a HID device.
+
+    Such a node can type, is not a gamepad, and has no property or code that a HID mirror lacks.
+    """
     fits = all(code in hid for kind, hid in _HID_CODES.items() for code in snapshot.codes(kind))
     return fits and not snapshot.props and snapshot.can_type and not is_gamepad(snapshot)
 
 
 @lru_cache(maxsize=1024)
 def moved_keys(snapshot: Snapshot) -> frozenset[int]:
-    """Return the keys that the second mirror of a node gets. The wake press stays on the first."""
+    """Return the keys of a node that go to its second mirror; empty if it needs only one mirror.
+
+    KEY_UNKNOWN, the key of the wake press, stays on the first mirror.
+    """
     if not snapshot.can_type or is_keyboard(snapshot):
         return frozenset()
     keys = frozenset(snapshot.codes(codes.EV_KEY)) - {codes.KEY_RESERVED, codes.KEY_UNKNOWN}

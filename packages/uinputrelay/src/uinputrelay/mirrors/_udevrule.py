@@ -73,7 +73,10 @@ def rule(prefix: str, shared: Iterable[str] = ()) -> str:
 
 
 class UdevRule:
-    """The rule in the file ``path``. Nothing is done on a host without udev."""
+    """Writes the udev rule that hides devices from the host's programs to the file ``path``.
+
+    Nothing is done on a host without udev.
+    """
 
     def __init__(self, path: Path, prefix: str, control: Path = _CONTROL) -> None:
         self._path = path
@@ -83,7 +86,8 @@ class UdevRule:
     def install(self) -> None:
         """Write the rule, and wait until udevd uses it. A failure is logged.
 
-        The file of an earlier relay is kept, because it has the exceptions.
+        If an earlier relay has written the same rule, its file is kept, because it contains the
+        exceptions for shared devices.
         """
         if not self._control.exists():
             return
@@ -98,7 +102,10 @@ class UdevRule:
             _log.warning("the host may use the mirrors, because of %s: %s", self._path, error)
 
     def set_shared(self, addresses: Iterable[str]) -> None:
-        """Change the exceptions. They apply to devices that connect from now on."""
+        """Rewrite the rule so that it does not hide the devices with these addresses from the host.
+
+        The change applies to devices that connect afterwards.
+        """
         text = rule(self._prefix, addresses)
         if not self._control.exists() or text == self._read():
             return

@@ -36,7 +36,7 @@ class Mirror:
     """A uinput device. It exists as long as any process has ``owner`` open.
 
     ``on_destroy`` is called before the device is destroyed. ``is_outdated`` means that an earlier
-    release has made a poorer kind of device than this one would.
+    release created the device differently, so that it should be replaced.
     """
 
     is_outdated = False
@@ -46,8 +46,8 @@ class Mirror:
     ) -> None:
         """Create the device, or use the one that another process has created with ``owner``.
 
-        Raises an OSError that names the failed ioctl, or says that ``owner`` is another device.
-        That is destroyed then.
+        Raises an OSError that names the failed ioctl, or says that ``owner`` is another device. The
+        device is destroyed in both cases.
         """
         self.on_destroy: Callable[[], None] = lambda: None
         self._query_fd = -1
@@ -70,17 +70,23 @@ class Mirror:
 
     @property
     def fd(self) -> int:
-        """Takes input_event bytes, and returns what readers write to LEDs."""
+        """The uinput descriptor, to which the relay writes events.
+
+        Reading from it returns the events that programs have written to the mirror, such as LEDs.
+        """
         return self.owner
 
     @property
     def reader(self) -> int:
-        """The descriptor with which the state is read. Raises OSError."""
+        """The descriptor of the mirror's own evdev node, for reading its state. Raises OSError."""
         return self._query_node()
 
     @property
     def joystick(self) -> int | None:
-        """The minor of its node jsN, which a device with axes has once joydev is loaded."""
+        """The minor of the mirror's joystick node (jsN), or None if there is no such node.
+
+        A device with axes gets that node once the kernel module joydev is loaded.
+        """
         if self._joystick is None:
             self._joystick = next((int(node.name[2:]) for node in self._folder.glob("js*")), None)
         return self._joystick
@@ -96,7 +102,11 @@ class Mirror:
         return _VIRTUAL / _ioctls.sysname(self.owner)
 
     def _continue(self, spec: MirrorSpec, phys: str) -> None:
-        """Raise OSError unless this is the device ``phys``. Earlier releases gave it fewer axes."""
+        """Check an inherited device, and record how it differs from ``spec``.
+
+        Raises OSError unless the device has this ``phys``. Earlier releases gave a mirror fewer
+        axes. The mirror is marked as outdated if it has keys that belong on a second mirror.
+        """
         node = self._query_node()
         if _ioctls.phys(node) != phys:
             raise OSError(errno.ENODEV, f"{self.path} is not the expected mirror {phys}")
@@ -135,7 +145,7 @@ class Mirror:
             os.read(self.fd, _ioctls.BATCH * _ioctls.EVENT_SIZE)
 
     def destroy(self, *, wait: bool = True) -> None:
-        """Destroy the device, also if other processes have its descriptor. Readers get ENODEV.
+        """Destroy the device, even if other processes have its descriptor. Readers get ENODEV.
 
         With ``wait``, its number is free afterwards.
         """
@@ -190,7 +200,7 @@ def open_device(path: str) -> int:
 
 
 def uinput_problem(path: str = UINPUT) -> str:
-    """Return why no mirror can be created on this host and what to do, or an empty text."""
+    """Return why /dev/uinput cannot be opened and what to do, or "" if it can be opened."""
     try:
         os.close(open_device(path))
     except OSError as error:

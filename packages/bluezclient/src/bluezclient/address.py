@@ -59,17 +59,20 @@ class Address:
 
     @property
     def colons(self) -> str:
-        """`A0:AB:51:33:B7:12`, as in BlueZ properties, storage directories and status fields."""
+        """The address as `A0:AB:51:33:B7:12`, the notation of BlueZ.
+
+        It is used in D-Bus properties, storage directories and status fields.
+        """
         return self._joined(":").upper()
 
     @property
     def dashes(self) -> str:
-        """`a0-ab-51-33-b7-12`, which is a DNS label and so a valid Kubernetes name."""
+        """The address as `a0-ab-51-33-b7-12`, a DNS label and so a valid Kubernetes name."""
         return self._joined("-")
 
     @property
     def path_segment(self) -> str:
-        """`dev_A0_AB_51_33_B7_12`, the last segment of a newly found device's object path."""
+        """The last segment of a newly found device's object path: `dev_A0_AB_51_33_B7_12`."""
         return "dev_" + self._joined("_").upper()
 
     @property

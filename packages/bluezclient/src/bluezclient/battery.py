@@ -37,7 +37,7 @@ def kernel_battery(address: Address, supplies: Path = POWER_SUPPLIES) -> Battery
 
 
 def _percentage(supply: Path) -> int | None:
-    # hid-playstation has 100 until the first report, and 0 after a fault of the charger.
+    # hid-playstation shows a capacity of 100 until the first report, and 0 after a charger fault.
     if supply.name.startswith("ps-controller-") and _text(supply / "status") == "Unknown":
         return None
     text = _text(supply / "capacity")

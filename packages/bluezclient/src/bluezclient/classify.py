@@ -193,7 +193,7 @@ _APPEARANCE_ICONS = {
 
 
 def icon(class_word: int | None, appearance_value: int | None) -> str | None:
-    """Return the name of the icon that bluetoothd has for a device, or None if it has none."""
+    """Return the name of the icon that bluetoothd assigns to a device, or None."""
     decoded = class_of_device(class_word or 0)
     by_class = _MINOR_ICONS.get((decoded.major or "", decoded.minor or ""))
     value = appearance_value or 0
@@ -237,7 +237,7 @@ def profile_flags(uuids: Iterable[str]) -> frozenset[str]:
 def is_input_device(
     class_word: int | None, appearance_value: int | None, uuids: Iterable[str] = ()
 ) -> bool:
-    """Whether a device is a game controller, remote control, keyboard, mouse or other HID device.
+    """Return whether a device is a gamepad, remote control, keyboard, mouse or other HID device.
 
     It is enough if one of the class of device, the appearance and the service UUIDs says so.
     """
@@ -253,7 +253,7 @@ _AUDIO = frozenset(
 
 
 def sleeps_when_idle(device: Device) -> bool:
-    """Whether the device disconnects to save power and later reconnects by itself.
+    """Return whether the device disconnects to save power and later reconnects by itself.
 
     True for input devices, except for those with an audio profile. HIDP, the profile of BR/EDR
     input devices, counts only if `reconnect_mode` says that the device reconnects by itself.

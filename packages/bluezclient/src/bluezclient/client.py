@@ -103,7 +103,8 @@ class Client(ReconnectingClient):
 
         try:
             async with asyncio.timeout(self.call_deadline):
-                # Not for the whole time: PowerState can stay so after a change has failed.
+                # Wait only half of the time: PowerState can still show a change in progress after
+                # that change has failed.
                 with suppress(DeadlineExceeded):
                     await self.until(is_steady, self.call_deadline / 2)
                 while not reached(self.require_available()):
@@ -184,7 +185,7 @@ class Client(ReconnectingClient):
 
         Raises `DeviceInitiatesConnection` for a BR/EDR HID device that reconnects by itself: if
         both sides connect at once, the connection fails with "Operation already in progress" (bluez
-        #1765). With `force` such a device is called too.
+        #1765). With `force`, the host connects to such a device anyway.
         """
         current = self._device(device, adapter)
         if current.reconnect_mode in ("device", "none") and not force:
@@ -216,7 +217,7 @@ class Client(ReconnectingClient):
 
         Devices in range appear in `state` with an `rssi`. `transport`: auto, bredr or le. When
         bluetoothd restarts or the adapter is turned off, discovery ends and is not started again,
-        unlike that of a pairing window. Raises `AdapterMissing`, `AdapterUnpowered` or
+        unlike the discovery of a pairing window. Raises `AdapterMissing`, `AdapterUnpowered` or
         `Unavailable`.
         """
         path = self._adapter(adapter).path
@@ -230,7 +231,7 @@ class Client(ReconnectingClient):
     def pairing_agent(
         self, capability: Capability | str = Capability.KEYBOARD_DISPLAY
     ) -> AbstractAsyncContextManager[AgentRegistration]:
-        """Register an agent that rejects every pairing except those of a `pairing_window`.
+        """Register an agent that rejects every pairing that no `pairing_window` has started.
 
         The agent stays registered while the block runs, even if bluetoothd restarts. Register it
         before any device can connect, because the kernel copies the agent's capability into each

@@ -32,16 +32,17 @@ from bluezclient.reasons import Reason
 
 Extra = Mapping[str, object]
 # The default DeviceID of bluetoothd (BlueZ src/main.c): the vendor is the Linux Foundation, the
-# product is BlueZ, and the version is that of BlueZ, for example d0557 for 5.87.
+# product is BlueZ, and the version is the BlueZ release, for example d0557 for 5.87.
 _BLUEZ_MODALIAS = re.compile(r"usb:v1D6Bp0246d([0-9A-F]{2})([0-9A-F]{2})")
 _EMPTY: Extra = MappingProxyType({})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Battery:
-    """`org.bluez.Battery1`; `percentage` is 0 to 100, or None until bluetoothd has read it.
+    """The battery of a device, from `org.bluez.Battery1` or from the kernel.
 
-    Only `kernel_battery` knows `charging`.
+    `percentage` is 0 to 100, or None until bluetoothd has read it. Only `kernel_battery` sets
+    `charging`.
     """
 
     percentage: int | None = None
@@ -52,7 +53,10 @@ class Battery:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Adapter:
-    """`org.bluez.Adapter1`, identified by `address`; replugging the adapter can change `path`."""
+    """The properties of one Bluetooth adapter (`org.bluez.Adapter1`).
+
+    An adapter is identified by `address`. Replugging it can change `path`.
+    """
 
     path: str
     address: Address
@@ -90,7 +94,7 @@ class Adapter:
 @with_old_names
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Device:
-    """`org.bluez.Device1` with its `Battery1` and `Input1`.
+    """The properties of one remote device: `org.bluez.Device1` with its `Battery1` and `Input1`.
 
     A device is identified by `adapter_address` and `address`. `path` is valid until bluetoothd
     restarts; it does not change when an LE device reveals its identity address and `address`
@@ -126,7 +130,7 @@ class Device:
 
     @property
     def key(self) -> tuple[Address, Address]:
-        """(adapter address, device address), which still identifies the device after a restart."""
+        """The adapter's and the device's address, which identify the device across restarts."""
         return (self.adapter_address, self.address)
 
     @property
@@ -140,7 +144,7 @@ class Device:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Link:
-    """Whether a device is connected, and the reason if it is not.
+    """The connection status of a device: whether it is connected, and the reason if it is not.
 
     Links are kept when bluetoothd restarts.
     `connected`: None while bluetoothd is unavailable.

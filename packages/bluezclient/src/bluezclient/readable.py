@@ -1,4 +1,4 @@
-"""Makes names from the air safe to show in logs, tables and API objects.
+"""Makes the names of remote devices safe to show in logs, tables and API objects.
 
 Any device in range chooses its name. It could contain escape sequences of terminals, line breaks
 that fake a log line, or marks that reverse the text after them.

@@ -36,7 +36,7 @@ class Reason(StrEnum):
 class DisconnectCause(StrEnum):
     """The cause that the kernel reports for the end of one connection.
 
-    The values are those of the signal `Device1.Disconnected`.
+    The values are the names that the signal `Device1.Disconnected` reports.
     """
 
     TIMEOUT = "org.bluez.Reason.Timeout"
@@ -98,7 +98,7 @@ class Evidence:
 
 
 def disconnect_reason(evidence: Evidence) -> Reason:
-    """Return the most likely reason.
+    """Return the most likely reason why a device is disconnected, or CONNECTED if it is not.
 
     The first of these that applies is returned: bluetoothd unavailable, adapter removed or off,
     connected, bond removed, host suspended, authentication failed, disconnection requested, never
@@ -149,7 +149,7 @@ _BENIGN = frozenset(
 
 
 def is_benign(reason: Reason) -> bool:
-    """Whether the reason is part of normal use, such as a controller that sleeps."""
+    """Return whether the reason is part of normal use, such as a controller that sleeps."""
     return reason in _BENIGN
 
 
@@ -169,7 +169,7 @@ FLAP_WINDOW = 60.0
 
 
 def is_flapping(sessions: Sequence[Session], now: float) -> bool:
-    """Whether at least 3 sessions shorter than 10 s ended in the last 60 s.
+    """Return whether at least 3 connections shorter than 10 s ended in the last 60 s.
 
     Sessions that ended because the host suspended do not count (bluez #919).
     """

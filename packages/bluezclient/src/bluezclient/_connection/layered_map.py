@@ -12,7 +12,7 @@ MAX_CHANGES = 64
 
 
 class LayeredMap(Mapping[str, T]):
-    """The items of `base` with `changes` on top; a change to None removes the item.
+    """An immutable mapping of the items of `base` with `changes` on top; None removes an item.
 
     Making a changed copy takes the same time for 30 and for 3,000 items.
     """

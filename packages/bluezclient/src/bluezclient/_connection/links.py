@@ -7,7 +7,8 @@ restarts. Object paths can change then, so the key of a record is (adapter addre
 All functions receive the current time as an argument.
 
 Most changes are advertisements of devices that have no record. They cost nothing here: the reasons
-are determined again only after a change of a record or an adapter, or when their time has come.
+are determined again only after a change of a record or an adapter, or when one of the time limits
+below expires.
 """
 
 from __future__ import annotations
@@ -35,14 +36,15 @@ Key = tuple[Address, Address]
 
 # A disconnection counts as requested if it follows a request within this time, in seconds.
 REQUEST_WINDOW = 5.0
-# The same for the removal of a device, which takes longer: bluetoothd first disconnects an HID
-# device and waits until it is disconnected.
+# A device counts as removed on request if it vanishes within this many seconds after the request.
+# Removal takes longer: bluetoothd first disconnects an HID device and waits until it is
+# disconnected.
 REMOVAL_WINDOW = 30.0
 # Connections that end within this many seconds are assumed to have ended for the same reason.
 BURST_WINDOW = 2.0
-# When an adapter is unplugged or bluetoothd stops, the objects of the devices vanish before that of
-# the adapter (measured with BlueZ 5.66). Only after this many seconds does a missing device mean
-# that its bond may have been removed.
+# When an adapter is unplugged or bluetoothd stops, the objects of the devices vanish before the
+# adapter's object (measured with BlueZ 5.66). Only after this many seconds does a missing device
+# mean that its bond may have been removed.
 REMOVAL_DELAY = 2.0
 KEY_MISSING_AFTER = 3  # authentication failures in a row
 
@@ -99,7 +101,7 @@ class LinkTracker:
             self._records[key].removal_requested = now
 
     def cause_reported(self, key: Key, cause: DisconnectCause, now: float) -> None:
-        """Record a cause that arrived shortly before or after the disconnection itself."""
+        """Record the cause of a disconnection, reported shortly before or after it happened."""
         record = self._records.get(key)
         if record is None:
             return
@@ -120,7 +122,9 @@ class LinkTracker:
         now: float,
         wall: float,
     ) -> Mapping[Key, Link]:
-        """Update the records and return all links; without a change, the same mapping as before.
+        """Update the records, and return the `Link` of each device that has a record.
+
+        If no link has changed, the result is the same mapping object as in the last call.
 
         `adapters`: all adapters, or None while bluetoothd is unavailable.
         `changed`: the devices that have changed since the last call, or None for a removed device,
@@ -192,7 +196,7 @@ class LinkTracker:
         if device.has_bond:
             record.had_bond = True
             if record.evidence.bond_removed:
-                record.auth_failures = 0  # they were about the old key
+                record.auth_failures = 0  # those failures were caused by the old key
         removed = record.evidence.bond_removed or (record.had_bond and not device.paired)
         record.evidence = replace(record.evidence, bond_removed=removed and not device.has_bond)
         if device.connected and not before[0].connected:
@@ -219,7 +223,7 @@ class LinkTracker:
         self, key: Key, record: _Record, cause: DisconnectCause | None, now: float
     ) -> None:
         self._changed = True
-        # A device that has deleted its key refuses it or hangs up, in turns.
+        # A device that has deleted its key alternately fails authentication and disconnects.
         hung_up = cause is DisconnectCause.REMOTE and now - record.began < FLAP_LENGTH
         if cause is DisconnectCause.AUTHENTICATION or (hung_up and record.auth_failures):
             record.auth_failures += 1
@@ -282,7 +286,7 @@ class LinkTracker:
 
     @staticmethod
     def _ended_with_adapter(record: _Record, now: float) -> bool:
-        """Whether the connection ended because the adapter was turned off or removed.
+        """Return whether the connection ended because the adapter was turned off or removed.
 
         When the kernel turns an adapter off, it ends the connections itself. It reports Local or,
         when its cleanup runs first, the reason that it sent to the device: 0x15, which mgmt calls

@@ -30,7 +30,7 @@ _ERRORS: dict[Availability, type[Unavailable]] = {
 
 
 def unavailable(state: State) -> Unavailable:
-    """Return the error that matches an unavailable state."""
+    """Return the exception that says why bluetoothd is unavailable in this state."""
     return _ERRORS.get(state.availability, BusLost)(state.detail)
 
 

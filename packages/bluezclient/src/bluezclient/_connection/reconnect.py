@@ -43,8 +43,9 @@ _MATCHES = (
     f"type='signal',sender='{BLUEZ}'",
 )
 _NO_OBJECTS = ObjectCache({})
-# A timer for the exact instant can find that it has not come, and would be set again without a
-# pause: asyncio calls it slightly early (base_events.py, _run_once), and floats are rounded.
+# Timers are set this much later than needed. A timer for the exact time could fire before that
+# time, and would be set again without a pause: asyncio calls it slightly early (base_events.py,
+# _run_once), and floats are rounded.
 _TIMER_MARGIN = 0.001  # seconds
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.25, 5.0  # seconds between two attempts to connect
 

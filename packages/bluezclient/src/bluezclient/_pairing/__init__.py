@@ -1,1 +1,1 @@
-"""Pair and unpair: the window, its discovery, the agent, and one attempt with one device."""
+"""Pair and unpair devices: the pairing window, discovery, the agent, and the pairing attempts."""

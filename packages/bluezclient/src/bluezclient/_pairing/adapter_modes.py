@@ -25,7 +25,7 @@ from bluezclient.properties import ADAPTER
 
 
 class AdapterModes:
-    """The discovery session and the property `Pairable` of the adapter of one pairing window.
+    """Controls discovery and the property `Pairable` on the adapter of one pairing window.
 
     `should_discover` and `should_be_pairable` are the desired state. `activity` is set whenever
     discovery has started or has found a device.

@@ -96,7 +96,8 @@ class Agent:
         self._owner = owner
         self._device = device
         self._approvals: dict[str, Approval] = {}
-        self._replies: dict[asyncio.Task[None], str] = {}  # and the path of the device
+        # Maps each task that answers a call of bluetoothd to the object path of its device.
+        self._replies: dict[asyncio.Task[None], str] = {}
 
     @contextmanager
     def approving(self, path: str, approval: Approval) -> Iterator[None]:

@@ -23,7 +23,10 @@ from bluezclient.properties import AGENT_MANAGER
 
 
 class AgentRegistration(Resumable[str]):
-    """A registered agent, created by `Client.pairing_agent`. Its target is a bus name."""
+    """Keeps a pairing agent registered with bluetoothd; created by `Client.pairing_agent`.
+
+    Its `Resumable` target is the bus name of bluetoothd, so it registers again after a restart.
+    """
 
     def __init__(self, bluez: ReconnectingClient, capability: Capability) -> None:
         super().__init__(bluez, "the pairing agent")

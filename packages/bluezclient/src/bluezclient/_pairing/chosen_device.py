@@ -1,4 +1,4 @@
-"""The device that a pairing window was asked to pair, while it is searched for."""
+"""Finds the device that a pairing window was asked to pair among the devices of bluetoothd."""
 
 from __future__ import annotations
 
@@ -13,11 +13,12 @@ from bluezclient.model import Device, State
 
 
 class ChosenDevice:
-    """The device with an address on one adapter.
+    """Tracks the device that the caller wants to pair, given its address and its adapter.
 
     `path` is its object path, or "" if bluetoothd has not found it yet. An LE device keeps its path
-    when it reveals its identity address. `identity_key` is that of a bond that was removed: without
-    the bond, bluetoothd lists the device under its private address.
+    when it reveals its identity address. `identity_key` is the identity resolving key from the
+    device's removed bond. It is needed because without the bond, bluetoothd lists the device under
+    its private address.
     """
 
     def __init__(
@@ -44,7 +45,10 @@ class ChosenDevice:
         return self._bluez.state.devices.get(self.path)
 
     def note(self, device: Device) -> None:
-        """Follow the device to its object path; called for each device that changes."""
+        """Remember the object path of `device` if it is the chosen device.
+
+        The window calls this for each device that changes.
+        """
         key = self.identity_key
         if device.address == self._address or (key and resolves(key, device.address)):
             self.path = device.path

@@ -32,9 +32,10 @@ class Discovery:
         self._more_filters: dict[str, Variant] = {}
 
     def _report_each_signal_change(self) -> None:
-        """Filter by distance, without which BlueZ after 5.87 reports only changes from 8 dB on.
+        """Add a path loss filter, so that bluetoothd reports every change of a device's RSSI.
 
-        That came with BlueZ's commit e004414a1.
+        Without that filter, BlueZ after 5.87 reports only changes of 8 dB or more (BlueZ commit
+        e004414a1).
         """
         self._more_filters = {"Pathloss": Variant("q", _ANY_PATH_LOSS)}
 

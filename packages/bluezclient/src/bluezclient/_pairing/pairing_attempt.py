@@ -35,7 +35,8 @@ PAIR_REPLY = 150.0
 SERVICES = 30.0
 # How long `Pair` may take to reply after it was cancelled, in seconds.
 CANCELLATION = 5.0
-OPENING = 10.0  # s; the HID channels take a fraction of one
+# Seconds to wait for the HID channels to open, which usually takes a fraction of a second.
+OPENING = 10.0
 _HIDP = "00001124-0000-1000-8000-00805f9b34fb"
 _FIRST = asyncio.FIRST_COMPLETED
 
@@ -48,14 +49,15 @@ class Deadline:
         self._at = self._loop.time() + seconds
 
     def left(self) -> float:
-        """Seconds until the deadline, 0 after it."""
+        """Return the seconds until the deadline, or 0 if it has passed."""
         return max(0.0, self._at - self._loop.time())
 
 
 class PairingAttempt:
     """Calls `Pair` for one device.
 
-    `connection` must be that of the agent, because `Pair` uses the agent registered by its caller.
+    `connection` must be the agent's connection, because `Pair` uses the agent registered by its
+    caller.
     """
 
     def __init__(
@@ -185,8 +187,8 @@ class PairingAttempt:
 async def trust(bluez: ReconnectingClient, connection: Connection, path: str) -> Device:
     """Trust the bonded device at `path`, and return it when bluetoothd has confirmed that."""
     await connection.set(path, DEVICE, "Trusted", "b", True)
-    # A device that was reset has a new object, into which bluetoothd has copied both from the old
-    # one without a signal (src/device.c, device_merge_duplicate).
+    # A device that was reset has a new object. bluetoothd has copied these two properties into it
+    # from the old object, without a signal (src/device.c, device_merge_duplicate).
     for name in ("Trusted", "UUIDs"):
         await bluez._reread(path, name)
     state = await bluez.until(_trusted(path), bluez.call_deadline)
@@ -219,7 +221,10 @@ def _has_ended(device: Device) -> Callable[[State], bool]:
 
 
 def _is_bonded(state: State, device: Device) -> bool:
-    """Whether the device is bonded; raises an error if its adapter is missing or off."""
+    """Return whether the device is bonded.
+
+    If it is not bonded and its adapter is missing or off, raise an error instead.
+    """
     current = state.devices.get(device.path)
     if current is not None and current.bonded:
         return True

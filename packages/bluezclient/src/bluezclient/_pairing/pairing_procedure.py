@@ -45,9 +45,9 @@ IdentityKey = Callable[[Address, Address], bytes | None]
 class PairingProcedure:
     """Pairs one device in an open window.
 
-    `until_open` waits for the window for at most the given seconds. `is_heard` tells whether
-    discovery has found a device since the window opened. `path` is the D-Bus path of the device
-    from the first attempt on.
+    `until_open` waits for at most the given seconds until the window is open. `is_heard` returns
+    whether discovery has found a device since the window opened. `path` is the D-Bus path of the
+    device from the first attempt on.
     """
 
     def __init__(
@@ -208,5 +208,5 @@ class PairingProcedure:
 
 
 def _is_present(device: Device | None) -> bool:
-    """Whether the device is in range: discovered, or connected with a bond."""
+    """Return whether the device is in range: discovered, or connected with a bond."""
     return device is not None and (device.rssi is not None or (device.bonded and device.connected))

@@ -134,7 +134,7 @@ class PairingWindow(Resumable[tuple[str, str]]):
             asyncio.get_running_loop().call_later(RESTART_AFTER, self._wake.set)
 
     def _note(self, device: Device) -> None:
-        """Follow the devices of this adapter; called for each device that changes."""
+        """Update the seen devices and the chosen device; called for each device that changes."""
         if device.adapter_address != self.adapter:
             return
         if device.rssi is not None:
@@ -230,10 +230,10 @@ class PairingWindow(Resumable[tuple[str, str]]):
 
 
 def _stale_signals(state: State, adapter: Address) -> dict[str, int]:
-    """The RSSI of each bonded device, by its path, if another client's discovery is running.
+    """Return the RSSI of each bonded device, by its path, if another client's discovery is running.
 
-    The value can be hours old then, so only another one shows that the device is in range.
-    bluetoothd forgets a silent device without a bond by itself.
+    Such a value can be hours old, so only a different value shows that the device is in range.
+    Devices without a bond are left out, because bluetoothd removes them when they stop advertising.
     """
     radio = state.adapter(adapter)
     devices = state.devices_of(adapter) if radio is not None and radio.discovering else ()

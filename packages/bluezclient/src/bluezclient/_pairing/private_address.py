@@ -15,13 +15,17 @@ from bluezclient.storage.keyfile import parse
 _RESOLVABLE = 0b01  # the first two bits of the address
 _KEY_SIZE = 16  # bytes
 
-# By adapter and device: the identity keys of bonds removed for a new pairing. They outlive
-# a window, because the next one has to recognise the device if that pairing has failed.
+# The identity keys of bonds that were removed for a new pairing, by adapter and device address.
+# They outlive a window, because the next window has to recognise the device if that pairing has
+# failed.
 RemovedKeys = dict[tuple[Address, Address], bytes | None]
 
 
 def identity_key(root: Path | None, adapter: Address, device: Address) -> bytes | None:
-    """Return the key in a bond on disk; None if there is none, or it cannot be read."""
+    """Return the identity resolving key from a device's bond on disk.
+
+    Returns None if the bond has no such key or cannot be read.
+    """
     with suppress(OSError, LookupError, ValueError):
         if root is not None and (bond := read_bond(root, adapter, device)) is not None:
             key = bytes.fromhex(parse(bond.files["info"])["IdentityResolvingKey"]["Key"])
@@ -30,7 +34,7 @@ def identity_key(root: Path | None, adapter: Address, device: Address) -> bytes 
 
 
 def resolves(key: bytes, address: Address) -> bool:
-    """Return whether a device with this identity key has made the address."""
+    """Return whether `address` is a private address of the device with this identity key."""
     # Imported only here, because it would delay the start of each program.
     from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 

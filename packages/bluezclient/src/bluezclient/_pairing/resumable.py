@@ -41,15 +41,21 @@ class Resumable(Generic[Target]):
 
     @property
     def problem(self) -> str:
-        """Why the last attempt to establish the target failed; "" if it succeeded."""
+        """The error of the last attempt to create the registration or session; "" after success."""
         return str(self._failure or "")
 
     def _target(self, state: State) -> Target | None:
-        """Return the target for this state, or None if none can be established now."""
+        """Return a value that identifies where the registration or session has to exist.
+
+        An example is the bus name of bluetoothd. None means that it cannot exist in this state.
+        """
         raise NotImplementedError
 
     async def _establish(self, target: Target, *, fresh: bool) -> None:
-        """Establish the target; `fresh` is False if it exists and needs only to be checked."""
+        """Create the registration or session for `target`.
+
+        `fresh` is False if it exists already and only needs to be checked.
+        """
         raise NotImplementedError
 
     def _observe(self, state: State) -> None:
@@ -59,13 +65,13 @@ class Resumable(Generic[Target]):
             self._wake.set()
 
     def _lost(self) -> None:
-        """Wake `run` after the established target has ended."""
+        """Record that the registration or session has ended, and wake `run` to restore it."""
         self._established = None
         self._ready.clear()
         self._wake.set()
 
     async def run(self) -> None:
-        """Establish the target, and restore it whenever it ends, until this task is cancelled."""
+        """Create the registration or session, and restore it whenever it ends, until cancelled."""
         unsubscribe = self._bluez.subscribe(self._observe)
         try:
             while True:
@@ -99,7 +105,7 @@ class Resumable(Generic[Target]):
             self._wait = min(2 * self._wait, _LONGEST_WAIT)
 
     async def until_ready(self, deadline: float) -> None:
-        """Wait until the target is established.
+        """Wait until the registration or session exists in bluetoothd.
 
         After `deadline` seconds, raises the error of the last attempt.
         """

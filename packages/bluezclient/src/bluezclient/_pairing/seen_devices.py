@@ -41,9 +41,9 @@ def most_relevant(
     """Return at most `limit` devices, the most relevant first.
 
     `chosen`, the device to pair, is the first. Input devices follow, then all others, both with the
-    strongest signal first. Of two equal devices, the one that was heard last is the first.
+    strongest signal first. Of two equal devices, the more recently seen device comes first.
 
-    `devices`: in the order in which they were last heard, the most recent last.
+    `devices`: in the order in which they were last seen, the most recent last.
     """
 
     def relevance(device: SeenDevice) -> tuple[bool, bool, int]:
@@ -55,13 +55,13 @@ def most_relevant(
 
 
 class SeenDevices:
-    """The seen devices by object path, in the order in which they were last heard."""
+    """The devices that a window has seen, by object path, with the most recently seen last."""
 
     def __init__(self) -> None:
         self._devices: dict[str, SeenDevice] = {}
 
     def note(self, device: Device, chosen: str) -> None:
-        """Add a device that is in range, or update it; `chosen` is the path of the one to pair."""
+        """Add or update a device that is in range; `chosen` is the path of the device to pair."""
         before = self._devices.pop(device.path, None)
         if before is None and device.rssi is None:
             return
@@ -78,5 +78,5 @@ class SeenDevices:
             self._devices = {path: seen for path, seen in self._devices.items() if id(seen) in kept}
 
     def most_relevant(self, chosen: str) -> tuple[SeenDevice, ...]:
-        """Return the devices to list; see the function `most_relevant`."""
+        """Return at most `MAX_SEEN` devices, sorted as by the function `most_relevant`."""
         return most_relevant(self._devices.values(), self._devices.get(chosen))

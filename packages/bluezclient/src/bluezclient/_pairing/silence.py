@@ -1,9 +1,9 @@
-"""Notices a discovery that hears nothing, because the radio may have stopped its scan.
+"""Detects that discovery finds no devices, which can mean that the radio has stopped its scan.
 
 The kernel stops the scan to connect a bonded LE device. If that happens while discovery starts,
 Linux 5.10 neither scans again nor reports the end (`le_set_scan_enable_complete` in
-`net/bluetooth/hci_event.c`), and `Discovering` stays true. The connection is no reliable sign of
-this, because bluetoothd does not show one that has failed.
+`net/bluetooth/hci_event.c`), and `Discovering` stays true. The connection is not a reliable sign of
+this, because bluetoothd does not report a connection that has failed.
 """
 
 from __future__ import annotations

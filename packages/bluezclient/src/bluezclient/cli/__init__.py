@@ -48,7 +48,8 @@ no half-paired device behind.
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command and return its exit status; an error is one line on stderr."""
     if isinstance(sys.stdout, io.TextIOWrapper):
-        sys.stdout.reconfigure(errors="replace")  # the locale may lack the letters of a name
+        # The locale's encoding may lack some characters of a device's name.
+        sys.stdout.reconfigure(errors="replace")
     options = _parser().parse_args(arguments)
     output = Output(json=options.json)
     try:

@@ -34,7 +34,7 @@ _USED_UP = (errno.EMFILE, errno.ENFILE, errno.ENOSPC, errno.ENOMEM, errno.ENOSYS
 
 
 class Changes:
-    """The changes of the bonds of one adapter."""
+    """Reports the devices of one adapter whose bond files have changed on disk."""
 
     def __init__(self, root: Path, adapter: Address) -> None:
         self._root = root
@@ -43,7 +43,10 @@ class Changes:
         self._polled: dict[Address, object] | None = None
 
     def read(self) -> set[Address]:
-        """Return the devices whose files have changed since the last call; at first all."""
+        """Return the devices whose files have changed since the last call.
+
+        The first call returns all devices.
+        """
         if self._polled is None:
             try:
                 self._watch = self._watch or _DirectoryWatch(self._root, self._adapter)
@@ -103,7 +106,7 @@ class _DirectoryWatch:
         self._inotify.close()
 
     def fileno(self) -> int:
-        """The inotify descriptor, which is readable after a change."""
+        """Return the inotify descriptor, which is readable after a change."""
         return int(self._inotify.fileno())
 
     def changed(self) -> set[Address]:

@@ -6,6 +6,9 @@ from bluezclient.storage.keyfile import Sections
 
 
 def with_new_names(info: Sections) -> Sections:
-    """Add the group that BlueZ has renamed in 5.62. It still reads the old one (src/adapter.c)."""
+    """Return `info` with the group SlaveLongTermKey also under the name PeripheralLongTermKey.
+
+    BlueZ 5.62 renamed the group, and still reads the old name (src/adapter.c).
+    """
     old = info.get("SlaveLongTermKey")
     return {"PeripheralLongTermKey": old, **info} if old else info

@@ -72,12 +72,14 @@ class Bond:
 
     @property
     def usable(self) -> bool:
-        """Whether bluetoothd can load it: it has a key, or the device was paired by cable."""
+        """Whether bluetoothd can load the bond: it contains a key, or was paired by cable."""
         return bool(self.key_groups) or self.cable_pairing
 
     @property
     def missing(self) -> tuple[str, ...]:
-        """The missing parts: "key", "SupportedTechnologies", "AddressType", "Services" and
+        """The names of the parts that the bond lacks; empty if it is complete.
+
+        The names are "key", "SupportedTechnologies", "AddressType", "Services" and
         "ServiceRecords", or only "info" when that file cannot be parsed.
         """
         return tuple(_missing(self._info(), self._sections(CACHE)))
@@ -108,7 +110,7 @@ def usable_keys(info: Sections) -> Iterator[str]:
 
 
 def cable_paired(info: Sections) -> bool:
-    """Whether the device was paired by cable, which needs no keys (`CablePairing`, BlueZ 5.83)."""
+    """Return whether the device was paired by cable, without keys (`CablePairing`, BlueZ 5.83)."""
     return info.get("General", {}).get("CablePairing") == "true"
 
 
@@ -135,9 +137,9 @@ def _missing(info: Sections, cache: Sections) -> Iterator[str]:
 
 
 def _has_key(keys: set[str], services: frozenset[str]) -> bool:
-    """Whether there is a key for the transport (BR/EDR or LE) of the HID service (bluez #2034).
+    """Return whether there is a key for the transport (BR/EDR or LE) of the HID service.
 
-    For a device without a HID service, any key is enough.
+    See bluez #2034. For a device without a HID service, any key is enough.
     """
     has_key = {_HIDP: LINK_KEY in keys, _HOG: bool(keys & set(LONG_TERM_KEYS))}
     hid = [has_key[service] for service in has_key if service in services]
@@ -203,7 +205,7 @@ def read_bonds(root: Path, adapter: Address) -> tuple[Bond, ...]:
 
 
 def devices_on_disk(folder: Path) -> tuple[Address, ...]:
-    """Return the devices that have a directory in `folder`, that of the adapter, in order."""
+    """Return the sorted addresses of the devices with a directory in the adapter's `folder`."""
     devices = []
     for entry in _entries(folder):
         try:

@@ -103,7 +103,7 @@ def _number(text: str) -> int:
 def _wrong_address(info: Sections, device: Address) -> Iterator[str]:
     address_type = info.get("General", {}).get("AddressType", "public")
     if address_type not in ("public", "static"):
-        # bluetoothd would load the keys as those of a public address.
+        # bluetoothd would load the keys as if the address were public.
         yield "AddressType is neither public nor static"
     if address_type == "static" and not device.is_static_random:
         yield f"{device} is not a static random address, although AddressType is static"

@@ -39,7 +39,7 @@ class KernelAdapter:
 
 
 def has_bluetooth_sockets() -> bool:
-    """Whether the kernel lets this process use Bluetooth.
+    """Return whether the kernel lets this process use Bluetooth.
 
     It never does in a container with a network namespace of its own, even if the host has adapters
     (`net/bluetooth/af_bluetooth.c`, bt_sock_create).

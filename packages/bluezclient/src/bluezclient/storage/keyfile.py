@@ -9,7 +9,7 @@ import re
 
 Sections = dict[str, dict[str, str]]
 _HEADER = re.compile(rb"^[ \t]*\[([^\]\r\n]+)\]", re.MULTILINE)
-# As GLib 2.84 has them (gkeyfile.c: g_key_file_parse_line, g_key_file_is_key_name).
+# The syntax of GLib 2.84 (gkeyfile.c: g_key_file_parse_line, g_key_file_is_key_name).
 _SPACE = b" \t\f\r"
 _GROUP = re.compile(r"\[([^\[\]\x00-\x1f\x7f]+)\][ \t]*")
 _KEY = re.compile(r"[^\[\]]*[^\[\] ](\[[\w.@-]*\])?")

@@ -34,7 +34,7 @@ def richer_bond(new: Bond, old: Bond) -> Bond:
 
 
 def same_pairing(a: Bond, b: Bond) -> bool:
-    """Whether two bonds are from the same pairing, even if one of them has lost a key.
+    """Return whether two bonds are from the same pairing, even if one of them has lost a key.
 
     They then have at least one key in common, and no different keys. Bonds without keys, of devices
     that were paired by cable, are always the same. The identity resolving key does not count,
@@ -51,13 +51,13 @@ def key_digests(bond: Bond) -> dict[str, str]:
 
 
 def same_digests(a: Mapping[str, str], b: Mapping[str, str]) -> bool:
-    """Whether two results of `key_digests` are from the same pairing; see `same_pairing`."""
+    """Return whether two results of `key_digests` are from the same pairing; see `same_pairing`."""
     common = a.keys() & b.keys()
     return all(a[name] == b[name] for name in common) and (bool(common) or not (a or b))
 
 
 def same_keys(a: Bond, b: Bond) -> bool:
-    """Whether two bonds have the same keys and are therefore from the same pairing."""
+    """Return whether two bonds contain exactly the same keys, and so are from the same pairing."""
     return _keys(a) == _keys(b)
 
 

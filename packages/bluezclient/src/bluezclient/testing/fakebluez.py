@@ -88,7 +88,7 @@ class FakeBluez(FakeObjects):
     @classmethod
     @asynccontextmanager
     async def on_bus(cls, address: str) -> AsyncIterator[FakeBluez]:
-        """Run a fake that owns org.bluez on a real bus, such as that of `private_bus`."""
+        """Run a fake that owns org.bluez on a real bus, such as a `private_bus`."""
         bus = await MessageBus(address).connect()
         fake = cls(bus)
         rule = f"type='signal',sender='{DAEMON}',member='NameOwnerChanged'"
@@ -136,7 +136,7 @@ class FakeBluez(FakeObjects):
     def add_device(self, adapter: str, address: Address, **properties: Any) -> str:
         """Add a device, which is bonded by default, and return its object path.
 
-        The names of `properties` are those of D-Bus.
+        The keywords in `properties` are D-Bus property names, such as `Connected`.
         """
         path = f"{adapter}/{address.path_segment}"
         defaults = {

@@ -1,4 +1,4 @@
-"""Read the values of python-evdev and pyudev by their shape, without importing either."""
+"""Read the objects of python-evdev and pyudev by duck typing, without importing either library."""
 
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
     from typing import Any
 
-# The other keys of each field: its path in sysfs, and its name in a uevent (input_dev_uevent).
+# The keys under which each field can appear: its name, its path in sysfs, and its name in a uevent
+# (input_dev_uevent).
 _KEYS = {
     **{name: (name, f"capabilities/{name}", name.upper()) for name in bitmap.TYPES},
     "props": ("props", "properties", "PROP"),
@@ -20,7 +21,10 @@ _KEYS = {
 
 
 def sysfs_path(given: Any) -> Any:
-    """Return the directory of a device of either library or of a device node, or else the path."""
+    """Return the sysfs directory of a pyudev device, a python-evdev device or a device node.
+
+    Any other path is returned unchanged.
+    """
     if hasattr(given, "sys_path"):
         return given.sys_path
     number = os.stat(given).st_rdev
@@ -29,7 +33,11 @@ def sysfs_path(given: Any) -> Any:
 
 
 def node_path(given: Any) -> Any:
-    """Return the node of a device of pyudev, or else the path. One of evdev is a path already."""
+    """Return the path of a pyudev device's node. Any other argument is returned unchanged.
+
+    A python-evdev device can already be used as a path. Raises NotAnInputDeviceError for a pyudev
+    device without a node.
+    """
     path = getattr(given, "device_node", given)
     if path is None:
         raise sources.NotAnInputDeviceError(f"{given!r} has no device node; use from_sysfs")
@@ -37,13 +45,19 @@ def node_path(given: Any) -> Any:
 
 
 def udev_device(given: Any) -> Any:
-    """Return the device of pyudev that this is, or whose properties or attributes it is."""
+    """Return the pyudev device that ``given`` is or belongs to, or None for any other object.
+
+    The properties and the attributes of a pyudev device belong to that device.
+    """
     device = getattr(given, "device", given)
     return device if hasattr(device, "sys_path") else None
 
 
 def attribute_texts(given: Any) -> dict[str, str]:
-    """Return the texts by field. Raises ValueError if there are keys, and none is known."""
+    """Map field names of ``Capabilities`` to texts, given sysfs attributes or udev properties.
+
+    Raises ValueError if the mapping is not empty and none of its keys is known.
+    """
     found = {
         name: given.get(key)
         for name, keys in _KEYS.items()
@@ -61,7 +75,10 @@ def attribute_texts(given: Any) -> dict[str, str]:
 
 
 def texts_under_other_keys(given: Mapping[Any, Any]) -> dict[str, str]:
-    """Return the texts by field, for the keys that the JSON form does not have."""
+    """Map field names to the texts that ``given`` stores under a sysfs path or a uevent name.
+
+    Examples of such keys are ``capabilities/key`` and ``KEY``. Keys of the JSON form are ignored.
+    """
     return {
         name: _text(given[key])
         for name, (_, *keys) in _KEYS.items()
@@ -77,7 +94,7 @@ def _text(value: object) -> str:
 
 
 def is_evdev_form(mapping: Mapping[Any, Any]) -> bool:
-    """Whether the keys are event types, as in `InputDevice.capabilities()`."""
+    """Return whether the keys are event types, as in evdev's `InputDevice.capabilities()`."""
     return bool(mapping) and all(isinstance(key, (int, tuple)) for key in mapping)
 
 

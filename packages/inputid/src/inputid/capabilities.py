@@ -25,7 +25,8 @@ if TYPE_CHECKING:
 
 _INT32 = range(-(1 << 31), 1 << 31)
 
-# The marker in the JSON text. It rises only if an earlier release would misread the text.
+# The format number in the JSON text. It is increased only if an earlier release would misread the
+# text.
 _FORMAT = 2
 
 
@@ -95,9 +96,10 @@ class Capabilities:
         x: Axis | None = None,
         y: Axis | None = None,
     ) -> None:
-        """Drop bits that udev ignores because they are beyond its arrays (``bitmap.WIDTHS``).
+        """Store the capabilities, without the bits beyond udev's arrays (``bitmap.WIDTHS``).
 
-        Raises ValueError for an axis with a number that does not fit into 32 bits.
+        udev ignores those bits too. Raises ValueError for an axis with a number that does not fit
+        into 32 bits.
         """
         for name, axis in (("x", x), ("y", y)):
             if axis and not all(type(number) is int and number in _INT32 for number in axis):
@@ -150,12 +152,12 @@ class Capabilities:
     def from_device(cls, device: Any) -> Capabilities:
         """Read an ``evdev.InputDevice``, a ``pyudev.Device``, or what ``from_mapping`` reads.
 
-        Capabilities are returned unchanged. Raises TypeError for anything else.
+        An instance of ``Capabilities`` is returned unchanged. Raises TypeError for anything else.
         """
         if hasattr(device, "props"):
             return device  # type: ignore[no-any-return]
         if hasattr(device, "fileno"):
-            # The descriptor of an evdev.UInput is no evdev node, but it has opened one.
+            # The descriptor of an evdev.UInput is not an evdev node, but its ``device`` is.
             return cls.from_fd(getattr(device, "device", device).fileno())
         if hasattr(device, "get"):
             return cls.from_mapping(device)
@@ -197,7 +199,8 @@ class Capabilities:
         The keys are the names of the bitmaps (``properties`` also stands for ``props``) and
         ``bustype``, ``vendor``, ``product`` and ``version``; or their paths, such as
         ``capabilities/key``; or udev's properties, such as ``KEY``. Raises ValueError if there are
-        keys and none is known. For the attributes or properties of pyudev, their device is read.
+        keys and none is known. If ``texts`` are the attributes or properties of a pyudev device,
+        that device is read from sysfs.
         """
         if (device := _foreign.udev_device(texts)) is not None:
             return cls.from_sysfs(device)
@@ -207,8 +210,8 @@ class Capabilities:
     def from_fd(cls, fd: int) -> Capabilities:
         """Read an open evdev node by ioctl. This consumes no events.
 
-        Raises NotAnInputDeviceError if ``fd`` is no evdev node, and OSError (ENODEV) if the device
-        was removed.
+        Raises NotAnInputDeviceError if ``fd`` is not an evdev node, and OSError (ENODEV) if the
+        device was removed.
         """
         return cls(**sources.fd_fields(fd))
 
@@ -216,7 +219,7 @@ class Capabilities:
     def from_node(cls, path: str | os.PathLike[str]) -> Capabilities:
         """Open ``/dev/input/eventN`` read-only, read its capabilities and close it.
 
-        Raises NotAnInputDeviceError if ``path`` is no evdev node, and FileNotFoundError,
+        Raises NotAnInputDeviceError if ``path`` is not an evdev node, and FileNotFoundError,
         PermissionError or another OSError if it cannot be opened.
         """
         return cls(**sources.node_fields(_foreign.node_path(path)))
@@ -225,8 +228,9 @@ class Capabilities:
     def from_mapping(cls, mapping: Mapping[Any, Any]) -> Capabilities:
         """Read a mapping in the JSON form, in which bitmaps may also be integers or lists of codes.
 
-        It also reads what ``from_attributes`` does, and ``capabilities()`` of evdev. Those lack the
-        input properties and the bus, on which some classes depend, so prefer ``from_device``.
+        This method also accepts the same mappings as ``from_attributes``, and the result of
+        python-evdev's ``capabilities()``. That result lacks the input properties and the bus, on
+        which some classes depend, so prefer ``from_device``.
 
         Raises ValueError, which names the member, for an invalid value. Invalid sysfs attributes
         count as empty because udev treats them so, but an invalid stored value is an error.

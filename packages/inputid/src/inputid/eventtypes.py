@@ -11,7 +11,7 @@ from .capabilities import Capabilities
 from .codes import EV_ABS, EV_KEY, EV_MSC, EV_REL, EV_SW
 from .rules import has_keys
 
-TYPE_CHECKING = False  # a released name
+TYPE_CHECKING = False  # unused, but earlier releases exported this name
 
 EVENT_TYPES: dict[str, frozenset[int]] = {
     # MSC_TIMESTAMP is the time of a motion sensor's sample (DualSense, hid-playstation).
@@ -37,8 +37,8 @@ EVENT_TYPES: dict[str, frozenset[int]] = {
 def event_types(class_name: str, capabilities: object = None) -> frozenset[int]:
     """Return the EV_* numbers that a program needs to read devices of this class.
 
-    With ``capabilities``, the result fits that device. This matters for one kind of device: one
-    without KEY_* codes has the class ``key`` because of its wheel, and needs EV_REL.
+    With ``capabilities``, the result fits that device. This matters for one kind of device: a
+    device without KEY_* codes that has the class ``key`` because of its wheel needs EV_REL.
 
     Raises ValueError for an unknown class.
     """

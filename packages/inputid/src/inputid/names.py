@@ -43,9 +43,10 @@ def code_of(name: str) -> tuple[int, int] | None:
 def name_of(type: int, code: int) -> str:  # noqa: A002 - the kernel's name of this field
     """Return the name of an event code.
 
-    A code with several names has the one that comes first in the kernel's header: ``BTN_GAMEPAD``,
-    not ``BTN_SOUTH`` or ``BTN_A``. A code without a name is shown as a number: ``KEY_0x2ff``, or
-    ``EV_0x1e_0x2`` if its event type has no named codes either. ``code_of`` does not read these.
+    For a code with several names, the result is the first name in the kernel's header:
+    ``BTN_GAMEPAD``, not ``BTN_SOUTH`` or ``BTN_A``. A code without a name is shown as a number:
+    ``KEY_0x2ff``, or ``EV_0x1e_0x2`` if its event type has no named codes either. ``code_of`` does
+    not read these.
     """
     for name, number in vars(codes).items():
         if number == code and code_of(name) == (type, code):

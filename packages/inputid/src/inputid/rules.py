@@ -122,9 +122,9 @@ LOW_KEYS = _span(0, BTN_MISC - 1)
 # A device with all keys from KEY_ESC to KEY_S is a full keyboard. KEY_RESERVED does not count.
 KEYBOARD_KEYS = _span(KEY_ESC, KEY_S)
 
-# Keys of keyboards, each with a device that has it. A device with four of them is no joystick, even
-# if its HID descriptor lists an axis. systemd 251 added the rule (PR 23016), because some keyboards
-# were classified as joysticks.
+# Keys of keyboards, each with a device that has it. A device with four of them is not a joystick,
+# even if its HID descriptor lists an axis. systemd 251 added the rule (PR 23016), because some
+# keyboards were classified as joysticks.
 WELL_KNOWN_KEYS = (
     (KEY_LEFTCTRL, "AT keyboards (0001:0001)"),
     (KEY_CAPSLOCK, "Razer BlackWidow 2013 (1532:011b)"),
@@ -336,7 +336,7 @@ def _switch(facts: Facts, found: set[str]) -> None:
 
 @with_old_names
 class Rule:
-    """One rule with its documentation.
+    """One of udev's rules for classifying input devices, with its documentation.
 
     ``apply`` adds or removes classes. ``summary`` completes the sentence "The rule applies if the
     device ...". ``facts`` names the attributes of ``Facts`` that the rule uses, and ``example`` is
@@ -547,7 +547,7 @@ class Step:
 def explain(capabilities: object, systemd: int = NEWEST_CHANGE) -> tuple[Step, ...]:
     """Return the facts that each rule used and the classes that it changed, in order.
 
-    ``str(step)`` is a readable line. The parameters and errors are those of ``classes``.
+    ``str(step)`` is a readable line. The parameters and errors are the same as for ``classes``.
     """
 
     check_version(systemd)

@@ -59,7 +59,8 @@ def _ioctl_axes(fd: int) -> dict[str, tuple[int, int, int] | None]:
 def fd_fields(fd: int) -> dict[str, Any]:
     """Read all capabilities of an open evdev node.
 
-    Raises NotAnInputDeviceError if ``fd`` is no evdev node, and OSError if the device was removed.
+    Raises NotAnInputDeviceError if ``fd`` is not an evdev node, and OSError if the device was
+    removed.
     """
     try:
         _ioctl_read(fd, 0x01, 4)
@@ -195,7 +196,7 @@ def _node_axes(node: str | os.PathLike[str]) -> dict[str, tuple[int, int, int] |
 def _size_fields(
     path: str | os.PathLike[str], node: str | os.PathLike[str] | None
 ) -> dict[str, Any]:
-    """Read X and Y from the device node; return nothing if it is absent or cannot be opened."""
+    """Read the ranges of ABS_X and ABS_Y from the device node; {} if it cannot be opened."""
     try:
         if node is not None:
             return _node_axes(node)

@@ -36,7 +36,7 @@ def read(text: str, word_bits: int | None = None) -> list[Device]:
 
 
 def _read(lines: list[Line], word_bits: int | None) -> list[Device]:
-    """The first characteristic line decides."""
+    """Detect the format of a dump by its first characteristic line, and return its devices."""
     for line in lines:
         if _proc.FIRST.match(line.text):
             return _proc.read(lines, word_bits)

@@ -1,4 +1,4 @@
-"""A device in the formats that list event types and codes as numbers."""
+"""Collect a device from a dump that lists event types and codes: evtest, evemu or libinput."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _BITMAPS = {event_type: name for name, event_type in bitmap.TYPES.items()}
 
 
 class Described:
-    """What has been read about one device, from the line ``first`` on."""
+    """The data that a parser has collected about one device, whose first line is ``first``."""
 
     def __init__(self, first: Line, name: str = "", node: str = "") -> None:
         self.first = first
@@ -27,7 +27,7 @@ class Described:
         self.is_complete = False
 
     def device(self) -> Device:
-        """Return the device; raises DumpError."""
+        """Build a ``Device`` from the collected data. Raises DumpError if incomplete or invalid."""
         codes = {_BITMAPS[kind]: codes for kind, codes in self.codes.items() if kind in _BITMAPS}
         codes.update(ev=list(self.codes), props=self.props)
         fields: dict[str, Any] = {

@@ -1,4 +1,4 @@
-"""The output of evemu-describe. It writes a bitmap in several lines of eight bytes."""
+"""Parse the output of evemu-describe, which writes a bitmap in several lines of eight bytes."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _NO_TYPES = 0x0B
 
 
 def read(lines: list[Line]) -> list[Device]:
-    """Return the devices; raises DumpError."""
+    """Return the devices in the output of evemu-describe. Raises DumpError."""
     starts = [index for index, line in enumerate(lines) if line.text.startswith("N: ")]
     if not starts:
         raise DumpError("an evemu description without a name (N:)")

@@ -1,4 +1,4 @@
-"""What evtest prints before the first event (evtest.c, print_device_info)."""
+"""Parse what evtest prints before the first event (evtest.c, print_device_info)."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _END = ("Testing ...", "Event: time")
 
 
 def read(lines: list[Line]) -> list[Device]:
-    """Return the devices; raises DumpError."""
+    """Return the devices in the output of evtest. Raises DumpError."""
     devices: list[Described] = []
     is_inside = False
     for line in lines:
@@ -37,7 +37,7 @@ def read(lines: list[Line]) -> list[Device]:
 
 
 def _add(described: Described, line: Line) -> bool:
-    """Return whether the line is understood."""
+    """Add the content of one line of evtest to ``described``; return whether it was understood."""
     kind = next(reversed(described.codes), None)
     if match := _NUMBERED.fullmatch(line.text):
         number = line.integer(match[2])

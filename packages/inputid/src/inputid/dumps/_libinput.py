@@ -1,4 +1,4 @@
-"""The subset of YAML that `libinput record` writes: indented mappings and flow lists."""
+"""Parse the subset of YAML that `libinput record` writes: indented mappings and flow lists."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def _list(text: str, line: Line, length: int | None = None) -> list[int]:
 
 
 def _joined(lines: list[Line]) -> Iterator[tuple[int, Line]]:
-    """Iterate over the entries with their indentation: a YAML writer may wrap a long list."""
+    """Yield each YAML entry with its indentation, and join the lines of a wrapped list."""
     remaining = (line for line in lines if not line.text.startswith("#"))
     for line in remaining:
         parts = [line.raw.strip()]

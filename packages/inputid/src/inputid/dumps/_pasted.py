@@ -1,4 +1,4 @@
-"""The lines of a dump, without what terminals, grep, mail and forums add to them."""
+"""Split a pasted dump into lines, and remove what terminals, grep, mail and forums have added."""
 
 from __future__ import annotations
 
@@ -19,7 +19,11 @@ class DumpError(ValueError):
 
 
 class Line(NamedTuple):
-    """A line that is not empty. ``raw`` has everything but the quotes of mail."""
+    """One line of a dump that is not empty.
+
+    ``text`` is stripped of whitespace and of the prefixes that mail, grep and cat add. ``raw``
+    keeps the indentation, and of these prefixes lacks only the quotation marks (``>``) of mail.
+    """
 
     number: int
     text: str
@@ -30,7 +34,7 @@ class Line(NamedTuple):
         return DumpError(f"line {self.number}: {problem} in {self.text[:80]!r}")
 
     def integer(self, word: str, base: int = 10) -> int:
-        """Return a number of this line; raises DumpError."""
+        """Parse ``word`` as an integer. For other text, raise a DumpError that names this line."""
         if not re.fullmatch("[0-9a-fA-F]{1,16}" if base == 16 else "-?[0-9]{1,10}", word):
             raise self.error("not a number")
         return int(word, base)
@@ -45,7 +49,10 @@ def decode(data: bytes) -> str:
 
 
 def lines_of(text: str) -> list[Line]:
-    """Split a text. Only CR and LF end a line, because a device chooses its name."""
+    """Split a pasted text into its lines, cleaned and without the empty lines.
+
+    Only CR and LF end a line, because a device can put other line separators into its name.
+    """
     lines = []
     plain = _COLOUR.sub("", text).translate(_SPACES).replace("&quot;", '"')
     for number, line in enumerate(re.split(r"\r{0,2}\n|\r", plain), 1):

@@ -1,4 +1,4 @@
-"""/proc/bus/input/devices (Linux, drivers/input/input.c, input_devices_seq_show)."""
+"""Parse /proc/bus/input/devices (Linux, drivers/input/input.c, input_devices_seq_show)."""
 
 from __future__ import annotations
 
@@ -32,7 +32,11 @@ def read(lines: list[Line], word_bits: int | None) -> list[Device]:
 
 
 def _blocks(lines: list[Line]) -> Iterator[Block]:
-    """A device ends where the order starts again: a paste may lack empty lines, or the first."""
+    """Yield the entries of each device as one block.
+
+    A new device begins where the order of the entries starts again, because a pasted text may lack
+    the empty lines between devices, or the first line.
+    """
     block: Block = {}
     other = None
     for line in lines:

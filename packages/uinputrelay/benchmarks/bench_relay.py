@@ -49,7 +49,7 @@ SNAPSHOT = Snapshot(
 # "dead zone" is uinputrelay with an axis whose events it has to change. "watched" has an
 # idle timeout.
 PYTHON_RELAYS = ("uinputrelay", "dead zone", "watched", "objects")
-OTHER_NODES = tuple(replace(SNAPSHOT, name=f"Other Pad {n}") for n in range(3))
+OTHER_NODES = tuple(replace(SNAPSHOT, name=f"Other Pad {number}") for number in range(3))
 RECONNECT = 0.3  # s between two connections of the other controller
 
 
@@ -113,7 +113,10 @@ def _start_all(stack: ExitStack, program: Path) -> dict[str, Relay]:
         started[name] = stack.enter_context(_process(command))
     return {
         "direct": Relay(sources["direct"], sources["direct"].path),
-        **{n: Relay(sources[n], _first_line(child), child.pid) for n, child in started.items()},
+        **{
+            name: Relay(sources[name], _first_line(child), child.pid)
+            for name, child in started.items()
+        },
     }
 
 
@@ -198,25 +201,25 @@ def _verdict(rounds: Sequence[Mapping[str, Run]]) -> str:
         return "unknown: this machine is too busy, since the C relay also loses frames"
     ratio = median(runs["uinputrelay"].cpu / runs["c"].cpu for runs in rounds)
     lost = any(runs["uinputrelay"].lost for runs in rounds)
-    here, c = _added(rounds, "uinputrelay", "p50")
-    return "NOT met" if lost or ratio > GOAL or here > LATENCY_GOAL * c else "met"
+    latency, in_c = _added(rounds, "uinputrelay", "p50")
+    return "NOT met" if lost or ratio > GOAL or latency > LATENCY_GOAL * in_c else "met"
 
 
 def _added(rounds: Sequence[Mapping[str, Run]], name: str, percentile: str) -> tuple[float, float]:
     """Return the latency (ns) beyond that of reading the source directly, here and in C."""
-    here, c = (
+    latency, in_c = (
         median(
             getattr(runs[relay], percentile) - getattr(runs["direct"], percentile)
             for runs in rounds
         )
         for relay in (name, "c")
     )
-    return here, c
+    return latency, in_c
 
 
 def _latency(rounds: Sequence[Mapping[str, Run]], name: str, percentile: str) -> str:
-    here, c = _added(rounds, name, percentile)
-    return f"{here / max(c, 1):.2f} ({here / 1e6:.2f})"
+    latency, in_c = _added(rounds, name, percentile)
+    return f"{latency / max(in_c, 1):.2f} ({latency / 1e6:.2f})"
 
 
 def relay_with_uinputrelay(name: str) -> None:
@@ -224,7 +227,9 @@ def relay_with_uinputrelay(name: str) -> None:
     phys = {"PAD": f"source/{name}", "OTHER": f"source/{name}/other"}
     engine = Engine(
         phys_prefix="bench",
-        select=lambda pad, nodes, _: Selection([n for n in nodes if n.phys == phys[pad.address]]),
+        select=lambda pad, nodes, _: Selection(
+            [node for node in nodes if node.phys == phys[pad.address]]
+        ),
     )
     axes = {0: Axis(flat=8)} if name == "dead zone" else {}
     pad = DesiredPeripheral("PAD", None, (DesiredNode(SNAPSHOT, None),), axes, exclusive=True)

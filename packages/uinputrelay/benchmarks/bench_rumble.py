@@ -69,7 +69,8 @@ def _print_costs(program: Path, relay: bench.Relay, game: int, pad: int) -> None
         with _rumbling(game, pad):
             loud.append(_measure(program, relay))
     cpu, delay = (
-        median(b[n] for b in loud) / median(a[n] for a in quiet) for n in ("forwarding", "delay")
+        median(run[measure] for run in loud) / median(run[measure] for run in quiet)
+        for measure in ("forwarding", "delay")
     )
     print(f"{RATE} events/s while a game rumbles at {UPDATES} Hz; ratio to silence")
     print(
@@ -172,7 +173,7 @@ def relay(node: str) -> None:
     engine = Engine(
         phys_prefix="bench",
         select=lambda _, nodes, __: Selection(
-            [n for n in nodes if n.uniq == ADDRESS or n.phys == "source/frames"]
+            [found for found in nodes if found.uniq == ADDRESS or found.phys == "source/frames"]
         ),
     )
     snapshots = (snapshot_of(node, Identity(ADDRESS, "")), bench.SNAPSHOT)
@@ -180,9 +181,9 @@ def relay(node: str) -> None:
     engine.apply(
         DesiredState((DesiredPeripheral("PAD", None, nodes, exclusive=True, rumble=True),))
     )
-    while not all(each.connected for each in engine.observe().peripherals[0].nodes):
+    while not all(state.connected for state in engine.observe().peripherals[0].nodes):
         engine.step(0.1)
-    print(*(each.path for each in engine.observe().peripherals[0].nodes), flush=True)
+    print(*(state.path for state in engine.observe().peripherals[0].nodes), flush=True)
     engine.run()
 
 

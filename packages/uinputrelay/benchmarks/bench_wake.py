@@ -62,7 +62,7 @@ def main() -> None:
             _drain(mirror)
             rounds.append(_wake(mirror))
     added = [relayed - direct for direct, relayed in rounds]
-    print(f"from a wake to the first event: {median(it[0] for it in rounds):.1f} ms directly")
+    print(f"from a wake to the first event: {median(times[0] for times in rounds):.1f} ms directly")
     print(f"  the relay adds {median(added):.1f} ms at the median, and at most {max(added):.1f} ms")
 
 

@@ -316,7 +316,9 @@ def _mirror(options: argparse.Namespace) -> int:
         _: DesiredPeripheral, input_nodes: Sequence[InputNode], __: Container[str]
     ) -> Selection:
         named = (node for node in input_nodes if node.name == snapshot.name)
-        return Selection([n for n in named if device is None or _is_same_device(device, n)])
+        return Selection(
+            [node for node in named if device is None or _is_same_device(device, node)]
+        )
 
     peripheral = DesiredPeripheral(
         "STANDALONE",

@@ -58,7 +58,10 @@ def _rgb(color: str) -> list[str]:
 
 
 def _row(color: str, length: int, lit: Container[int]) -> Values:
-    return {f"*:{color}:player-{n}/brightness": str(int(n in lit)) for n in range(1, length + 1)}
+    return {
+        f"*:{color}:player-{number}/brightness": str(int(number in lit))
+        for number in range(1, length + 1)
+    }
 
 
 def _dualsense(lights: Lights) -> Values:

@@ -159,7 +159,7 @@ class DesiredState:
         members = _formats.members(value, "desired", _formats.STATE_MEMBERS)
         items = checks.items(members.get("peripherals", []), "peripherals", MAX_PERIPHERALS)
         peripherals = tuple(
-            _read_peripheral(item, f"peripherals[{n}]") for n, item in enumerate(items)
+            _read_peripheral(item, f"peripherals[{index}]") for index, item in enumerate(items)
         )
         checks.unique((peripheral.address for peripheral in peripherals), "peripherals: address")
         joysticks = _read_numbers(members, "reserved_joysticks")
@@ -279,7 +279,8 @@ class Observed:
         minors = checks.items(members.get("placeholders", []), "placeholders", MAX_RESERVED)
         return cls(
             tuple(
-                _read_peripheral_state(item, f"peripherals[{n}]") for n, item in enumerate(items)
+                _read_peripheral_state(item, f"peripherals[{index}]")
+                for index, item in enumerate(items)
             ),
             tuple(checks.integer(minor, "placeholders", 0, 1 << 20) for minor in minors),
             checks.text(members.get("desired_digest", ""), "desired_digest", 64),
@@ -327,7 +328,9 @@ def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
     return DesiredPeripheral(
         address=_read_address(checks.member(members, "address", where), f"{where}.address"),
         adapter=None if adapter is None else _read_address(adapter, f"{where}.adapter"),
-        nodes=tuple(_read_node(item, f"{where}.nodes[{n}]") for n, item in enumerate(items)),
+        nodes=tuple(
+            _read_node(item, f"{where}.nodes[{index}]") for index, item in enumerate(items)
+        ),
         axes=_read_axes(members.get("axes", {}), f"{where}.axes"),
         awake=None if awake is None else checks.boolean(awake, f"{where}.awake"),
         exclusive=_read_flag(members, "exclusive", where),
@@ -386,7 +389,7 @@ def _read_setting(value: object, where: str) -> int | None:
 
 def _read_numbers(members: dict[str, object], name: str) -> tuple[ReservedNumber, ...]:
     items = checks.items(members.get(name, []), name, MAX_RESERVED)
-    return tuple(_read_reserved(item, f"{name}[{n}]") for n, item in enumerate(items))
+    return tuple(_read_reserved(item, f"{name}[{index}]") for index, item in enumerate(items))
 
 
 def _read_reserved(value: object, where: str) -> ReservedNumber:
@@ -418,7 +421,9 @@ def _read_peripheral_state(value: object, where: str) -> PeripheralState:
     nodes = checks.items(members.get("nodes", []), f"{where}.nodes", 2 * MAX_NODES)
     return PeripheralState(
         _read_address(checks.member(members, "address", where), f"{where}.address"),
-        tuple(_read_node_state(item, f"{where}.nodes[{n}]") for n, item in enumerate(nodes)),
+        tuple(
+            _read_node_state(item, f"{where}.nodes[{index}]") for index, item in enumerate(nodes)
+        ),
         checks.text(members.get("error", ""), f"{where}.error", MAX_TEXT),
         idle=_read_flag(members, "idle", where),
         on_usb=_read_flag(members, "on_usb", where),

@@ -62,8 +62,8 @@ def observed_line(observed: Observed, digests: Mapping[str, str] | None = None) 
 
     ``digests`` is the result of the function ``digests`` for the client's last desired state.
     """
-    wish = (digests or {}).get(observed.desired_digest, observed.desired_digest)
-    return _encode({**_formats.MARKER, "observed": observed.to_mapping() | {"wish": wish}})
+    client_digest = (digests or {}).get(observed.desired_digest, observed.desired_digest)
+    return _encode({**_formats.MARKER, "observed": observed.to_mapping() | {"wish": client_digest}})
 
 
 def digests(line: bytes, desired: DesiredState) -> dict[str, str]:
@@ -72,8 +72,8 @@ def digests(line: bytes, desired: DesiredState) -> dict[str, str]:
     ``line`` is the valid request from which ``desired`` was read. The result is empty if the
     request is of a later format.
     """
-    wish = json.loads(line).get("wish") if b'"wish"' in line else None
-    return {} if wish is None else {desired.digest: _formats.digest(wish)}
+    format_1_state = json.loads(line).get("wish") if b'"wish"' in line else None
+    return {} if format_1_state is None else {desired.digest: _formats.digest(format_1_state)}
 
 
 def ping_line() -> bytes:

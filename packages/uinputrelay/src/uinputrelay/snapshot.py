@@ -136,7 +136,11 @@ class Snapshot:
                 str(event_type): list(event_codes) for event_type, event_codes in self.types.items()
             },
             "abs": {str(code): list(axis) for code, axis in self.absinfo.items()},
-            **({"rests": {str(code): n for code, n in self.rests.items()}} if self.rests else {}),
+            **(
+                {"rests": {str(code): position for code, position in self.rests.items()}}
+                if self.rests
+                else {}
+            ),
         }
 
     @classmethod
@@ -150,7 +154,7 @@ class Snapshot:
         if len(ids) != 4:
             raise InvalidValueError(f"{where}.id: expected [bus, vendor, product, version]")
         bus, vendor, product, version = (
-            checks.integer(n, f"{where}.id", *checks.UINT16) for n in ids
+            checks.integer(number, f"{where}.id", *checks.UINT16) for number in ids
         )
         return cls(
             name=checks.text(checks.member(members, "name", where), f"{where}.name", MAX_NAME),
@@ -180,7 +184,9 @@ class Snapshot:
 
 def read_codes(value: object, where: str, count: int) -> tuple[int, ...]:
     """Read a JSON array of numbers below ``count``. Raises InvalidValueError."""
-    return tuple(checks.integer(n, where, 0, count - 1) for n in checks.items(value, where, count))
+    return tuple(
+        checks.integer(code, where, 0, count - 1) for code in checks.items(value, where, count)
+    )
 
 
 def read_axis_code(key: str, where: str) -> int:
@@ -229,7 +235,7 @@ def _read_absinfo(value: object, where: str) -> dict[int, AbsInfo]:
         if len(numbers) != 6:
             raise InvalidValueError(f"{where}.{code}: expected [{', '.join(AbsInfo._fields)}]")
         axes[code] = AbsInfo(
-            *(checks.integer(n, f"{where}.{code}", *checks.INT32) for n in numbers)
+            *(checks.integer(number, f"{where}.{code}", *checks.INT32) for number in numbers)
         )
     return axes
 

@@ -35,8 +35,10 @@ class MirrorFactory:
         self._uinput = uinput
         self._kept = kept
         restored = list(kept.restore_placeholders())
-        self._placeholders = {each.minor: each for each in restored if each.joystick is None}
-        with_axis = (each for each in restored if each.joystick is not None)
+        self._placeholders = {
+            device.minor: device for device in restored if device.joystick is None
+        }
+        with_axis = (device for device in restored if device.joystick is not None)
         self._joysticks = _joysticks.JoystickPlaceholders(
             prefix, uinput, with_axis, kept.keep_placeholder
         )
@@ -61,7 +63,11 @@ class MirrorFactory:
         """
         # Joystick nodes with high minors share their numbers with event nodes. No mirror has an
         # empty fingerprint, so no mirror gets such a number for its event node.
-        shared = (n._replace(fingerprint="") for n in joysticks if n.minor not in _joysticks.MINORS)
+        shared = (
+            number._replace(fingerprint="")
+            for number in joysticks
+            if number.minor not in _joysticks.MINORS
+        )
         reserved = (*reserved, *shared)
         try:
             done = self._create_joysticks(nodes, reserved, joysticks)
@@ -110,7 +116,11 @@ class MirrorFactory:
         """
         failed: set[MirrorId] = set()
         for _ in range(MAX_PLANS):
-            missing = [k for k, n in nodes.items() if n.mirror is None and k not in failed]
+            missing = [
+                mirror_id
+                for mirror_id, node in nodes.items()
+                if node.mirror is None and mirror_id not in failed
+            ]
             own = frozenset(self._placeholders)
             steps = _numbers.plan(_numbers.used_minors() - own, own, reserved, missing)
             if not steps or self._execute(steps, nodes, reserved, failed):

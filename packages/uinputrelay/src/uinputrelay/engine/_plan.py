@@ -98,7 +98,11 @@ class Plan:
 
     def keyboards(self) -> dict[MirrorId, MirrorId]:
         """Map the id of each node that forwards keys to a second mirror to that mirror's id."""
-        return {n.part_of: i for i, n in self.nodes.items() if n.part_of and n.target.includes_keys}
+        return {
+            node.part_of: mirror_id
+            for mirror_id, node in self.nodes.items()
+            if node.part_of and node.target.includes_keys
+        }
 
 
 def attached_inputs(
@@ -109,10 +113,17 @@ def attached_inputs(
     ``known`` are the nodes of this relay. ``inherited`` are the input nodes of the earlier relay,
     which count only if their mirror is known or desired.
     """
-    wanted = {*known, *(i for peripheral in desired.peripherals for i in nodes_by_id(peripheral))}
+    wanted = {
+        *known,
+        *(mirror_id for peripheral in desired.peripherals for mirror_id in nodes_by_id(peripheral)),
+    }
     return {
         **{path: mirror_id for path, mirror_id in inherited.items() if mirror_id in wanted},
-        **{node.input_node.sysfs_path: i for i, node in known.items() if node.input_node},
+        **{
+            node.input_node.sysfs_path: mirror_id
+            for mirror_id, node in known.items()
+            if node.input_node
+        },
     }
 
 
@@ -139,7 +150,9 @@ def plan(
     staying = dict(_desired_nodes(result.nodes, desired, offers_rumble=offers_rumble))
     result.nodes = _with_keyboards(staying, known, desired)
     result.renewed = {
-        i for i, node in result.nodes.items() if i in known and _is_renewed(known[i], node)
+        mirror_id
+        for mirror_id, node in result.nodes.items()
+        if mirror_id in known and _is_renewed(known[mirror_id], node)
     }
     return result
 
@@ -199,10 +212,13 @@ def _assign_inputs(
     device could be read, because it is not certain otherwise.
     """
     nodes = result.nodes
-    ages = {each.input_node: each.age for each in found}
-    assigned = assign(peripheral.address, [each[:2] for each in found], attached)
+    ages = {candidate.input_node: candidate.age for candidate in found}
+    assigned = assign(peripheral.address, [candidate[:2] for candidate in found], attached)
     listed = {mirror_id: nodes[mirror_id] for mirror_id in nodes_by_id(peripheral)}
-    expected = {i: listed[i].snapshot for i in listed.keys() - _keyboards(listed).keys()}
+    expected = {
+        mirror_id: listed[mirror_id].snapshot
+        for mirror_id in listed.keys() - _keyboards(listed).keys()
+    }
     missing = expected.keys() - {mirror_id for mirror_id, *_ in assigned}
     for mirror_id, input_node, snapshot in assigned:
         if mirror_id in nodes:
@@ -257,7 +273,10 @@ def _desired_nodes(
     exists, or if the client has never listed it yet. A second mirror that is not listed is skipped
     here, because ``_with_keyboards`` adds it.
     """
-    peripherals = {each.address: (each, nodes_by_id(each)) for each in desired.peripherals}
+    peripherals = {
+        peripheral.address: (peripheral, nodes_by_id(peripheral))
+        for peripheral in desired.peripherals
+    }
     keyboards = _keyboards(nodes)
     for mirror_id, node in nodes.items():
         if mirror_id.address not in peripherals:

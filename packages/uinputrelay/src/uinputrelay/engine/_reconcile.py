@@ -152,7 +152,9 @@ class Engine:
         # next relay must not return to the previous state, which may forward no events.
         keep_desired(self._store, desired)
         if self._udev_rule is not None:
-            self._udev_rule.set_shared(p.address for p in desired.peripherals if not p.exclusive)
+            self._udev_rule.set_shared(
+                peripheral.address for peripheral in desired.peripherals if not peripheral.exclusive
+            )
         # A new thread could forward an event before the wake press that has to precede it.
         with self._resuming(may_resume=False):
             self._reconcile()
@@ -251,7 +253,9 @@ class Engine:
         for node in self._nodes.values():
             self._resume(node)
         self._idle.keep_only_watched()
-        self._loop.set_looking(any(n.is_read or n.is_watched for n in self._nodes.values()))
+        self._loop.set_looking(
+            any(node.is_read or node.is_watched for node in self._nodes.values())
+        )
 
     def _handle_thread_end(self, node: MirroredNode, source: Source, error: OSError | None) -> None:
         """Handle the end of a node's forwarding thread, and start the threads again.
@@ -340,7 +344,10 @@ class Engine:
         self._errors = {}
         known = {mirror_id: node.facts() for mirror_id, node in self._nodes.items()}
         attached = attached_inputs(self._desired, known, self._kept_inputs.attached())
-        found = {p.address: self._find(p, input_nodes, attached) for p in self._desired.peripherals}
+        found = {
+            peripheral.address: self._find(peripheral, input_nodes, attached)
+            for peripheral in self._desired.peripherals
+        }
         options = {"mirror_unlisted": self._mirror_unlisted, "offers_rumble": IS_INSTALLED}
         planned = plan(self._desired, known, found, attached, **options)
         self._errors |= planned.errors
@@ -369,13 +376,16 @@ class Engine:
         if error:
             self._errors[peripheral.address] = error
         names = {input_node.name for input_node in selected}
-        snapshots = ((n, self._snapshot(peripheral, n)) for n in selected)
+        snapshots = (
+            (input_node, self._snapshot(peripheral, input_node)) for input_node in selected
+        )
 
         def as_listed(found: Snapshot) -> Snapshot:
             return as_listed_part(with_listed_name(found, peripheral, names), peripheral)
 
         return [
-            Found(n, found and as_listed(found), self._snapshots.age(n)) for n, found in snapshots
+            Found(input_node, found and as_listed(found), self._snapshots.age(input_node))
+            for input_node, found in snapshots
         ]
 
     def _snapshot(self, peripheral: DesiredPeripheral, input_node: InputNode) -> Snapshot | None:
@@ -396,14 +406,16 @@ class Engine:
         for mirror_id, existing in self._nodes.items():
             if mirror_id not in keyboards or keyboards[mirror_id] in planned.renewed:
                 existing.set_keyboard(None)
-        for mirror_id in [i for i in self._nodes if i not in planned.nodes]:
+        for mirror_id in [known_id for known_id in self._nodes if known_id not in planned.nodes]:
             self._nodes[mirror_id].close(destroy=True)
             del self._nodes[mirror_id]
         released: list[Mirror] = []
-        for i, node in planned.nodes.items():
-            if i not in self._nodes:
-                self._nodes[i] = MirroredNode(i, node.snapshot, node.index, self._kept_inputs)
-            released += self._nodes[i].follow(node, renew=i in planned.renewed)
+        for planned_id, node in planned.nodes.items():
+            if planned_id not in self._nodes:
+                self._nodes[planned_id] = MirroredNode(
+                    planned_id, node.snapshot, node.index, self._kept_inputs
+                )
+            released += self._nodes[planned_id].follow(node, renew=planned_id in planned.renewed)
         reserved = self._desired.reserved, self._desired.reserved_joysticks
         complete = self._mirrors.create_missing(self._nodes, *reserved)
         for mirror_id in keyboards.keys() & self._nodes.keys():
@@ -415,7 +427,11 @@ class Engine:
 
     def _read_inputs(self, planned: Plan) -> None:
         """Attach the input nodes in their order of registration, and read them as planned."""
-        pairs = [(self._nodes[i], n.input_node) for i, n in planned.nodes.items() if n.input_node]
+        pairs = [
+            (self._nodes[mirror_id], node.input_node)
+            for mirror_id, node in planned.nodes.items()
+            if node.input_node
+        ]
         for node, input_node in sorted(pairs, key=lambda pair: pair[1].order):
             if node.attach(input_node):
                 self._wake_presses.input_appeared(node)
@@ -428,7 +444,7 @@ class Engine:
         self._resume_all()
 
     def _set_lights(self) -> None:
-        lights = {each.address: each.lights for each in self._desired.peripherals}
+        lights = {peripheral.address: peripheral.lights for peripheral in self._desired.peripherals}
         self._leds.update(
             {
                 folder_of(node.input_node): values
@@ -442,7 +458,7 @@ class Engine:
         for address, error in self._errors.items():
             if logged.get(address) != error:
                 _log.warning("%s: %s; retrying", address, error)
-        if complete and not self._errors and not any(n.error for n in self._nodes.values()):
+        if complete and not self._errors and not any(node.error for node in self._nodes.values()):
             self._failures = 0
             return
         self._failures += 1
@@ -453,8 +469,16 @@ class Engine:
     def _peripheral_state(self, peripheral: DesiredPeripheral) -> PeripheralState:
         """Return the observed state of a peripheral, with its desired nodes first and in order."""
         order = list(nodes_by_id(peripheral))
-        order += [i for i in self._nodes if i.address == peripheral.address and i not in order]
-        states = tuple(self._node_state(self._nodes[i]) for i in order if i in self._nodes)
+        order += [
+            mirror_id
+            for mirror_id in self._nodes
+            if mirror_id.address == peripheral.address and mirror_id not in order
+        ]
+        states = tuple(
+            self._node_state(self._nodes[mirror_id])
+            for mirror_id in order
+            if mirror_id in self._nodes
+        )
         return PeripheralState(
             peripheral.address,
             states,

@@ -40,7 +40,9 @@ class WakePresses:
     def set_peripherals(self, peripherals: Iterable[DesiredPeripheral]) -> None:
         """Set the desired peripherals, and forget all others."""
         self._peripherals = {peripheral.address: peripheral for peripheral in peripherals}
-        self._awake = {k: awake for k, awake in self._awake.items() if k in self._peripherals}
+        self._awake = {
+            address: awake for address, awake in self._awake.items() if address in self._peripherals
+        }
         self._owed &= self._peripherals.keys()
 
     def update(self) -> None:

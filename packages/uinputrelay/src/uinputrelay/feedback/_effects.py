@@ -103,7 +103,10 @@ class Effects:
         The kernel cannot be asked for an effect again. Playbacks are left out, because the event
         that stops a playback can be lost while no relay reads the mirror.
         """
-        slots = ((n in self.uploaded, *self.uploaded.get(n, Effect())) for n in range(EFFECTS))
+        slots = (
+            (number in self.uploaded, *self.uploaded.get(number, Effect()))
+            for number in range(EFFECTS)
+        )
         return _GAIN.pack(self.gain) + b"".join(_SLOT.pack(*slot) for slot in slots)
 
     @classmethod
@@ -127,14 +130,14 @@ def _part(effect: Effect, play: Play, now: float) -> tuple[Strengths, float]:
     if not _times_left(effect, play, now):
         return OFF, inf
     length = effect.length or inf
-    at = (now - play.since) * 1000 % (effect.delay + length) - effect.delay
-    if at < 0:
-        return OFF, -at
-    if at < effect.attack_length:
-        return _between(effect.attack_level, effect, at / effect.attack_length), 0
-    if length - at < effect.fade_length:
-        return _between(effect.fade_level, effect, (length - at) / effect.fade_length), 0
-    return (effect.strong, effect.weak), length - at - effect.fade_length
+    elapsed = (now - play.since) * 1000 % (effect.delay + length) - effect.delay
+    if elapsed < 0:
+        return OFF, -elapsed
+    if elapsed < effect.attack_length:
+        return _between(effect.attack_level, effect, elapsed / effect.attack_length), 0
+    if length - elapsed < effect.fade_length:
+        return _between(effect.fade_level, effect, (length - elapsed) / effect.fade_length), 0
+    return (effect.strong, effect.weak), length - elapsed - effect.fade_length
 
 
 def _between(level: int, effect: Effect, share: float) -> Strengths:

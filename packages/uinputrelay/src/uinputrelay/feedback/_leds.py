@@ -87,8 +87,13 @@ class Leds:
         self._keep(folder, {file: before[file] for file in values.keys() & before.keys()})
 
     def _keep(self, folder: Path, before: Values) -> None:
-        self._before = {k: v for k, v in (self._before | {folder: before}).items() if v}
-        record = {"before": {str(k): v for k, v in self._before.items()}, **_formats.MARKER}
+        self._before = {
+            path: values for path, values in (self._before | {folder: before}).items() if values
+        }
+        record = {
+            "before": {str(path): values for path, values in self._before.items()},
+            **_formats.MARKER,
+        }
         self._store.keep_data(_KEPT, json.dumps(record).encode())
 
 

@@ -173,8 +173,8 @@ class Forwarder:
             data = self.dead_zones.events(data)
         if self.before_next is not None:
             self._call_before_next()
-        if (at := lost_at(data)) >= 0:
-            self._recover(data[:at])
+        if (offset := lost_at(data)) >= 0:
+            self._recover(data[:offset])
         else:
             self._write_whole_frames(self._unfinished + data)
 
@@ -275,8 +275,8 @@ class Forwarder:
                 read.append(data)
             if self.dead_zones is not None:
                 data = self.dead_zones.events(data)
-            if forward and (at := lost_at(data)) >= 0:
-                self._write_before_loss(without_repeats(data[:at]))
+            if forward and (offset := lost_at(data)) >= 0:
+                self._write_before_loss(without_repeats(data[:offset]))
                 self.losses += 1
                 forward = False
             elif forward:
@@ -321,20 +321,20 @@ def lost_at(data: bytes) -> int:
     """Return the offset of the first SYN_DROPPED event, or -1 without one."""
     types = data[_TYPES]
     event_codes = data[_CODES]
-    at = event_codes.find(codes.SYN_DROPPED)
-    while at >= 0 and types[at] != codes.EV_SYN:
-        at = event_codes.find(codes.SYN_DROPPED, at + 1)
-    return at * SIZE if at >= 0 else -1
+    index = event_codes.find(codes.SYN_DROPPED)
+    while index >= 0 and types[index] != codes.EV_SYN:
+        index = event_codes.find(codes.SYN_DROPPED, index + 1)
+    return index * SIZE if index >= 0 else -1
 
 
 def last_report(data: bytes) -> int:
     """Return the offset after the last SYN_REPORT event, or 0 without one."""
     types = data[_TYPES]
     event_codes = data[_CODES]
-    at = types.rfind(codes.EV_SYN)
-    while at >= 0 and event_codes[at] != codes.SYN_REPORT:
-        at = types.rfind(codes.EV_SYN, 0, at)
-    return (at + 1) * SIZE
+    index = types.rfind(codes.EV_SYN)
+    while index >= 0 and event_codes[index] != codes.SYN_REPORT:
+        index = types.rfind(codes.EV_SYN, 0, index)
+    return (index + 1) * SIZE
 
 
 def without_repeats(data: bytes) -> bytes:

@@ -118,7 +118,9 @@ class UseWatch:
         try:
             _ioctls.set_mask(self._fd, frozenset())
             # An axis that has never moved is not held: the kernel has 0 until the first report.
-            self._unmoved = {c: _ioctls.absinfo(self._fd, c).value for c in noise(snapshot)}
+            self._unmoved = {
+                code: _ioctls.absinfo(self._fd, code).value for code in noise(snapshot)
+            }
             self._codes = tuple(self._unmoved)
         except BaseException:
             os.close(self._fd)
@@ -134,7 +136,9 @@ class UseWatch:
             self._polled.move(code, position)
         before = self._count
         self._count = self.events.count + self._polled.count
-        self._unmoved = {code: at for code, at in self._unmoved.items() if positions[code] == at}
+        self._unmoved = {
+            code: initial for code, initial in self._unmoved.items() if positions[code] == initial
+        }
         moved = positions.keys() - self._unmoved.keys()
         is_pressed = bool(_ioctls.keys(self._fd))
         is_pressed = is_pressed or any(is_held(snapshot, code, positions[code]) for code in moved)

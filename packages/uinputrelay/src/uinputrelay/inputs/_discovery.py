@@ -127,7 +127,9 @@ class Discovery:
         nodes = {link: node for link, node in queried.items() if node is not None}
         # The link contains the inputN, which the kernel does not reuse.
         self._known = {link: node for link, node in nodes.items() if node.settled}
-        inputs = (n for n in nodes.values() if not (self._own and n.phys.startswith(self._own)))
+        inputs = (
+            node for node in nodes.values() if not (self._own and node.phys.startswith(self._own))
+        )
         return sorted(inputs, key=lambda node: node.order)
 
     def _query(self, name: str) -> InputNode | None:

@@ -65,7 +65,7 @@ def with_listed_name(
         if name not in present
         and (_is_provisional(name, snapshot.name) or _is_provisional(snapshot.name, name))
     )
-    return next((each for each in renamed if each.fingerprint in listed), snapshot)
+    return next((candidate for candidate in renamed if candidate.fingerprint in listed), snapshot)
 
 
 def as_listed_part(snapshot: Snapshot, peripheral: DesiredPeripheral) -> Snapshot:
@@ -77,7 +77,9 @@ def as_listed_part(snapshot: Snapshot, peripheral: DesiredPeripheral) -> Snapsho
     while no events are forwarded, so that no program notices.
     """
     listed = {node.snapshot.fingerprint for node in peripheral.nodes}
-    if snapshot.fingerprint in listed or all(n.types == frozenset() for n in peripheral.nodes):
+    if snapshot.fingerprint in listed or all(
+        node.types == frozenset() for node in peripheral.nodes
+    ):
         return snapshot
     types = {type_: found for type_, found in snapshot.types.items() if found and type_ in _STORED}
     part = replace(snapshot, types=types)

@@ -22,13 +22,13 @@ from ._source import open_checked
 
 def disconnected(before: DesiredState, desired: DesiredState) -> set[str]:
     """Return the addresses of the devices that have disconnected between two states."""
-    known = {each.address: each.last_disconnection for each in before.peripherals}
+    known = {peripheral.address: peripheral.last_disconnection for peripheral in before.peripherals}
     return {
-        each.address
-        for each in desired.peripherals
-        if each.last_disconnection not in ("", known.get(each.address))
+        peripheral.address
+        for peripheral in desired.peripherals
+        if peripheral.last_disconnection not in ("", known.get(peripheral.address))
         # A relay that starts while a key is held must not take an old disconnection for a new one.
-        and (each.address in known or not each.awake)
+        and (peripheral.address in known or not peripheral.awake)
     }
 
 

@@ -37,9 +37,13 @@ class InputSnapshots:
         self._first_seen = {
             node.sysfs_path: self._first_seen.get(node.sysfs_path, now) for node in nodes
         }
-        self._snapshots = {k: s for k, s in self._snapshots.items() if k in self._first_seen}
-        self._early = {k: s for k, s in self._early.items() if k in self._first_seen}
-        self._due = {k: at for k, at in self._due.items() if k in self._first_seen}
+        self._snapshots = {
+            path: snapshot for path, snapshot in self._snapshots.items() if path in self._first_seen
+        }
+        self._early = {
+            path: snapshot for path, snapshot in self._early.items() if path in self._first_seen
+        }
+        self._due = {path: due for path, due in self._due.items() if path in self._first_seen}
 
     def read_again(self, sysfs_paths: Iterable[str]) -> None:
         """Schedule the nodes with these paths to be read again after SETTLE seconds.

@@ -100,7 +100,11 @@ def rest_positions(snapshot: Snapshot) -> dict[int, int]:
     """
     classes = set(inputid.classes(snapshot.capabilities))
     is_pointer = bool(classes & _POINTERS) and not snapshot.has_gamepad_controls
-    axes = {c: axis for c, axis in snapshot.absinfo.items() if _springs_back(c, pointer=is_pointer)}
+    axes = {
+        code: axis
+        for code, axis in snapshot.absinfo.items()
+        if _springs_back(code, pointer=is_pointer)
+    }
     if _is_rudder_a_dial(snapshot):
         axes.pop(codes.ABS_RUDDER, None)
     if "accelerometer" in classes:  # each reading shows how the device is held or turned

@@ -227,7 +227,9 @@ class State:
         ]
         if (count := len({device.adapter_address for device in devices})) > 1:
             raise DeviceAmbiguous(f"{count} adapters know {address}; specify the adapter")
-        return max(reversed(devices), key=lambda each: (each.connected, each.bonded), default=None)
+        return max(
+            reversed(devices), key=lambda device: (device.connected, device.bonded), default=None
+        )
 
     def require_device(self, address: Address, adapter: Address | None = None) -> Device:
         """Return the same device as `device`, but raise `DeviceUnknown` if there is none."""

@@ -155,18 +155,18 @@ class LinkTracker:
             self._links = links
 
     def _next_check(self, now: float) -> float | None:
-        instants = [
+        deadlines = [
             record.vanished + REMOVAL_DELAY
             for record in self._records.values()
             if record.vanished is not None
         ]
-        instants += [
+        deadlines += [
             session.ended + FLAP_WINDOW + 0.001
             for record in self._records.values()
             for session in record.sessions
             if session.ended + FLAP_WINDOW >= now
         ]
-        return min(instants, default=None)
+        return min(deadlines, default=None)
 
     def _device_changed(self, path: str, device: Device | None, now: float) -> None:
         old = self._paths.pop(path, None)

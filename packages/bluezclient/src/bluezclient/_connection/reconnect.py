@@ -289,13 +289,13 @@ class ReconnectingClient(LiveState):
     def _schedule_recheck(self) -> None:
         """Schedule the next update of links that change only because time passes."""
         due = self.links.next_check
-        at = None if due is None else due + _TIMER_MARGIN
+        when = None if due is None else due + _TIMER_MARGIN
         if self._recheck is not None:
-            if self._recheck.when() == at:
+            if self._recheck.when() == when:
                 return
             self._recheck.cancel()
         loop = asyncio.get_running_loop()
-        self._recheck = None if at is None else loop.call_at(at, self._check_links)
+        self._recheck = None if when is None else loop.call_at(when, self._check_links)
 
     def _check_links(self) -> None:
         self._recheck = None

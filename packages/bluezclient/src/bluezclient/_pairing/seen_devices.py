@@ -50,8 +50,8 @@ def most_relevant(
         rssi = _WEAKEST if device.rssi is None else device.rssi
         return (device is chosen, device.kind in INPUT_KINDS, rssi)
 
-    last_heard_first = list(devices)[::-1]
-    return tuple(sorted(last_heard_first, key=relevance, reverse=True)[:limit])
+    last_seen_first = list(devices)[::-1]
+    return tuple(sorted(last_seen_first, key=relevance, reverse=True)[:limit])
 
 
 class SeenDevices:

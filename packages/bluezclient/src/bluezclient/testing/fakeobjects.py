@@ -116,7 +116,9 @@ class FakeObjects:
 
     def handle(self, message: Message) -> None:
         """Record a method call and reply to it."""
-        plain = tuple(v.value if isinstance(v, Variant) else v for v in message.body)
+        plain = tuple(
+            value.value if isinstance(value, Variant) else value for value in message.body
+        )
         member = message.member or ""
         now = asyncio.get_running_loop().time()
         self.calls.append(Call(message.path or "", member, plain, now))

@@ -244,7 +244,9 @@ class Capabilities:
         if mapping.get("format", _FORMAT) not in range(1, _FORMAT + 1):
             raise ValueError(f"format: this release of inputid reads only 1 to {_FORMAT}")
         fields = sources.attribute_fields(_foreign.texts_under_other_keys(mapping), 64)
-        fields.update({n: _bits(n, mapping[n]) for n in bitmap.NAMES if n in mapping})
+        fields.update(
+            {name: _bits(name, mapping[name]) for name in bitmap.NAMES if name in mapping}
+        )
         if any(name in mapping for name in ("id", *sources.IDS)):
             fields.update(_identity(mapping))
         return cls(**fields, x=_axis("x", mapping.get("x")), y=_axis("y", mapping.get("y")))
@@ -303,7 +305,9 @@ def _words(name: str, text: str) -> int:
     """Read hexadecimal words, each of which must be valid."""
     words = text.split(" ")
     limit = (1 << 64) - 1
-    if len(words) * 64 > bitmap.WIDTHS[name] or None in [bitmap.parse_hex(w, limit) for w in words]:
+    if len(words) * 64 > bitmap.WIDTHS[name] or None in [
+        bitmap.parse_hex(word, limit) for word in words
+    ]:
         raise ValueError(f"{name}: not hexadecimal words of a 64-bit kernel: {text[:80]!r}")
     return bitmap.parse_words(text, bitmap.WIDTHS[name])
 

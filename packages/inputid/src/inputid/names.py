@@ -51,5 +51,5 @@ def name_of(type: int, code: int) -> str:  # noqa: A002 - the kernel's name of t
     for name, number in vars(codes).items():
         if number == code and code_of(name) == (type, code):
             return name
-    prefix = next((p for p, number in _TYPES.items() if number == type), f"EV_{type:#x}")
+    prefix = next((known for known, number in _TYPES.items() if number == type), f"EV_{type:#x}")
     return f"{prefix}_{code:#x}"

@@ -31,7 +31,7 @@ class Described:
         codes = {_BITMAPS[kind]: codes for kind, codes in self.codes.items() if kind in _BITMAPS}
         codes.update(ev=list(self.codes), props=self.props)
         fields: dict[str, Any] = {
-            name: bitmap.from_codes(n for n in numbers if 0 <= n < bitmap.WIDTHS[name])
+            name: bitmap.from_codes(code for code in numbers if 0 <= code < bitmap.WIDTHS[name])
             for name, numbers in codes.items()
         }
         if self.axes:  # like the kernel's ioctl, with zeros for an axis that the device lacks

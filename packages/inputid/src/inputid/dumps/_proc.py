@@ -75,7 +75,10 @@ def _word_bits(devices: list[dict[str, str]]) -> tuple[int, str]:
     bitmaps = [text.split() for texts in devices for text in texts.values()]
     if bitmap.guess_word_bits(devices) == 32:
         return 32, ""
-    if any(len(w) > 8 for words in bitmaps for w in words) or max(map(len, bitmaps), default=0) < 2:
+    if (
+        any(len(word) > 8 for words in bitmaps for word in words)
+        or max(map(len, bitmaps), default=0) < 2
+    ):
         return 64, ""
 
     names = (name for name in vars(codes) if name.startswith(("KEY_", "BTN_")))

@@ -32,12 +32,14 @@ from harness.bluetooth import inputs
 from harness.bluetooth.controllers import layout
 from harness.bluetooth.controllers.models import MODELS
 
-RATE, UPDATES = 1000, 60  # events and updates of the effect in a second
+RATE = 1000  # events per second
+UPDATES = 60  # updates of the effect per second
 PLAYS = 50
 AIM = 1.1
 ADDRESS = "AA:BB:CC:DD:EE:FF"
 _UPLOAD = 0x40304580  # EVIOCSFF
-_CREATE2, _OUTPUT = 11, 6  # include/uapi/linux/uhid.h
+_CREATE2 = 11  # UHID_CREATE2 in include/uapi/linux/uhid.h
+_OUTPUT = 6  # UHID_OUTPUT in the same header
 
 
 def main() -> int:

@@ -39,7 +39,8 @@ _log = logging.getLogger(__name__)
 QUIET = 0.25
 # The thread makes at most STEPS steps in PERIOD, so that a program cannot use up the relay's CPU
 # time. That is enough to upload and play all effects in one period.
-STEPS, PERIOD = 40, 0.02  # s
+STEPS = 40
+PERIOD = 0.02  # s
 
 
 class Rumble:

@@ -47,7 +47,8 @@ _NO_OBJECTS = ObjectCache({})
 # time, and would be set again without a pause: asyncio calls it slightly early (base_events.py,
 # _run_once), and floats are rounded.
 _TIMER_MARGIN = 0.001  # seconds
-_FIRST_PAUSE, _LONGEST_PAUSE = 0.25, 5.0  # seconds between two attempts to connect
+_FIRST_PAUSE = 0.25  # seconds before the second attempt to connect; doubles with each failure
+_LONGEST_PAUSE = 5.0  # the most seconds between two attempts to connect
 
 
 class ReconnectingClient(LiveState):

@@ -41,7 +41,8 @@ def _add(described: Described, section: str, key: str, value: str, line: Line) -
     elif key == "id":
         described.ids = _list(value, line, 4)
     elif key == "properties":  # the last entry
-        described.props, described.is_complete = _list(value, line), bool(described.codes)
+        described.props = _list(value, line)
+        described.is_complete = bool(described.codes)
     elif section == "codes":
         described.codes[line.integer(key)] = _list(value, line)
     elif section == "absinfo":

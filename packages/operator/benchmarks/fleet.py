@@ -1,11 +1,12 @@
-"""Measure what other nodes cost an operator.
+"""Measure how the number of other nodes affects an operator's memory, CPU time and traffic.
 
     python packages/operator/benchmarks/fleet.py
 
-The operator has 4 controllers, and is a process of its own on a real API server, as in memory.py.
-Each other node is an Adapter, a Lease, and 4 Peripherals with Secrets. The CPU time is that for a
-controller that connects or disconnects, which is a pass and its writes. The traffic is counted by
-a proxy, with TLS and without the headers of TCP, for five minutes so that each watch is renewed.
+The operator serves 4 controllers, and runs as a process of its own against a real API server, as in
+memory.py. Each other node consists of an Adapter, a Lease, and 4 Peripherals with Secrets. The CPU
+time is measured for one connection or disconnection of a controller, which causes a pass and its
+writes. A proxy counts the traffic, with TLS and without the headers of TCP. It counts for five
+minutes, so that each watch is renewed.
 """
 
 from __future__ import annotations
@@ -63,11 +64,14 @@ class Proxy:
 
 @dataclass(frozen=True)
 class Cost:
-    """MiB, ms, and GB a month; the traffic of a leader is not measured."""
+    """The resources that the operator has used in one measurement."""
 
+    # The current and the largest resident memory, in MiB.
     resident: float
     peak: float
+    # The CPU time for one connection or disconnection, in ms.
     cpu: float
+    # The idle traffic with the API server, in GB a month. It is not measured for a leader.
     traffic: float
 
 
@@ -82,7 +86,10 @@ class Node:
 
 @asynccontextmanager
 async def node(plane: ControlPlane, api: Api, port: int = 0) -> AsyncIterator[Node]:
-    """Run the operator with its fakes. `port` is that of a proxy for the API server."""
+    """Run the operator with a fake bluetoothd, relay and kubelet during the `with` block.
+
+    With a `port`, the operator reaches the API server through the proxy at that port.
+    """
     async with AsyncExitStack() as stack:
         enter = stack.enter_async_context
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="op-", dir=TMPFS)))
@@ -106,7 +113,10 @@ def cpu_seconds(pid: int) -> float:
 
 
 async def measure(plane: ControlPlane, api: Api, is_leader: bool) -> Cost:
-    """A leader is measured within a minute, before it takes the other nodes for gone."""
+    """Run one operator, and return the memory, the CPU time and the traffic that it uses.
+
+    A leader is measured within a minute, before it regards the other nodes as gone.
+    """
     await api.delete(LEASES, names.LEADER_LEASE, NAMESPACE)
     proxy = Proxy(plane.server)
     server = await asyncio.start_server(proxy.serve, urlsplit(plane.server).hostname)

@@ -38,19 +38,19 @@ def request(node: Node, name: str, namespace: str = "games") -> None:
 
 
 async def quiet(_: Node) -> None:
-    """Nothing happens."""
+    """Wait for a minute without any load, as the baseline."""
     await asyncio.sleep(60)
 
 
 async def twenty_requests(node: Node) -> None:
-    """20 PairingRequests of 5 namespaces listen at the same time."""
+    """Keep 20 PairingRequests from 5 namespaces open for a minute."""
     for number in range(20):
         request(node, f"request-{number}", f"family-{number % 5}")
     await asyncio.sleep(60)
 
 
 async def advertisers(node: Node) -> None:
-    """A request listens, and 3,000 devices advertise, 50 new ones each second."""
+    """Keep a PairingRequest open for a minute while 3,000 devices appear, 50 each second."""
     node.bluetoothd.peers += [
         Peer(Address(f"02{number:010x}"), seen_after=1 + number / 50, rssi=-90)
         for number in range(3000)
@@ -60,7 +60,7 @@ async def advertisers(node: Node) -> None:
 
 
 async def reconnecting_pad(node: Node) -> None:
-    """A paired pad connects and disconnects five times a second."""
+    """Connect and disconnect a paired gamepad five times a second, for a minute."""
     path = node.bluetoothd.add_device(HCI0, PAD)
     node.bluetoothd.write_bond(path, 1)
     node.store_bond()
@@ -72,7 +72,7 @@ async def reconnecting_pad(node: Node) -> None:
 
 
 async def measure(load: Load) -> tuple[float, Counter[str], int]:
-    """Run one load for a simulated minute; returns the CPU seconds, the calls and the writes."""
+    """Run one load, and return the CPU seconds, the calls to bluetoothd and the API writes."""
     with tempfile.TemporaryDirectory() as folder:
         node = await Node.create("node-1", Server(), Path(folder))
         node.bluetoothd.plug_in(RADIO)

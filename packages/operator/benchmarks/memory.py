@@ -43,7 +43,7 @@ from harness.waiting import until
 NODE = "desk"
 RADIO = Address("04:4A:69:66:92:27")
 DISCOVERY = 20.0  # seconds in which the fake bluetoothd finds the advertisers
-IDLE = 60.0  # seconds, which is the period of its passes
+IDLE = 60.0  # seconds, which is the longest time between two passes of the operator
 SETTLE = 5.0  # seconds in which the operator handles what has changed
 # The files of the service account are not at their usual path, which belongs to the host.
 OPERATOR = """
@@ -56,7 +56,7 @@ sys.exit(main())
 
 
 class Relay(FakeRelay):
-    """A relay that has a mirror for each input node."""
+    """A fake relay that reports a connected mirror for each input node in its desired state."""
 
     def submit(self, desired: DesiredState, **_: object) -> None:
         self.desired = desired
@@ -102,7 +102,7 @@ def write_account(folder: Path, kubeconfig: Path, token: str) -> None:
 
 
 def add_controllers(bluez: FakeBluez, adapter: str, root: Path, count: int) -> None:
-    """Connect the controllers, and write the files of their bonds as the init container does."""
+    """Connect `count` fake controllers, and write their bonds to disk as a restore does."""
     for number in range(count):
         bond = load.bond(RADIO, number)
         folder = root / RADIO.colons / bond.device.colons

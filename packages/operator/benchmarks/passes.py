@@ -21,7 +21,10 @@ from load import HCI0, RADIO, Node, Server, connect_models
 
 
 async def measure(durations: list[float]) -> None:
-    """Let four controllers connect, and keep only the passes of the idle hours after that."""
+    """Run the operator with four connected controllers through an idle, simulated hour.
+
+    `durations` is cleared before that hour, so that it contains only the idle passes.
+    """
 
     async def user() -> None:
         for number in range(4):
@@ -43,7 +46,7 @@ async def measure(durations: list[float]) -> None:
 
 
 def main() -> None:
-    """Print the median."""
+    """Run the benchmark, and print the median CPU time of a pass."""
     patch = pytest.MonkeyPatch()
     real = Loop._pass
     durations = list[float]()

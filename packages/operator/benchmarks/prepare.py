@@ -30,7 +30,7 @@ PAUSE = 0.15  # seconds in which the operator and Kubernetes' controllers handle
 
 
 async def allocated_claim(api: Api, number: int) -> ClaimRef:
-    """Do what the scheduler does for a pod that claims one of the controllers."""
+    """Create a claim, and allocate one of the controllers to it as the scheduler would."""
     request = {"name": "controller", "exactly": {"deviceClassName": "bluetooth-input"}}
     body = {"metadata": {"name": f"pad-{number}", "namespace": "games"}}
     claim = await api.apply(RESOURCECLAIMS, body | {"spec": {"devices": {"requests": [request]}}})

@@ -1,7 +1,8 @@
-"""The command `bluetooth-operator`.
+"""The command line of `bluetooth-operator`, with the commands `run`, `doctor` and `restore`.
 
-`run` serves a node, and `doctor` finds out what is wrong. `restore` is for a bluetoothd that does
-not wait for `run --restore`, such as that of a host.
+`run` serves the radios of a node, and `doctor` finds out what is wrong on a node. `restore` writes
+the stored bonds to disk and exits. It is meant for a bluetoothd that does not wait for `run
+--restore`, such as the host's own bluetoothd.
 """
 
 from __future__ import annotations
@@ -37,13 +38,17 @@ exit status:
   130  Ctrl-C
 """
 
-# Each command imports its own module, because Python starts slowly on a Raspberry Pi.
+# Each command imports its module only when it runs, because imports are slow on a Raspberry Pi.
 
 
 def main(argv: list[str] | None = None) -> int:
-    """Run one of the commands; returns the exit status. An expected error is one line on stderr."""
+    """Run the command that the arguments name, and return the exit status.
+
+    An error that a user can correct is printed as one line on standard error, without a traceback.
+    """
     if isinstance(sys.stdout, io.TextIOWrapper):
-        sys.stdout.reconfigure(errors="replace")  # the locale may lack the letters of a name
+        # The encoding of the locale may lack some characters in the name of a device.
+        sys.stdout.reconfigure(errors="replace")
     parser = _parser()
     parsed = parser.parse_args(argv)
     logs.configure(parsed.log_format, _level(parsed))
@@ -91,7 +96,7 @@ def _parser() -> argparse.ArgumentParser:
     for command in (running, diagnosing):
         config.add_run_arguments(command)
     _deprecated.add_flags(running, restoring)
-    # Outside a pod: the kubelet names its node after the host, if it has no other name.
+    # Outside a pod, NODE_NAME is not set. By default the kubelet names its node after the host.
     diagnosing.set_defaults(
         node=config.from_environment("NODE_NAME") or socket.gethostname().lower()
     )
@@ -120,7 +125,10 @@ def _run(parsed: argparse.Namespace, configuration: config.Config) -> int:
 
 
 def _expected_errors() -> tuple[type[Exception], ...]:
-    """Errors that a user can correct. This is called only after an error, to save the imports."""
+    """Return the classes of the errors that a user can correct.
+
+    This is called only after an error has occurred, so that a normal start avoids these imports.
+    """
     from draplugin.kube import ApiError
 
     from .bonds.encryption import KeyFileError
@@ -129,7 +137,10 @@ def _expected_errors() -> tuple[type[Exception], ...]:
 
 
 def _level(parsed: argparse.Namespace) -> int:
-    """`doctor` reports itself what its clients would log."""
+    """Return the log level for the parsed options.
+
+    Without --verbose, `doctor` logs almost nothing, because it reports errors as findings.
+    """
     if parsed.verbose:
         return logging.DEBUG
     return logging.CRITICAL if parsed.command == "doctor" else logging.INFO
@@ -149,9 +160,12 @@ def _versions() -> str:
 
 
 async def _run_until_signal(configuration: config.Config) -> int:
-    """Run until SIGTERM or SIGINT. Mirrors, slices and prepared claims stay in place."""
-    # asyncio's buffer for each TLS connection is 256 KiB, and a TLS record has at most 16. The
-    # attribute is undocumented; if Python drops it, this line has no effect.
+    """Run the operator until SIGTERM or SIGINT, and return the exit status.
+
+    The mirrors, the ResourceSlices and the prepared claims stay in place when the operator ends.
+    """
+    # asyncio allocates a buffer of 256 KiB for each TLS connection, although a TLS record contains
+    # at most 16 KiB. The attribute is undocumented; if Python drops it, this line has no effect.
     asyncio.sslproto.SSLProtocol.max_size = 32 * 1024
     task = asyncio.current_task()
     assert task is not None
@@ -163,7 +177,7 @@ async def _run_until_signal(configuration: config.Config) -> int:
             from .bonds.restore import restore_in_pod
 
             await restore_in_pod(configuration)
-        # A third of the imports is left. They run while bluetoothd starts.
+        # This imports the remaining third of the modules, while bluetoothd is starting.
         from .run import run
 
         await run(configuration)

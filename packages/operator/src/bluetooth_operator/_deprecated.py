@@ -5,7 +5,8 @@ from __future__ import annotations
 import argparse
 from pathlib import Path
 
-# `restore` never used its own. The sockets have a new name for each process, not that of the pod.
+# The flags that each command accepts and ignores. `restore` never used these flags. --pod-uid is
+# ignored because each process gives its sockets a new name, instead of the UID of the pod.
 _IGNORED = {
     "run": ("--pod-uid",),
     "restore": ("--pod-uid", "--bus", "--cdi", "--plugins", "--registry", "--relay"),
@@ -13,7 +14,7 @@ _IGNORED = {
 
 
 def add_flags(running: argparse.ArgumentParser, restoring: argparse.ArgumentParser) -> None:
-    """Add the flags to the parsers of `run` and `restore`."""
+    """Add the hidden, deprecated flags to the parsers of the commands `run` and `restore`."""
     for flag in ("--plugins", "--registry"):
         running.add_argument(flag, type=Path, help=argparse.SUPPRESS)
     for parser, flags in ((running, _IGNORED["run"]), (restoring, _IGNORED["restore"])):

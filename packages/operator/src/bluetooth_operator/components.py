@@ -67,7 +67,10 @@ class Clients:
 
 
 class Components:
-    """The parts of one operator that observe the node and act on it. None is started here."""
+    """Creates and connects the parts of the operator that observe the node and act on it.
+
+    The constructor starts none of them; `run.run` does that.
+    """
 
     def __init__(
         self,
@@ -197,6 +200,7 @@ class Components:
 
 
 def _found(config: Config, state: State) -> frozenset[BondKey]:
+    """Return the bonds that existed before the operator first started, and log their devices."""
     found = found_bonds(config.bluetooth, (d.key for d in state.devices.values() if d.bonded))
     if listed := ", ".join(str(device) for _, device in sorted(found)):
         message = "bonds from before the operator are left alone, unless the cluster has them: %s"
@@ -209,7 +213,7 @@ def _radios(state: State) -> list[Address]:
 
 
 def _text(path: Path) -> str:
-    """The text of a file, empty if it does not exist."""
+    """Return the stripped text of a file, or an empty string if the file does not exist."""
     try:
         return path.read_text().strip()
     except FileNotFoundError:
@@ -219,8 +223,9 @@ def _text(path: Path) -> str:
 def _plugin(
     config: Config, api: Api, store: Store, recorder: Recorder, handler: ControllerHandler
 ) -> Plugin:
-    # A new name for each process: the kubelet waits up to two minutes before it tries a socket
-    # again that did not answer (pkg/kubelet/pluginmanager/reconciler, Kubernetes 1.37).
+    # Each process gives its sockets a new name, because the kubelet waits up to two minutes before
+    # it retries a socket that did not answer (pkg/kubelet/pluginmanager/reconciler, Kubernetes
+    # 1.37).
     unique = str(uuid.uuid4())
     folders = {"plugins": config.plugins, "registry": config.registry}
     environment = NodeEnvironment(api, config.node, config.kubelet, config.cdi, unique, **folders)

@@ -13,44 +13,56 @@ MAX_PORT = 65535
 
 @dataclass(frozen=True, kw_only=True)
 class Config:
-    """Names and paths. The kubelet's directories have the same path inside and outside the pod.
+    """The configuration of the operator, mostly names and paths from its command line."""
 
-    The container of bluetoothd writes to the file `refused` why it does not start bluetoothd.
-    `settings` has the entries of the ConfigMap bluetoothd.
-    `plugins` and `registry` replace two directories in `kubelet`; their flags are deprecated.
-    `restore`: write the bonds to disk first, see `bonds.restore`.
-    `metrics_address` is the host and port at which metrics are served, None if they are off.
-    """
-
+    # The name of the node on which the operator runs.
     node: str
+    # The namespace of the Secrets with bonds, and of the Leases.
     namespace: str = "bluetooth-system"
+    # None stands for the pod's service account, or else the kubeconfig that kubectl uses.
     kubeconfig: Path | None = None
+    # The storage directory of bluetoothd.
     bluetooth: Path = Path("/var/lib/bluetooth")
+    # The D-Bus address of bluetoothd's bus; None for the system bus.
     bus: str | None = None
+    # The file in which bluetoothd's container explains why it does not start bluetoothd.
     refused: Path = Path("/run/dbus/refused")
+    # The directory in which the ConfigMap named bluetoothd is mounted.
     settings: Path = Path("/etc/bluetooth/user")
+    # The socket of the relay.
     relay: Path = Path("/run/bluetooth.liken.sh/relay.sock")
+    # The directory of the CDI files.
     cdi: Path = Path("/var/run/cdi")
+    # The root directory of the kubelet. It has the same path inside and outside the pod.
     kubelet: Path = Path("/var/lib/kubelet")
+    # These two replace the directories for plugins and for their registration below `kubelet`.
+    # Their flags are deprecated.
     plugins: Path | None = None
     registry: Path | None = None
+    # The directory of the files that the probes of the container read.
     health: Path = Path("/run/health")
+    # The file with the keys that encrypt the Secrets; None without encryption.
     bond_keys: Path | None = None
+    # Whether to write the stored bonds to disk before the operator starts; see `bonds.restore`.
     restore: bool = False
+    # The host and the port at which metrics are served; None if metrics are off.
     metrics_address: tuple[str, int] | None = None
+    # Whether to write status and metrics as liken's Go operator does.
     liken_status: bool = False
 
 
 def from_environment(name: str) -> str | None:
-    """A variable of the environment. An empty one is unset, as templates write that.
+    """Return the value of an environment variable, or None if it is unset or empty.
 
-    As the default of an option, argparse checks it with the option's `type`, but not `choices`.
+    An empty variable counts as unset, because templates write that for a missing value. If the
+    result is the default of an option, argparse checks it with the option's `type`, but not against
+    its `choices`.
     """
     return os.environ.get(name, "").strip() or None
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    """Add the options that both commands have: where Kubernetes and the bonds are."""
+    """Add the options that all commands accept: where to find Kubernetes and the bonds."""
     parser.add_argument(
         "--node",
         type=_name,
@@ -78,7 +90,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def add_run_arguments(parser: argparse.ArgumentParser) -> None:
-    """Add the options that only the running operator has."""
+    """Add the options that only the commands `run` and `doctor` accept."""
     parser.add_argument("--bus", help="D-Bus address of bluetoothd's bus (default: the system bus)")
     _add_path(parser, "--relay", "the socket of the relay")
     _add_path(parser, "--cdi", "the directory of the CDI files")
@@ -115,7 +127,10 @@ def _boolean(text: str) -> bool:
 
 
 def _address(text: str) -> tuple[str, int]:
-    """The host and the port. An IPv6 address may be in brackets; Kubernetes gives it without."""
+    """Parse HOST:PORT into the host and the port. Raises ArgumentTypeError.
+
+    The brackets around an IPv6 address are optional, because Kubernetes passes it without them.
+    """
     host, _, port = text.rpartition(":")
     if not host or not re.fullmatch("[0-9]{1,5}", port) or int(port) > MAX_PORT:
         raise argparse.ArgumentTypeError(f"{text!r} is not HOST:PORT, such as 127.0.0.1:9477")
@@ -130,7 +145,7 @@ def _add_path(parser: argparse.ArgumentParser, option: str, description: str) ->
 
 
 def from_arguments(parsed: argparse.Namespace) -> Config:
-    """The settings from parsed options. Raises ValueError if a required one is missing."""
+    """Return the configuration from parsed options. Raises ValueError without a node name."""
     if not parsed.node:
         raise ValueError("--node is required: the name of the node that the operator runs on")
     names = {item.name for item in fields(Config)}

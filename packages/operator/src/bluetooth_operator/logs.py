@@ -1,9 +1,11 @@
-"""The log on standard error, as text for people or as JSON for programs that collect logs.
+"""Configures the log on standard error, as text for people or as JSON for log collectors.
 
-Devices choose their own names, and these are in messages. Both formats escape every character that
-could add a line or control a terminal. A line about an object has its name in the same keys
-everywhere (`extra` of the logging calls): `adapter`, `peripheral`, `request` and `claim`. Text
-leaves them out, because the messages contain the names.
+Messages contain the names of devices, and a device chooses its own name. Both formats therefore
+escape every character that could add a line or control a terminal.
+
+A log call about an object passes the object's name in `extra`, always under the same keys:
+`adapter`, `peripheral`, `request` and `claim`. The text format leaves these keys out, because the
+messages already contain the names.
 """
 
 from __future__ import annotations
@@ -25,16 +27,16 @@ class TextFormatter(logging.Formatter):
         super().__init__("%(asctime)s %(levelname)s %(name)s: %(message)s")
 
     def formatMessage(self, record: logging.LogRecord) -> str:  # noqa: N802 - of the base class
-        """Return the line of a record."""
+        """Return the line for a log record, with unprintable characters escaped."""
         return escaped(super().formatMessage(record))
 
     def formatException(self, ei: _ExceptionInfo) -> str:  # noqa: N802 - of the base class
-        """Return the traceback, whose last line can contain the name of a device."""
+        """Return the traceback with each line escaped, because it can contain a device's name."""
         return "\n".join(map(escaped, super().formatException(ei).split("\n")))
 
 
 def escaped(text: str) -> str:
-    r"""The text with an escape sequence instead of each character that cannot be printed.
+    r"""Return the text with each unprintable character replaced by its escape sequence.
 
     >>> escaped("Pad\n\x1b[31m")
     'Pad\\n\\x1b[31m'
@@ -45,14 +47,17 @@ def escaped(text: str) -> str:
 
 
 def configure(form: str, level: int) -> None:
-    """Write the log of this process in one of the `FORMATS`, from a level of `logging` on."""
+    """Send the log of this process to standard error.
+
+    `form` is one of the `FORMATS`, and `level` is the lowest level of `logging` that is written.
+    """
     handler = logging.StreamHandler(sys.stderr)
     handler.setFormatter(formatter(form))
     logging.basicConfig(level=level, handlers=[handler])
 
 
 def formatter(form: str) -> logging.Formatter:
-    """The formatter for one of the `FORMATS`."""
+    """Return the log formatter for one of the `FORMATS`, "text" or "json"."""
     if form == "text":
         return TextFormatter()
     from pythonjsonlogger.json import JsonFormatter

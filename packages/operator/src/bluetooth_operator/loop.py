@@ -1,7 +1,8 @@
-"""The one loop: observe, plan, act, whenever something has changed and at least once a minute.
+"""The operator's reconcile loop, which observes, plans and acts.
 
-It is level-triggered: each pass reads everything and decides everything again, so a pass that was
-missed, a process that was killed and an event that arrived twice all lead to the same state.
+A pass runs whenever something has changed, and at least once a minute. The loop is level-triggered:
+each pass reads everything and decides everything again. So a missed pass, a killed process and an
+event that arrived twice all lead to the same state.
 """
 
 from __future__ import annotations
@@ -19,16 +20,19 @@ from .world import World
 _log = logging.getLogger(__name__)
 
 RESYNC = 60.0  # seconds
-# Changes arrive in bursts (bluetoothd sends one signal a property); one pass serves a whole burst.
+# The seconds between a change and its pass. Changes arrive in bursts, because bluetoothd sends one
+# signal for each property, and this delay lets one pass handle a whole burst.
 SETTLE = 0.05
-LONGEST_PAUSE = 5.0  # seconds after a failed pass, in which no change starts another
+# The longest pause after a failed pass, in seconds. No change starts a pass during that pause.
+LONGEST_PAUSE = 5.0
 
 
 class Loop:
-    """Runs passes; `wake` asks for one soon, from any callback of the event loop.
+    """The reconcile loop, which runs a pass after each call of `wake` and at each deadline.
 
-    `observe` returns the World, `act` applies a plan and returns the seconds until it needs the
-    next pass, or None. Each pass runs inside the context manager that `measure` returns.
+    In a pass, `observe` returns the World, `decide` computes the plan, and `act` applies it. `act`
+    returns the seconds until it needs the next pass, or None. Each pass runs inside the context
+    manager that `measure` returns.
     """
 
     def __init__(
@@ -45,11 +49,14 @@ class Loop:
         self._woken = asyncio.Event()
 
     def wake(self) -> None:
-        """Ask for a pass: something may have changed."""
+        """Request a pass soon, because something may have changed.
+
+        Any callback of the event loop may call this. Other threads use `wakeup.Wakeup`.
+        """
         self._woken.set()
 
     async def run(self) -> None:
-        """Run pass after pass until cancelled. One that fails is logged and repeated."""
+        """Run passes until cancelled. A pass that raises is logged, and the loop continues."""
         backoff = Backoff(SETTLE, LONGEST_PAUSE)
         while True:
             self._woken.clear()
@@ -66,8 +73,8 @@ class Loop:
             await self._sleep(wait)
 
     async def _sleep(self, longest: float) -> None:
-        # Not asyncio.wait_for: until Python 3.12 it swallows a cancellation that arrives together
-        # with the event (cpython #86296), and the operator would not end.
+        # This avoids asyncio.wait_for. Before Python 3.12 it swallows a cancellation that arrives
+        # together with the event (cpython #86296), so that the operator would not end.
         try:
             async with asyncio.timeout(longest):
                 await self._woken.wait()
@@ -76,7 +83,7 @@ class Loop:
         await asyncio.sleep(SETTLE)
 
     def _pass(self) -> float:
-        """Observe, plan and act once; returns the seconds until the next pass."""
+        """Observe, plan and act once, and return the seconds until the next pass is due."""
         world = self._observe()
         decided = self._decide(world)
         delays = [RESYNC]
@@ -86,5 +93,5 @@ class Loop:
         if decided.next_deadline is not None:
             delays.append(decided.next_deadline - world.now + SETTLE)
         # asyncio calls timers slightly too early (base_events.py, _run_once). Without a lower limit
-        # the loop would then run passes without a pause until the instant has come.
+        # the loop would then run passes without a pause until the deadline is reached.
         return max(min(delays), SETTLE)

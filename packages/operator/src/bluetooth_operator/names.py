@@ -12,17 +12,18 @@ CDI_KIND = f"{DRIVER}/controller"
 MEDIA_SUFFIX = "-media"
 SUPPORTS_SOUND = "sound.liken.sh/supportsSound"
 
-# Attributes that all devices of the driver have. `draplugin lint` finds this in the entry points.
+# The attributes that every device of the driver publishes. `draplugin lint` finds this list through
+# the entry points of the package.
 COMMON_ATTRIBUTES = ("address",)
 
 # These finalizers delay a deletion until the operator that serves the radio has done its part.
 PERIPHERAL_FINALIZER = f"{GROUP}/unpair"
 ADAPTER_FINALIZER = f"{GROUP}/adapter-present"
-# That of liken's Go operator. `kubectl bluetooth migrate` removes it as its last step.
+# The finalizer of liken's Go operator. `kubectl bluetooth migrate` removes it as its last step.
 GO_ADAPTER_FINALIZER = f"{GROUP}/radio-present"
 
-# Users commit Adapters and Peripherals for their specs. A tool that prunes one would unpair
-# devices.
+# These annotations keep Argo CD and Flux from pruning an object. Users commit Adapters and
+# Peripherals to Git for their specs, and a tool that pruned one of them would unpair devices.
 KEEP_ANNOTATIONS = {
     "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
     "kustomize.toolkit.fluxcd.io/prune": "disabled",
@@ -36,53 +37,60 @@ SYNC_MARKS = (
     "objectset.rio.cattle.io/id",
 )
 
-# On a Peripheral: disconnect the device once; see plan.controllers.switching_off.
+# On a Peripheral: a request to disconnect the device once; see `plan.controllers.switching_off`.
 DISCONNECT_ANNOTATION = f"{GROUP}/disconnect"
 
+# On a Peripheral and on a bond Secret: the radio with which the device is paired.
 ADAPTER_LABEL = f"{GROUP}/adapter"
 # On a bond Secret: the namespace and the UID of the PairingRequest for which the bond was made.
 NAMESPACE_LABEL = f"{GROUP}/namespace"
 REQUEST_ANNOTATION = f"{GROUP}/request"
-# On a bond Secret: the number of the pairing whose keys it has; see kinds/ledger.py.
+# On a bond Secret: the number of the pairing that made its keys; see `kinds.ledger`.
 PAIRING_ANNOTATION = f"{GROUP}/pairing"
-# On a bond Secret: "true" if the device is blocked, so that it is also without its Peripheral.
+# On a bond Secret: "true" if the device is blocked, so that the block outlasts its Peripheral.
 BLOCKED_ANNOTATION = f"{GROUP}/blocked"
-# On a Secret with a key in doubt, instead of ADAPTER_LABEL, by which every release loads a bond.
+# On a Secret with a held key: the radio. It replaces ADAPTER_LABEL, because every release of the
+# operator loads a Secret with that label into bluetoothd.
 HELD_LABEL = f"{GROUP}/held"
-# In its name, between the device and its receipt.
+# In the name of a Secret with a held key: the separator between the device and the receipt.
 HELD_INFIX = "-held-"
-# At the end of the name of a Secret that has the spec of an object which the operator will create.
+# The end of the name of a Secret in which `kubectl bluetooth restore` has left the spec of an
+# Adapter or a Peripheral that the operator will create.
 SPEC_SUFFIX = "-spec"
-# On an encrypted bond Secret: the name of the key, so that a selector finds those with an old key.
+# On an encrypted bond Secret: the name of the encryption key, so that a label selector can find the
+# Secrets that still use an old key.
 KEY_LABEL = f"{GROUP}/key"
-# On a bond Secret and on a Lease: see kinds/formats.py.
+# On a bond Secret and on a Lease: the version of the stored format; see `kinds.formats`.
 FORMAT_ANNOTATION = f"{GROUP}/format"
 SECRET_TYPE = f"{GROUP}/bond"
 SECRET_PREFIX = "bluetooth-bond-"  # noqa: S105 - a name, not a secret
 IDENTITY_PREFIX = "bluetooth-identity-"
-# On the Secret with the identity key of a radio: the radio.
+# On the Secret with the identity key of a radio: the address of that radio.
 IDENTITY_LABEL = f"{GROUP}/identity"
 NODES_KEY = "nodes.json"
 
 TAINT_DISCONNECTED = f"{DRIVER}/disconnected"
 TAINT_NO_INPUT_NODE = f"{DRIVER}/no-input-node"
 TAINT_NODE_MOVED = f"{DRIVER}/node-moved"
-# The condition of a device in the status of a claim whose pods are evicted: plan.claims.evictions.
+# The condition that a device gets in the status of a claim whose pods are being evicted; see
+# `plan.claims.evictions`.
 EVICTING = "Evicting"
 # On a pod: the name of a ResourceClaimTemplate; see deploy/components/claim-by-annotation.
 CLAIM_ANNOTATION = f"{GROUP}/claim"
 # The folder of the relay's option --openable-nodes.
 OPENABLE_NODES = "/dev/.udev/bluetooth.liken.sh"
 
-# On the Lease of each operator: what selects it, and the radios of its node.
+# On the Lease of each operator: the label by which these Leases are listed.
 OPERATOR_LABEL = ("app.kubernetes.io/name", "bluetooth-operator")
+# On the Lease of each operator: the radios of its node.
 ADAPTERS_ANNOTATION = f"{GROUP}/adapters"
-# There too: see `kinds.ledger.receipt`.
+# On the Lease of each operator: the receipts of its node; see `kinds.ledger.receipt`.
 RECEIPTS_ANNOTATION = f"{GROUP}/receipts"
-# Operators of 0.1.0 take the first name among the Leases for the leader's. This one comes before
-# those of nodes, so none of them leads while it is renewed.
+# The name of the leader's Lease. An operator of release 0.1.0 takes the Lease whose name sorts
+# first for the leader's. This name sorts before the names of nodes, so no such operator leads while
+# this Lease is renewed.
 LEADER_LEASE = "0--leader"
-# On an Adapter, by the leader: the other nodes that have a radio with the same address.
+# On an Adapter, set by the leader: the other nodes that have a radio with the same address.
 ALSO_ON_ANNOTATION = f"{GROUP}/also-on"
 # On an Adapter without spec.privacy: the mode that it has taken from the other radios of its node.
 FOLLOWED_PRIVACY_ANNOTATION = f"{GROUP}/followed-privacy"

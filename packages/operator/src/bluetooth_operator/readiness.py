@@ -1,4 +1,4 @@
-"""Why the operator is not ready, for its log and for the readiness probe of its container."""
+"""Explains why the operator is not ready, for its log and for its container's readiness probe."""
 
 from __future__ import annotations
 
@@ -6,10 +6,11 @@ from draplugin import Registration
 
 
 def problem(*, listed: bool, registration: Registration) -> str:
-    """What the operator lacks, and what a user can do; empty if the operator is ready.
+    """Return why the operator is not ready and what a user can do, or "" if it is ready.
 
-    `listed` says whether all its objects were read from the API server. Bluetooth is no condition:
-    without a radio or bluetoothd the operator still publishes the devices, with taints.
+    `listed` says whether the operator has listed its objects from the API server, and
+    `registration` is the state of its registration with the kubelet. Readiness does not depend on
+    Bluetooth: without a radio or bluetoothd, the operator still publishes the devices, with taints.
     """
     if not listed:
         return (

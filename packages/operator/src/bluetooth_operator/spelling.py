@@ -1,4 +1,8 @@
-"""How the driver spells its attributes and taints, for `draplugin lint` and `draplugin explain`."""
+"""Describes the valid spellings of the driver's attributes and taints.
+
+`draplugin lint` and `draplugin explain` use `SPELLING` to correct the selectors and tolerations of
+a claim, such as an address that is written with dashes instead of colons.
+"""
 
 from __future__ import annotations
 
@@ -39,6 +43,8 @@ def _number(value: Value) -> Value | None:
 
 
 def _one_of(words: Iterable[str | None]) -> Callable[[Value], Value | None]:
+    """Return a function that finds the word that a value means, comparing only their letters."""
+
     def letters(text: Value) -> str:
         return re.sub("[^a-z]", "", str(text).lower())
 

@@ -1,6 +1,8 @@
-"""Everything that the operator knows at one instant, as one frozen value from which plans are made.
+"""Defines `World`, the frozen value with everything that the operator knows at one instant.
 
-Every source can be unavailable and says so: `bluez.available`, `relay` None, `cluster` None.
+Plans are computed from a World and from nothing else. Each source of facts can be unavailable, and
+the World shows that: `bluez.available` is false without bluetoothd, `relay` is None without the
+relay, and `cluster` is None until the Kubernetes objects have been listed.
 """
 
 from __future__ import annotations
@@ -28,125 +30,141 @@ from .settings.lines import Settings
 
 @dataclass(frozen=True, slots=True)
 class PairingFailure:
-    """Why a pairing ended without a bond; `message` is the error without a full stop.
+    """The reason why an attempt to pair a device ended without a bond."""
 
-    `bond_removed` says whether the device's earlier bond was already removed from bluetoothd.
-    """
-
+    # The reason for the condition of the PairingRequest.
     reason: Reason
+    # The text of the error, without a full stop.
     message: str
+    # Whether the attempt has already removed the device's earlier bond from bluetoothd.
     bond_removed: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class WindowState:
-    """The observed state of one pairing window.
+    """The observed state of a pairing window, as it applies to one PairingRequest."""
 
-    `approved` is the address in `spec.device`, set while its pairing runs. `bonding` is the address
-    of the device that is being paired, and `paired` its address after a successful pairing. These
-    two differ from `approved` if the device advertises a private address. `problem` says why the
-    radio does not search for devices now.
-    """
-
+    # The devices that discovery has found.
     seen: tuple[SeenDevice, ...] = ()
+    # The address in the request's `spec.device`. It is set only while that device is being paired.
     approved: Address | None = None
+    # The current address of the device that is being paired. It differs from `approved` if the
+    # device advertises a private address.
     bonding: Address | None = None
+    # The passkey or PIN that the running pairing needs the user to see, enter or confirm.
     prompt: Prompt | None = None
+    # The address of the device after a successful pairing. It too can differ from `spec.device`.
     paired: Address | None = None
+    # Why the last attempt to pair the device failed.
     failure: PairingFailure | None = None
+    # Why the radio is not searching for devices; empty if there is no such problem.
     problem: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class Cluster:
-    """The Kubernetes objects that this operator watches; the requests oldest first.
+    """The cached copies of the Kubernetes objects that this operator watches."""
 
-    `radios` are those whose objects are included, None for all. The Secret or the Peripheral of an
-    `unread` device may exist although it is not included yet. `is_whole`: all objects of other
-    nodes are included, except their Secrets. `is_stale`: the objects are being listed again.
-    `unmigrated` are the radios of the Go operator. Their objects are not included.
-    `held` are the Secrets with keys in doubt.
-    """
-
+    # The Adapters, by the address of their radio.
     adapters: Mapping[Address, AdapterObject] = field(default_factory=dict)
+    # The Peripherals, by the address of their device.
     peripherals: Mapping[Address, Peripheral] = field(default_factory=dict)
+    # The PairingRequests, the oldest first.
     requests: tuple[PairingRequest, ...] = ()
+    # The Secrets with bonds, by the address of their device. Held keys are not among them.
     bonds: Mapping[Address, StoredBond] = field(default_factory=dict)
+    # The radios whose objects have been listed and are included here. None stands for all radios.
     radios: frozenset[Address] | None = None
+    # The devices whose Secret or Peripheral has not been read yet, and so may exist although it is
+    # not included.
     unread: frozenset[Address] = frozenset()
+    # Whether the objects of all other nodes are included too, except for their Secrets.
     is_whole: bool = True
+    # Whether the copies may be outdated, because a watch is listing its objects again.
     is_stale: bool = False
+    # The radios that still belong to liken's Go operator. Their objects are not included.
     unmigrated: frozenset[Address] = frozenset()
+    # The Secrets with held keys, which wait for a user's decision.
     held: tuple[StoredBond, ...] = ()
-    # The Secrets with identity keys by their radio, and the radios for which they were looked up.
+    # The Secrets with identity keys, by the address of their radio.
     identities: Mapping[Address, StoredBond] = field(default_factory=dict)
+    # The radios for which that Secret has been looked up, whether it exists or not.
     read_identities: frozenset[Address] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
 class DatastoreRestore:
-    """When the API server was found at an earlier state, and the bonds that this has let in."""
+    """A restore of the API server's datastore from a snapshot, and the changes that it undid."""
 
+    # When the operator noticed the restore, in seconds since the epoch.
     at: float
+    # The bonds that were unpaired, blocked or moved after the datastore snapshot was taken, and
+    # whose devices may connect again because of the restore.
     revived: frozenset[BondKey] = frozenset()
-    # The values of `spec.privacy` that the restore has undone, by their radio.
+    # The values of `spec.privacy` that the restore has undone, by the address of their radio.
     lost_privacy: Mapping[Address, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
 class Uninstall:
-    """Whether the operator's kinds or its namespace are being deleted, as last read.
+    """The result of the last check whether the operator is being uninstalled."""
 
-    `checked` are the UIDs of the deleted objects that were known before this was read.
-    """
-
+    # The UIDs of the Adapters and Peripherals that were known to be deleted before the check.
     checked: frozenset[str] = frozenset()
+    # Whether the operator's CustomResourceDefinitions or its namespace are being deleted.
     active: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class MissingInputNode:
-    """Since when a device has had no input node, and how many connections before had none."""
+    """A record of how long a connected input device has been without any input node."""
 
+    # When the device was first seen in this state, in seconds since the epoch.
     since: float
+    # How many connections of the device in a row, before this one, were without an input node too.
     earlier: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class SwitchedOff:
-    """When the operator disconnected a device, and after how long without use; 0 for a request."""
+    """A record of when and why the operator disconnected a device."""
 
+    # The time of the disconnection, in seconds since the epoch.
     at: float
+    # The idle timeout that the device had reached, or 0 if a user requested the disconnection.
     idle_seconds: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class Privacy:
-    """A value of `Adapter.spec.privacy`, and the radios that need their identity keys for it.
+    """The privacy setting of bluetoothd, which decides whether radios use private addresses."""
 
-    `problem` says why the stored setting cannot be read. It is then not replaced.
-    """
-
+    # A value of `Adapter.spec.privacy`.
     mode: str = NO_PRIVACY
+    # The radios that need their identity keys for this mode.
     radios: frozenset[Address] = frozenset()
+    # Why the setting that is stored on this node cannot be read. It is not replaced in that case.
     problem: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LeFaults:
-    """What failed LE connections have left behind: see `observe.le_faults`.
+    """The faults that failed LE connections have left in the kernel and in bluetoothd.
 
-    `stale_links`: devices that are connected only for bluetoothd, or whose link is never encrypted.
-    `stuck_connections`: devices that the kernel has been connecting for too long.
-    `stalled_radios`: the radios on which that does not end.
-    `failures`: for each radio a number that rises when the kernel may have stopped scanning.
-    `next_check_at`: when any of this may change without an event.
+    `observe.le_faults` finds them, and explains how they arise.
     """
 
+    # The devices that bluetoothd shows as connected although the kernel has no link to them, or
+    # whose link has stayed unencrypted.
     stale_links: frozenset[BondKey] = frozenset()
+    # The devices that the kernel has been trying to connect for too long.
     stuck_connections: frozenset[BondKey] = frozenset()
+    # The radios on which such an attempt has lasted longer than any attempt that succeeds.
     stalled_radios: frozenset[Address] = frozenset()
+    # A counter for each radio, which rises whenever the kernel may have stopped scanning.
     failures: Mapping[Address, int] = field(default_factory=dict)
+    # When to read the kernel's links again, because they may change without an event. The unit is
+    # seconds since the epoch, and None means that no check is needed.
     next_check_at: float | None = None
     # How often each device has connected again after it had refused its key.
     returns_after_refusal: Mapping[BondKey, int] = field(default_factory=dict)
@@ -154,10 +172,14 @@ class LeFaults:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RadioFaults:
-    """The faults and limits of radios that only the kernel shows: see `observe.radio_faults`."""
+    """The faults and limits of radios that the kernel shows and bluetoothd does not.
 
-    # The radios that have stopped answering, and those of them whose reset is due.
+    `observe.radio_faults` finds them.
+    """
+
+    # The radios that have stopped answering commands.
     unresponsive: frozenset[Address] = frozenset()
+    # The unresponsive radios whose reset is due.
     to_reset: frozenset[Address] = frozenset()
     # How often each radio has stopped answering since the operator started.
     hangs: Mapping[Address, int] = field(default_factory=dict)
@@ -179,7 +201,7 @@ _Function = TypeVar("_Function", bound=Callable[..., object])
 
 
 def derived(function: _Function) -> _Function:
-    """Compute a function of a World only once for each World."""
+    """Decorate a function of a World so that its result is computed once for each World."""
 
     @wraps(function)
     def once(world: World) -> object:
@@ -206,17 +228,19 @@ class World:
 
     # -- bluetoothd
 
-    # The radios and devices that bluetoothd shows on D-Bus.
+    # The radios and devices that bluetoothd shows on D-Bus. Whether a radio is blocked by rfkill is
+    # added from the kernel.
     bluez: State = field(default_factory=State)
     # Why bluetoothd's container did not start the daemon, as one sentence with the remedy.
     bluetoothd_start_error: str = ""
-    # Whether bluetoothd is being restarted so that it loads bonds.
+    # Whether the operator is restarting bluetoothd, which it does to load bonds, to change the
+    # privacy setting, or to unblock an LE input device.
     is_loading: bool = False
     # The privacy setting with which bluetoothd was started.
     privacy: Privacy = Privacy()
-    # The settings from the user's ConfigMap with which bluetoothd was started.
+    # The settings from the user's ConfigMap, as they were when the operator's pod started.
     settings: Settings = field(default_factory=Settings)
-    # The state of each pairing window, by the UID of its PairingRequest.
+    # The state of the pairing window for each PairingRequest that has one, by the request's UID.
     windows: Mapping[str, WindowState] = field(default_factory=dict)
     # When and why the operator last disconnected each device; see `plan.controllers.switching_off`.
     switched_off: Mapping[Address, SwitchedOff] = field(default_factory=dict)
@@ -226,7 +250,8 @@ class World:
     # The addresses of the radios that the kernel lists. They are read only while bluetoothd is
     # unavailable, and are None otherwise.
     kernel_radio_addresses: frozenset[Address] | None = None
-    # The address of each radio, by the kernel's name for it, such as hci0.
+    # The address of each radio, by the kernel's name for it, such as hci0. It is read at most once
+    # in ten seconds.
     kernel_radios: Mapping[str, Address] = field(default_factory=dict)
     # The faults and limits of radios that bluetoothd does not show.
     radio_faults: RadioFaults = field(default_factory=RadioFaults)
@@ -237,11 +262,13 @@ class World:
 
     # -- the keys on this node
 
-    # The files of each complete bond in bluetoothd's storage directory, by file name.
+    # The files of each bond that bluetoothd has loaded and has finished writing, by file name.
     bond_files: Mapping[BondKey, Mapping[str, bytes]] = field(default_factory=dict, repr=False)
-    # The files that exist of all other bonds, such as a bond that bluetoothd is still writing.
+    # The files, as far as they exist, of every other bond that bluetoothd has loaded or the ledger
+    # lists. An example is a bond that bluetoothd is still writing.
     changing_files: Mapping[BondKey, Mapping[str, bytes]] = field(default_factory=dict, repr=False)
-    # The file with each identity key that the operator has written on this node, by its radio.
+    # The content of the file with each identity key that the operator has written on this node, by
+    # the address of its radio.
     identities: Mapping[Address, bytes] = field(default_factory=dict, repr=False)
     # This node's record of where its keys came from.
     ledger: Ledger = field(default_factory=Ledger)
@@ -249,7 +276,8 @@ class World:
     receipts: frozenset[str] = frozenset()
     # The bonds that were in the storage directory before the operator first started.
     found_bonds: frozenset[BondKey] = frozenset()
-    # The bonds that this process has loaded into bluetoothd; see `plan.storage.removed_bonds`.
+    # How often this process has restarted bluetoothd to load each bond; see
+    # `plan.storage.removed_bonds`.
     loads: Mapping[BondKey, BondLoads] = field(default_factory=dict)
     # Why the storage directory cannot be written; empty if it can.
     storage_problem: str = ""
@@ -260,11 +288,12 @@ class World:
 
     # The watched Kubernetes objects; None until they have been listed once.
     cluster: Cluster | None = None
-    # Whether the last renewal of this node's Lease has reached the API server.
+    # Whether the API server answered the last attempt to renew this node's Lease. A refusal counts
+    # as an answer.
     api_reachable: bool = True
     # The radios of each node with a running operator; None unless this operator is the leader.
     operators: Mapping[str, frozenset[Address]] | None = None
-    # The last restore of the datastore from a snapshot; None unless one was noticed recently.
+    # The last restore of the datastore from a snapshot; None unless one was noticed within a day.
     restore: DatastoreRestore | None = None
     # Whether the operator is being uninstalled.
     uninstall: Uninstall = Uninstall()
@@ -281,9 +310,10 @@ class World:
     prepared: tuple[PreparedController, ...] = ()
     # The radios whose media bus is in a prepared claim.
     claimed_buses: frozenset[Address] = frozenset()
-    # The names of the devices that the kubelet has asked for, and that could not be prepared.
+    # The names of the devices in the claims that the operator has refused to prepare.
     requested_devices: frozenset[str] = frozenset()
-    # The controllers of the claims with rumble that are being prepared.
+    # The controllers for which a claim with rumble is being prepared. A controller can stay listed
+    # until that claim is unprepared.
     awaiting_rumble: frozenset[Address] = frozenset()
     # The paths of the CDI files that cannot be parsed, so that their devices are unknown.
     corrupt_files: tuple[str, ...] = ()
@@ -296,19 +326,20 @@ class World:
 
     # -- the operator itself
 
-    # The error of each action that keeps failing, by the target of the action.
+    # The last error of each action that has failed at least three times in a row, by the target of
+    # the action. Errors that only mean that the API server is unavailable are left out.
     failures: Mapping[str, str] = field(default_factory=dict)
     # The results of the functions with the decorator `derived`.
     _derived: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @property
     def objects(self) -> Cluster:
-        """The Kubernetes objects; empty before they have been listed."""
+        """The watched Kubernetes objects, or an empty `Cluster` until they have been listed."""
         return self.cluster or Cluster()
 
     @property
     def bluetoothd_problem(self) -> str:
-        """Why bluetoothd is unavailable, and what a user can do."""
+        """A message that tells a user why bluetoothd is unavailable, and what to do."""
         if self.bluetoothd_start_error:
             return f"Node {self.node}: {self.bluetoothd_start_error}"
         detail = self.bluez.detail or "it does not answer"
@@ -319,17 +350,20 @@ class World:
 
     @property
     def is_stale(self) -> bool:
-        """Whether the objects may be outdated by more than a moment."""
+        """Whether the cached Kubernetes objects may be outdated by more than a moment."""
         return not self.api_reachable or self.objects.is_stale
 
     @property
     def is_leader(self) -> bool:
-        """Whether this operator acts for radios that no operator serves."""
+        """Whether this operator is the leader, and has listed the objects of all nodes.
+
+        The leader acts for the radios that no operator serves.
+        """
         return self.operators is not None and self.objects.is_whole
 
     @derived
     def radios(self) -> Mapping[Address, Adapter]:
-        """The radios that bluetoothd shows now and that this operator serves."""
+        """Return the radios that bluetoothd shows now and that this operator serves, by address."""
         unserved = self.radios_in_use() | self.unread_radios()
         return {
             radio.address: radio
@@ -338,15 +372,18 @@ class World:
         }
 
     def unread_radios(self) -> frozenset[Address]:
-        """The radios whose objects are not listed: they have just appeared, or are unmigrated."""
+        """Return the radios that bluetoothd shows, but whose Kubernetes objects are not included.
+
+        Such a radio has just appeared, or still belongs to liken's Go operator.
+        """
         present = frozenset(radio.address for radio in self.bluez.adapters.values())
         return present - (present if self.objects.radios is None else self.objects.radios)
 
     def radios_in_use(self) -> frozenset[Address]:
-        """Radios of this node whose addresses belong to radios of other nodes.
+        """Return the radios of this node whose address is already in use on another node.
 
-        Some cheap radios all have the same address. The first one is served, until it is unplugged
-        or its operator is gone.
+        Some cheap radios all have the same address. Only the first of them is served, until it is
+        unplugged or its operator is gone.
         """
         adapters = (self.objects.adapters.get(r.address) for r in self.bluez.adapters.values())
         return frozenset(
@@ -357,7 +394,10 @@ class World:
 
     @derived
     def last_nodes(self) -> Mapping[Address, str]:
-        """The node where each radio was last seen. Without an Adapter, its Peripherals say it."""
+        """Return the name of the node on which each radio was last seen.
+
+        The name comes from the radio's Adapter, or from its Peripherals if there is no Adapter.
+        """
         peripherals = self.objects.peripherals.values()
         return {
             **{known.adapter: known.status.node for known in peripherals if known.adapter},
@@ -366,14 +406,20 @@ class World:
 
     @derived
     def owned_adapters(self) -> frozenset[Address]:
-        """The radios that this operator serves: those of this node, plugged in or unplugged."""
+        """Return the addresses of the radios that this operator serves.
+
+        These are the radios in `radios`, and the unplugged radios that were last seen on this node.
+        """
         watched = self.last_nodes() if self.objects.radios is None else self.objects.radios
         last_seen_here = (radio for radio in watched if self.last_nodes().get(radio) == self.node)
         return frozenset((*last_seen_here, *self.radios()))
 
     @derived
     def abandoned_adapters(self) -> Mapping[Address, str]:
-        """The radios whose operators are gone, with their nodes, if this operator is the leader."""
+        """Return the radios whose operator is gone, each with the node where it was last seen.
+
+        The result is empty unless this operator is the leader.
+        """
         return {
             radio: node
             for radio, node in (self.last_nodes().items() if self.is_leader else ())
@@ -383,7 +429,10 @@ class World:
         }
 
     def nodes_with(self, radio: Address) -> Sequence[str]:
-        """The nodes that have a radio with this address; only the leader knows them."""
+        """Return the nodes whose running operator reports a radio with this address.
+
+        The result is empty unless this operator is the leader.
+        """
         return self._nodes_by_radio().get(radio, ())
 
     @derived
@@ -395,28 +444,28 @@ class World:
         return nodes
 
     def files_of(self, key: BondKey) -> Mapping[str, bytes]:
-        """The files of a bond, complete or not."""
+        """Return the files of a bond on this node by name, even if they are not complete yet."""
         return self.changing_files.get(key) or self.bond_files.get(key, {})
 
     def window_of(self, request: PairingRequest) -> WindowState:
-        """The pairing window of a request as it is; an empty one while it is not open."""
+        """Return the state of a request's pairing window, or an empty state if it is not open."""
         return self.windows.get(request.metadata.uid, WindowState())
 
     def mirrors(self, address: Address) -> tuple[NodeState, ...]:
-        """The mirrors of a device that deliver its events.
+        """Return the mirrors (virtual input devices) that deliver the events of a device.
 
-        Those that the relay could not create are left out, and so are those of input nodes that the
-        device no longer has.
+        A mirror is left out if the relay could not create it, or if the device has returned without
+        the input node that it mirrors.
         """
         nodes = self.relay_state(address).nodes
         return tuple(node for node in nodes if node.path is not None and not node.replaced)
 
     def relay_state(self, address: Address) -> PeripheralState:
-        """The relay's report on a device; one without nodes if there is no report."""
+        """Return what the relay reports about a device, or an empty state if it reports nothing."""
         reported = self.relay.peripherals if self.relay else ()
         unknown = PeripheralState(address.colons)
         return next((known for known in reported if known.address == address.colons), unknown)
 
     def claims_on(self, address: Address) -> tuple[PreparedController, ...]:
-        """The prepared claims on a device."""
+        """Return the record of a device in each claim that is prepared for it on this node."""
         return tuple(claimed for claimed in self.prepared if claimed.address == address)

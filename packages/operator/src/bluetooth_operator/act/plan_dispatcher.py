@@ -21,7 +21,10 @@ from .retrying_runner import RetryingRunner
 
 @dataclass(slots=True)
 class PlanDispatcher:
-    """Applies plans; each part reconciles on its own afterwards."""
+    """Passes each part of a plan to the component that applies it.
+
+    The components then reconcile their parts independently of each other.
+    """
 
     runner: RetryingRunner
     windows: Windows
@@ -35,7 +38,10 @@ class PlanDispatcher:
     _publication: Publication = field(default_factory=Publication)
 
     def apply(self, plan: Plan) -> float | None:
-        """Apply a plan; returns the seconds after which a delayed publication is due, if any."""
+        """Start the actions of a plan, and give each component its desired state.
+
+        Return the seconds until a delayed update of the ResourceSlice is due, or None if none is.
+        """
         self.windows.set_desired(plan.windows)
         self.le_commands.set_desired(plan.le_devices)
         self.runner.submit(plan.actions)
@@ -57,7 +63,7 @@ class PlanDispatcher:
         return due - now if due > now else None
 
     async def stop(self) -> None:
-        """End the calls that are running, and close the pairing windows."""
+        """Cancel the running actions and commands, and close the pairing windows."""
         self.events.stop()
         await self.runner.stop()
         await self.le_commands.stop()

@@ -14,15 +14,18 @@ INTERVAL = 3.0  # seconds
 
 @dataclass(slots=True)
 class RateLimiter:
-    """The pace of one object's writes; times are seconds of one monotonic clock."""
+    """A rate limiter for the writes of one object: a burst, and then one write in each interval.
+
+    All times are seconds of the same monotonic clock.
+    """
 
     interval: float = INTERVAL
     _used_until: float = 0.0
 
     def next(self, now: float) -> float:
-        """When the next write may start; `now` if it need not wait."""
+        """Return the earliest time at which the next write may start; `now` if it need not wait."""
         return max(now, self._used_until - (BURST - 1) * self.interval)
 
     def count(self, now: float) -> None:
-        """Count a write."""
+        """Count a write that starts at `now` against the rate limit."""
         self._used_until = max(now, self._used_until) + self.interval

@@ -1,4 +1,4 @@
-"""Keeps the connection to the relay, and takes it back from any other client."""
+"""Keeps the operator connected to the relay, and reconnects if another client replaces it."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from uinputrelay import Client, DesiredState, Observed, SupersededError
 _log = logging.getLogger(__name__)
 
 TAKE_BACK_AFTER = 10.0  # seconds
-FIRST_STATE = 3.0  # seconds; a relay that runs answers in milliseconds
+FIRST_STATE = 3.0  # seconds; a running relay answers within milliseconds
 
 
 class RelayConnection:
@@ -32,23 +32,23 @@ class RelayConnection:
 
     @property
     def observed(self) -> Observed | None:
-        """The relay's state; None while it cannot be reached."""
+        """The state that the relay has last reported, or None while the relay cannot be reached."""
         return self._client.latest if self._client else None
 
     def apply(self, desired: DesiredState) -> None:
-        """Send this desired state now and after each reconnection."""
+        """Send this desired state to the relay, now and after each reconnection."""
         self._desired = desired
         if self._client is not None:
             self._client.apply(desired)
 
     async def wait_for_first_state(self, longest: float = FIRST_STATE) -> None:
-        """Return when the relay has sent its state, or after `longest` seconds."""
+        """Wait until the relay has reported its state once, but at most `longest` seconds."""
         with suppress(TimeoutError):
             async with asyncio.timeout(longest):
                 await self._answered.wait()
 
     async def run(self) -> None:
-        """Stay connected until cancelled."""
+        """Stay connected to the relay until cancelled. Reconnect if another client takes over."""
         while True:
             try:
                 await self._follow()

@@ -1,7 +1,8 @@
-"""Runs the actions of a plan at the same time, and retries each failed one with back-off.
+"""Runs the actions of a plan concurrently, and retries each failed action with back-off.
 
-There is no queue. An action that is still needed is in the next plan, so the executor remembers
-only what runs now, what failed and until when it waits, and what was done a moment ago.
+There is no queue, because an action that is still needed appears in the next plan again. The runner
+remembers only which actions are running, which have failed and how long they have to wait, and
+which were completed a moment ago.
 """
 
 from __future__ import annotations
@@ -21,13 +22,15 @@ _log = logging.getLogger(__name__)
 FIRST_WAIT = 1.0  # seconds
 LONGEST_WAIT = 60.0
 LONGEST_RETRY_AFTER = 120.0
-# After a write it takes milliseconds until the watch reports the changed object. Until then the
-# action is still in each plan and must not run again.
+# The seconds for which a successful action is not repeated. After a write it takes milliseconds
+# until the watch reports the changed object. Until then each plan still contains the action.
 ECHO = 2.0
 
 
 @dataclass(slots=True)
 class _Attempt:
+    """The result of the last action on one target, and when that action may run again."""
+
     action: Action
     wait_until: float
     limiter: RateLimiter
@@ -36,10 +39,13 @@ class _Attempt:
 
 
 class RetryingRunner:
-    """Executes actions; calls `changed` when one has ended and when one may be tried again.
+    """Runs actions in the background, one at a time for each target, with back-off after errors.
 
-    A conflict is normal, and the changed object leads to another action. If the same action
-    conflicts again, a watch has missed the change, and `relist` is called.
+    `execute` performs one action. `changed` is called when an action has ended, and again when it
+    may be retried.
+
+    A conflict at the API server is normal, and the changed object then leads to a different action.
+    If the same action conflicts again, a watch has missed the change, and `relist` is called.
     """
 
     def __init__(
@@ -55,7 +61,11 @@ class RetryingRunner:
         self._attempts: dict[str, _Attempt] = {}
 
     def submit(self, actions: Iterable[Action]) -> None:
-        """Start every action, except on targets where one is running or has to wait."""
+        """Start each action in the background, unless its target is busy or has to wait.
+
+        A target waits during a back-off, during its rate limit, and briefly after the same action
+        has succeeded. A skipped action is not queued.
+        """
         loop = asyncio.get_running_loop()
         now = loop.time()
         self._attempts = {
@@ -69,7 +79,10 @@ class RetryingRunner:
                 self._running[action.target] = task
 
     def failures(self) -> dict[str, str]:
-        """The last error of each target that keeps failing although the API server answers."""
+        """Return the last error of each target that has failed at least three times in a row.
+
+        A target is left out if its last error only means that the API server is unavailable.
+        """
         return {
             target: str(attempt.error).rstrip(".") or type(attempt.error).__name__
             for target, attempt in self._attempts.items()
@@ -102,6 +115,7 @@ class RetryingRunner:
         self._changed()
 
     def _failed(self, action: Action, error: Exception, before: _Attempt) -> _Attempt:
+        """Log a failed action, and return its attempt with the time of the next retry."""
         is_outdated = _is_outdated(error)
         is_first_conflict = is_outdated and (before.action != action or before.error is None)
         failures = 1 if is_first_conflict else 1 + before.failures
@@ -120,7 +134,10 @@ class RetryingRunner:
         return _Attempt(action, until, before.limiter, failures, error)
 
     async def stop(self) -> None:
-        """Cancel what runs; the next plan contains it again."""
+        """Cancel the running actions, and wait until they have ended.
+
+        Nothing is lost, because the next plan contains each action that is still needed.
+        """
         tasks = list(self._running.values())
         for task in tasks:
             task.cancel()
@@ -128,4 +145,5 @@ class RetryingRunner:
 
 
 def _is_outdated(error: Exception) -> bool:
+    """Return whether an error shows that the action was planned from an outdated object."""
     return isinstance(error, Conflict | NotFound)

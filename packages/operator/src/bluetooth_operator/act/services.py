@@ -1,4 +1,4 @@
-"""Keeps background services running: one that fails is logged and started again."""
+"""Keeps the operator's background services running, by restarting a service that fails."""
 
 from __future__ import annotations
 

@@ -1,8 +1,9 @@
-"""The input classes of a controller's nodes: those of udev, with one exception.
+"""Computes the input classes of a controller's input nodes, such as `joystick` or `keyboard`.
 
-udev's rule calls a gamepad with many keys a keyboard, such as the Xbox Elite 2. systemd corrects
-that in its hardware database, which neither inputid nor the operator has. So a node with the
-buttons and a stick of a gamepad is also a `joystick` if its device is of the kind `gamepad`.
+They are the classes that udev assigns, with one exception. udev's rule calls a gamepad with many
+keys a keyboard, such as the Xbox Elite 2. systemd corrects that in its hardware database, which
+neither inputid nor the operator contains. So a node with the buttons and a stick of a gamepad is
+also a `joystick` if its device is of the kind `gamepad`.
 """
 
 from __future__ import annotations
@@ -16,12 +17,12 @@ from .input_kind import GAMEPAD
 
 
 def node_classes(snapshot: Snapshot, kind: str) -> frozenset[str]:
-    """Return the classes of one node. `kind` is the input kind of its device."""
+    """Return the input classes of one input node. `kind` is the input kind of its device."""
     classes = frozenset(inputid.classes(snapshot.capabilities))
     return classes | {"joystick"} if kind == GAMEPAD and snapshot.has_gamepad_controls else classes
 
 
 def input_classes(snapshots: Iterable[Snapshot], kind: str) -> tuple[str, ...]:
-    """Return the classes that any of the nodes has, in udev's order."""
+    """Return the input classes to which any of these input nodes belongs, in udev's order."""
     present = {name for snapshot in snapshots for name in node_classes(snapshot, kind)}
     return tuple(name for name in inputid.CLASSES if name in present)

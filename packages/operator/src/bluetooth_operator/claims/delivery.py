@@ -1,6 +1,6 @@
-"""What the containers of a claim get for one controller: device nodes, and entries for udev.
+"""Decides which device nodes and udev entries the containers of a claim get for one controller.
 
-Without the parameter `discovery` that is one event node for each mirror, and nothing else.
+Without the parameter `discovery`, they get one event node for each mirror, and nothing else.
 """
 
 from __future__ import annotations
@@ -17,7 +17,8 @@ from .. import names
 from .classes import node_classes
 from .parameters import JOYDEV, NAMES, RUMBLE, UDEV, Parameters
 
-# A container's user need not be in the host's input group.
+# Everybody may read and write the nodes, because a container's user need not be in the host's group
+# `input`.
 NODE_MODE = 0o666
 JOYSTICK_PATH = "/dev/input/js"
 BY_REQUEST = "/dev/input/by-request"
@@ -26,22 +27,22 @@ BY_NUMBER = "/dev/char"
 
 @dataclass(frozen=True, slots=True)
 class Delivery:
-    """`entries` has the text of udev's database for each major and minor number.
-
-    `is_mounted`: the nodes are for a pod with a user namespace.
-    """
+    """The device nodes and udev entries that the containers of a claim get for one controller."""
 
     device_nodes: tuple[DeviceNode, ...] = ()
+    # The text of each entry in udev's database, by the device number in the form "major:minor".
     entries: Mapping[str, str] = field(default_factory=dict, hash=False)
+    # Whether the nodes have to be mounted, because the pod has a user namespace.
     is_mounted: bool = False
 
 
 def delivery(
     mirrors: Sequence[NodeState], parameters: Parameters, kind: str, *folders: str
 ) -> Delivery:
-    """Return what a claim gets for one controller, whose input kind is `kind`.
+    """Return the device nodes and udev entries that a claim gets for one controller.
 
-    `folders` are the names of the controller in /dev/input/by-request.
+    `kind` is the input kind of the controller. `folders` are the names of its folders in
+    /dev/input/by-request.
     """
     nodes: list[DeviceNode] = []
     entries: dict[str, str] = {}
@@ -65,10 +66,12 @@ def delivery(
 
 
 def for_user_namespace(device: Prepared) -> Prepared:
-    """Mount the relay's openable nodes where the device has its own.
+    """Return a prepared device whose nodes a pod with a user namespace can open.
 
-    In a user namespace the runtime mounts the host's node with the same path, which only root may
-    open (runc, issue 2121). So the nodes that open the device cgroup go where udev has a link.
+    In a user namespace, the runtime mounts the host's node with the same path, which only root may
+    open (runc, issue 2121). So the relay's openable copy of each node is mounted at that path
+    instead. The device nodes are still needed for access through the device cgroup. They move to
+    /dev/char, where udev keeps a link to each node on the host.
     """
     numbered = [(f"{node.major}:{node.minor}", node) for node in device.device_nodes]
     mounts = (
@@ -80,12 +83,15 @@ def for_user_namespace(device: Prepared) -> Prepared:
 
 
 def device_nodes(mirrors: Iterable[NodeState]) -> tuple[DeviceNode, ...]:
-    """The event nodes, with permission to read and write but not to create (mknod)."""
+    """Return a container's device node for each mirror, with read and write access but no mknod."""
     return tuple(_node(each.path, each.major, each.minor) for each in mirrors if each.path)
 
 
 def joysticks(mirrors: Iterable[NodeState], kind: str) -> list[NodeState]:
-    """The mirrors of the class joystick. The kernel also gives a node jsN to motion sensors."""
+    """Return the mirrors that belong to the input class `joystick`.
+
+    A node jsN does not prove that class, because the kernel also creates one for motion sensors.
+    """
     return [mirror for mirror in mirrors if "joystick" in _classes(mirror, kind)]
 
 
@@ -99,14 +105,17 @@ def _classes(mirror: NodeState, kind: str) -> list[str]:
 
 
 def _joystick(mirror: NodeState, classes: Sequence[str]) -> Iterator[DeviceNode]:
+    """Yield the mirror's node /dev/input/jsN, if it has one and belongs to the class `joystick`."""
     if mirror.joystick is not None and "joystick" in classes:
         yield _node(f"{JOYSTICK_PATH}{mirror.joystick}", mirror.major, mirror.joystick)
 
 
 def _entry(mirror: NodeState, classes: Sequence[str]) -> str:
-    """The format is that of systemd's sd-device.c. With `I:`, libudev calls a device initialised.
+    """Return the text of a mirror's entry in the udev database of a container.
 
-    The entry of the host would not do: the relay's rule tells libinput to ignore the mirrors.
+    The format is defined by systemd's sd-device.c. The line `I:` makes libudev regard the device as
+    initialised. The host's entry cannot be used, because the relay's udev rule tells libinput to
+    ignore the mirrors.
     """
     properties = {
         **inputid.properties(main_part(mirror.snapshot).capabilities),

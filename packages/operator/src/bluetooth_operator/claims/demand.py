@@ -19,11 +19,11 @@ MSC_SCAN = 4  # linux/input-event-codes.h
 def event_types(
     snapshot: Snapshot, all_parameters: Iterable[Parameters], kind: str
 ) -> frozenset[int] | None:
-    """The event types of one input node that at least one of the claims receives.
+    """Return the event types of one input node that at least one of the claims receives.
 
-    None means all events: a claim without `inputs` receives them, and so does one that names all
-    classes of the node. If the result is empty, the relay does not read the input node. `kind` is
-    the input kind of the device.
+    None means all events. A claim receives all events if it does not set `inputs`, and so do claims
+    that together name all classes of the node. If the result is empty, the relay does not read the
+    input node. `kind` is the input kind of the device.
     """
     classes = node_classes(snapshot, kind)
     wanted: frozenset[str] = frozenset()
@@ -38,14 +38,17 @@ def event_types(
 
 
 def _scan_codes(snapshot: Snapshot, types: Iterable[frozenset[int]]) -> frozenset[int]:
-    """EV_MSC for a node that sends only the scan codes of its keys (MSC_SCAN) with it."""
+    """Return {EV_MSC} if the claims receive keys, and the node uses EV_MSC only for scan codes.
+
+    Otherwise return an empty set. `types` are the event types of each requested input class.
+    """
     has_keys = any(EV_KEY in found for found in types)
     sends_scan_codes = tuple(snapshot.types.get(EV_MSC, ())) == (MSC_SCAN,)
     return frozenset({EV_MSC}) if has_keys and sends_scan_codes else frozenset()
 
 
 def axes(all_parameters: Iterable[Parameters]) -> Mapping[int, Axis]:
-    """The largest fuzz and the largest flat of each axis in any claim."""
+    """Return for each axis code the largest fuzz and the largest flat that any claim sets."""
     return largest(
         *(
             {AXES[name]: Axis(axis.fuzz, axis.flat) for name, axis in parameters.axes.items()}
@@ -55,12 +58,15 @@ def axes(all_parameters: Iterable[Parameters]) -> Mapping[int, Axis]:
 
 
 def rumble(all_parameters: Iterable[Parameters]) -> bool:
-    """Whether a claim asks for rumble."""
+    """Return whether any of the claims with these parameters requests rumble."""
     return any(RUMBLE in parameters.feedback for parameters in all_parameters)
 
 
 def lights(all_parameters: Iterable[Parameters]) -> Lights:
-    """The lights of the one claim that can have any: that without admin access."""
+    """Return the player number and the colour that the claims on a controller request.
+
+    Only the one claim without admin access can set lights, so the first that sets any is used.
+    """
     asked = (Lights(each.lights.player, each.lights.color) for each in all_parameters)
     return next((each for each in asked if each != Lights()), Lights())
 
@@ -68,9 +74,10 @@ def lights(all_parameters: Iterable[Parameters]) -> Lights:
 def reserved_numbers(
     controllers: Iterable[PreparedController], *, joysticks: bool = False
 ) -> tuple[ReservedNumber, ...]:
-    """The numbers of the event nodes or jsN of prepared claims, which no other mirror gets.
+    """Return the device numbers that prepared claims use, and that no other mirror may get.
 
-    The list is cut at the number that the relay accepts. That is several for each pod of a node.
+    These are the numbers of the event nodes, or with `joysticks` the numbers of the nodes jsN. The
+    list is cut to the length that the relay accepts, which allows several for each pod of a node.
     """
     numbers = {
         ReservedNumber(node.major, node.minor, controller.address.colons, node.fingerprint)

@@ -34,13 +34,17 @@ _GAME_BUTTONS = frozenset(range(0x120, 0x13F))
 # The keys from KEY_ESC to KEY_DELETE, which include Enter and the arrows, and KEY_OK and
 # KEY_SELECT. Nobody can type or move through a menu without any of them.
 _MENU_KEYS = frozenset((*range(1, 112), 0x160, 0x161))
-# Ids would not help: keyboards such as the Rii i4 borrow the same ids from Apple as the ipega.
+# Vendor and product IDs would not help here: keyboards such as the Rii i4 use the same IDs of Apple
+# as the ipega gamepad.
 _NAME_OF_GAMEPAD = re.compile("game ?pad|joy ?pad|joystick|game ?controller", re.IGNORECASE)
 _NAME_OF_OTHERS = re.compile("keyboard|remote", re.IGNORECASE)
 
 
 def detected_kind(snapshots: Sequence[Snapshot], device: DeviceDescription) -> str:
-    """Return one of `KINDS`, or an empty text if the input nodes are not known yet."""
+    """Return the kind of an input device, such as "gamepad", from its controls and description.
+
+    The result is one of `KINDS`, or an empty string if the device's input nodes are not known yet.
+    """
     if not snapshots:
         return ""
     classes = {name for snapshot in snapshots for name in inputid.classes(snapshot.capabilities)}
@@ -66,7 +70,8 @@ def _is_gamepad(
         return is_joystick or bool(game_nodes)
     announces_keyboard = device.icon == "input-keyboard"
     if not game_nodes:
-        # Pedals have only axes. On a keyboard or a mouse, axes without buttons are a leftover.
+        # Pedals have only axes. A keyboard or a mouse that declares axes without game buttons is
+        # not a gamepad.
         has_another_use = announces_keyboard or not classes.isdisjoint({"keyboard", "mouse"})
         return is_joystick and not has_another_use
     keys = {code for snapshot in snapshots for code in snapshot.codes(codes.EV_KEY)}
@@ -83,7 +88,10 @@ def _has_game_buttons(snapshot: Snapshot) -> bool:
 
 
 def _is_named_like_a_gamepad(snapshot: Snapshot) -> bool:
-    """Look at the name of a node, because the name in bluetoothd can be a user's alias."""
+    """Return whether the name of an input node suggests a gamepad, and not a keyboard or remote.
+
+    The name in bluetoothd is not used, because it can be a user's alias.
+    """
     return bool(_NAME_OF_GAMEPAD.search(snapshot.name)) and not _NAME_OF_OTHERS.search(
         snapshot.name
     )

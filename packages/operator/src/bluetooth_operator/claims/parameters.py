@@ -1,8 +1,8 @@
-"""The opaque parameters of a claim on a controller, and which values they can have.
+"""Defines and validates the opaque parameters of a claim on a controller.
 
-A claim has several blocks: first those of its DeviceClass, then its own. Each key is taken from the
-last block that contains it. The admission policy in deploy/base refuses the same values earlier; a
-claim that is older than the policy is refused here.
+A claim can have several blocks of parameters: first the blocks of its DeviceClass, then its own.
+Each key is taken from the last block that contains it. The admission policy in deploy/base refuses
+the same invalid values earlier; a claim that is older than the policy is refused here.
 """
 
 from __future__ import annotations
@@ -38,7 +38,10 @@ AXES: Mapping[str, int] = {
 
 @dataclass(frozen=True, slots=True)
 class AxisFilter:
-    """The filter of one axis, in units of the axis; None keeps the value of the device."""
+    """The noise filter (`fuzz`) and the dead zone (`flat`) that a claim sets for one axis.
+
+    Both are in units of the axis. None keeps the device's own value.
+    """
 
     fuzz: int | None = None
     flat: int | None = None
@@ -53,7 +56,10 @@ class AxisFilter:
 
 @dataclass(frozen=True, slots=True)
 class Lights:
-    """The number that the player LEDs show, and the colour of the light bar; None keeps it."""
+    """The player number and the colour of the light bar that a claim sets on a controller.
+
+    None leaves that light as it is.
+    """
 
     player: int | None = None
     color: str | None = None
@@ -67,18 +73,16 @@ class Lights:
             raise ValueError('color must be like "#ff0040", in quotes') from None
 
     def to_json(self) -> dict[str, object]:
-        """The fields that are set."""
+        """Return the fields that are not None, as a JSON object."""
         return {name: value for name, value in asdict(self).items() if value is not None}
 
 
 @dataclass(frozen=True, slots=True)
 class Parameters:
-    """The parameters of one claim for one controller.
+    """The validated parameters that a claim sets for one controller."""
 
-    `inputs` None means all events, including those of nodes and event types without a class.
-    `order` None numbers the controllers by address too, but does not tell SDL.
-    """
-
+    # The input classes whose events the claim receives. None means all events, even from input
+    # nodes and event types that belong to no class.
     inputs: frozenset[str] | None = None
     axes: Mapping[str, AxisFilter] = field(default_factory=dict)
     api_version: Literal["bluetooth.liken.sh/v1alpha1"] = field(
@@ -88,6 +92,8 @@ class Parameters:
     discovery: frozenset[str] = frozenset()
     feedback: frozenset[str] = frozenset()
     lights: Lights = Lights()
+    # How several controllers are numbered. None numbers them by address, as "address" does, but
+    # does not pass the order to SDL.
     order: str | None = None
     host_users: bool = field(default=True, metadata={"json": "hostUsers"})
     wake_press: bool = field(default=True, metadata={"json": "wakePress"})
@@ -121,7 +127,10 @@ class Parameters:
         return self.order in (CONNECTED, PAIRED)
 
     def to_json(self) -> dict[str, object]:
-        """The form in which the parameters are recorded with the prepared claim."""
+        """Return the parameters as the JSON object that is recorded in the claim's CDI file.
+
+        Parameters with their default value are left out.
+        """
         axes = {
             name: {k: v for k, v in (("fuzz", axis.fuzz), ("flat", axis.flat)) if v is not None}
             for name, axis in self.axes.items()

@@ -1,10 +1,12 @@
-"""The record of a prepared claim: its parameters, and the device nodes that it received.
+"""Writes and reads the record of a prepared claim: its parameters, and the nodes that it received.
 
-The record is kept in the claim's CDI file and nowhere else. A restarted operator derives the
-desired state of the relay from these records, without the API server. A record that cannot be read
-is left as it is, and its claim is evicted: nothing shows that its containers have the right nodes.
+The record consists of annotations in the claim's CDI file, and is stored nowhere else. A restarted
+operator derives the desired state of the relay from these records, without the API server. A record
+that cannot be read is left as it is, and the pods of its claim are evicted, because nothing shows
+that their containers have the right nodes.
 
-Format 1 has `demand` instead of `parameters`, and its nodes do not name the virtual device.
+A record of format 1 contains `demand` instead of `parameters`, and its nodes do not name the
+virtual device.
 """
 
 from __future__ import annotations
@@ -29,11 +31,11 @@ from .parameters import Parameters
 ADDRESS = "address"
 PARAMETERS = "parameters"
 NODES = "nodes"
-# Only for claims with `discovery`. An earlier release ignores them.
+# These three annotations exist only for claims with `discovery`. An earlier release ignores them.
 FOLDER = "folder"
 NUMBERED_FOLDER = "numbered-folder"
 JOYSTICKS = "joysticks"
-# Only with the orders `connected` and `paired`.
+# This annotation exists only if the parameter `order` is `connected` or `paired`.
 PLACE = "place"
 _FORMAT = "format"
 _DEMAND = "demand"
@@ -46,42 +48,49 @@ _MAX_TEXT = 64
 
 @dataclass(frozen=True, slots=True)
 class DeliveredNode:
-    """A mirror that a claim received: its number, its snapshot, and the virtual device itself."""
+    """The record of one mirror (a virtual input device) that a claim has received."""
 
     major: int
     minor: int
+    # The fingerprint of the mirror's snapshot, which identifies its capabilities.
     fingerprint: str
+    # The identity of the virtual device itself; empty in a record of format 1.
     device: str = ""
 
     def is_among(self, mirrors: Set[DeliveredNode]) -> bool:
-        """Whether it is one of these. If its `device` is not known, the number decides."""
+        """Return whether this recorded node is one of the given mirrors.
+
+        If the record does not name its `device`, only the number and the fingerprint are compared.
+        """
         return self in (mirrors if self.device else {replace(m, device="") for m in mirrors})
 
 
 @dataclass(frozen=True, slots=True)
 class PreparedController:
-    """One controller in one prepared claim.
-
-    `nodes` are all nodes that its containers may have, since the claim was prepared. `numbers` are
-    the device numbers that the next container gets. `problem` says why the record cannot be read.
-    `joysticks` are like `nodes`, for jsN. `folder` is its name in /dev/input/by-request, where a
-    lone controller can also have `numbered_folder`. `place` is that in its request, if recorded.
-    """
+    """One controller in one prepared claim, as the claim's CDI file records it."""
 
     claim: ClaimRef
     address: Address
     parameters: Parameters
+    # Every event node that the claim has received since it was prepared. A running container may
+    # still use any of them.
     nodes: tuple[DeliveredNode, ...]
+    # The device numbers of the event nodes that the claim's next container gets.
     numbers: frozenset[tuple[int, int]] = frozenset()
+    # Why the record cannot be read; empty if it can.
     problem: str = ""
+    # Every node jsN that the claim has received since it was prepared.
     joysticks: tuple[DeliveredNode, ...] = ()
+    # The name of the controller's folder in /dev/input/by-request; empty if it has none.
     folder: str = ""
+    # A second folder, such as "pads-1", for the only controller of a request that allows several.
     numbered_folder: str = ""
+    # The controller's position among the controllers of its request, from 0; None if not recorded.
     place: int | None = None
 
     @property
     def player(self) -> int | None:
-        """The number of the controller's player, or None if the claim does not number players."""
+        """The player number of this controller, or None if the claim does not number players."""
         shown = self.parameters.lights.player
         if self.place is None:
             return shown
@@ -90,20 +99,25 @@ class PreparedController:
         return first_of_request + self.place
 
     def moved(self, mirrors: Iterable[NodeState]) -> bool:
-        """Whether a container may have a node that is no longer one of the controller's mirrors.
+        """Return whether a container may have a node that is no longer a mirror of the controller.
 
-        A mirror that the relay had to create again is another one, also if it has the same number.
+        A mirror that the relay had to create again counts as a different mirror, even if it has the
+        same number. The result then stays true until the claim is unprepared. It is also true if
+        the record cannot be read. Additional mirrors do not affect the result.
 
-        This stays true until the claim is released. Additional mirrors change nothing for the
-        claim. Without any mirror the relay has probably not reported them yet. Then only the record
-        counts, which has more nodes than the next container gets after they have changed.
+        If `mirrors` is empty, the relay has probably not reported them yet. The record alone then
+        decides: after the mirrors have changed, it lists more nodes than the next container gets.
         """
         present = {delivered(mirror) for mirror in mirrors}
         is_gone = any(not node.is_among(present) for node in self.nodes)
         return bool(self.problem) or (is_gone if present else len(self.nodes) > len(self.numbers))
 
     def outdated(self, mirrors: Iterable[NodeState]) -> bool:
-        """Whether the next container would get other nodes than the controller's mirrors."""
+        """Return whether the claim's CDI file has to be updated, because the mirrors have changed.
+
+        The next container would otherwise get other nodes than the controller's current mirrors.
+        The result is false if `mirrors` is empty or the record cannot be read.
+        """
         present = {delivered(mirror) for mirror in mirrors}
         if self.problem or not present:
             return False
@@ -112,7 +126,7 @@ class PreparedController:
 
 
 def delivered(mirror: NodeState) -> DeliveredNode:
-    """How a mirror is recorded that a claim receives."""
+    """Return the record that a claim's CDI file keeps of a mirror which the claim receives."""
     fingerprint = mirror.snapshot.fingerprint
     return DeliveredNode(mirror.major or 0, mirror.minor or 0, fingerprint, mirror.device)
 
@@ -123,7 +137,7 @@ def record(
     mirrors: Iterable[NodeState],
     earlier: Iterable[DeliveredNode] = (),
 ) -> dict[str, str]:
-    """The annotations that record a prepared controller in the claim's CDI file.
+    """Return the annotations that record a prepared controller in the claim's CDI file.
 
     `earlier` are the nodes that the claim received before its mirrors changed.
     """
@@ -142,7 +156,11 @@ def discovery_record(
     folder: str,
     earlier: Iterable[DeliveredNode] = (),
 ) -> dict[str, str]:
-    """The annotations for what `discovery` adds. `earlier` are nodes jsN, as in `record`."""
+    """Return the CDI annotations that record a controller's folder and its nodes jsN.
+
+    A claim gets both through the parameter `discovery`. `earlier` are the nodes jsN that the claim
+    received before its mirrors changed.
+    """
     minors = {node.minor for node in delivery.device_nodes if node.path.startswith(JOYSTICK_PATH)}
     given = (replace(delivered(m), minor=m.joystick or 0) for m in mirrors if m.joystick in minors)
     nodes = [astuple(node) for node in dict.fromkeys((*earlier, *given))]
@@ -151,13 +169,16 @@ def discovery_record(
 
 
 def place_record(place: int | None, numbered_folder: str) -> dict[str, str]:
-    """The annotations by which a controller among several keeps its place."""
+    """Return the CDI annotations that record a controller's position and its numbered folder.
+
+    They let the controller keep its position among the controllers of its request.
+    """
     members = {PLACE: "" if place is None else str(place), NUMBERED_FOLDER: numbered_folder}
     return {name: text for name, text in members.items() if text}
 
 
 def prepared_controllers(claims: Iterable[PreparedClaim]) -> Iterator[PreparedController]:
-    """Every controller in a prepared claim; a media bus is left out."""
+    """Yield the record of each controller in these prepared claims. Media buses are left out."""
     for claim in claims:
         for device in claim.devices:
             controller = _read(claim.ref, device)
@@ -166,7 +187,7 @@ def prepared_controllers(claims: Iterable[PreparedClaim]) -> Iterator[PreparedCo
 
 
 def prepared_buses(claims: Iterable[PreparedClaim]) -> Iterator[Address]:
-    """The radio of every media bus in a prepared claim."""
+    """Yield the address of each radio whose media bus is in one of these prepared claims."""
     for claim in claims:
         for device in claim.devices:
             if device.device.endswith(names.MEDIA_SUFFIX):
@@ -175,6 +196,7 @@ def prepared_buses(claims: Iterable[PreparedClaim]) -> Iterator[Address]:
 
 
 def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
+    """Parse the record of one prepared device, or return None if the device is not a controller."""
     try:
         address = Address(device.device)
     except AddressError:
@@ -196,7 +218,10 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
 
 
 def _numbers(device: Prepared, *, joysticks: bool) -> frozenset[tuple[int, int]]:
-    """In a user namespace, a mount has the path that the pod sees."""
+    """Return the device numbers of a prepared device's event nodes, or else of its nodes jsN.
+
+    The path in the pod tells the two apart. With a user namespace, that is the path of a mount.
+    """
     mounted = {
         f"{BY_NUMBER}/{mount.host_path.rpartition('/')[2]}": mount.container_path
         for mount in device.mounts
@@ -210,11 +235,16 @@ def _numbers(device: Prepared, *, joysticks: bool) -> frozenset[tuple[int, int]]
 
 
 def _unknown(numbers: Iterable[tuple[int, int]]) -> tuple[DeliveredNode, ...]:
-    """No mirror has this fingerprint, so the numbers go to none until the claim has ended."""
+    """Return placeholder nodes for the device numbers of a record that cannot be read.
+
+    Their fingerprint is empty and matches no mirror. So the relay gives these numbers to no mirror
+    until the claim has ended.
+    """
     return tuple(DeliveredNode(*number, "") for number in sorted(numbers) if _is_number(*number))
 
 
 def _record(annotations: Mapping[str, str]) -> tuple[Parameters, tuple[DeliveredNode, ...]]:
+    """Parse the parameters and the event nodes from the annotations of a prepared controller."""
     if problem := format_problem(annotations.get(_FORMAT)):
         raise ValueError(problem)
     parameters = annotations.get(PARAMETERS, annotations.get(_DEMAND))

@@ -1,4 +1,9 @@
-"""What one controller of a claim gets, from the parameters of its request and its place in it."""
+"""Computes the player number and the folder names of each controller in a claim.
+
+A request of a claim can be allocated several controllers. For example, a request named "pads" for
+two controllers gets the folders pads-1 and pads-2 in /dev/input/by-request, and consecutive player
+numbers. Both follow from a controller's place, which is its position within its request.
+"""
 
 from __future__ import annotations
 
@@ -32,10 +37,11 @@ def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Cl
 
 
 def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:
-    """The parameters for one controller; raises ParameterError.
+    """Return the parameters that apply to one controller of a claim. Raises ParameterError.
 
     Several controllers of a request get consecutive player numbers. A claim with admin access only
-    observes a controller, whose motors, lights and wake press belong to the pod that uses it.
+    observes a controller, so its settings for rumble, lights and the wake press are ignored. They
+    belong to the pod that uses the controller.
     """
     parameters = parameters_for(claim, allocation, Parameters)
     if allocation.admin_access:
@@ -47,7 +53,11 @@ def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:
 
 
 def folder_of(claim: Claim, allocation: Allocation) -> str:
-    """The name of a controller in /dev/input/by-request; empty unless the claim asks for names."""
+    """Return the name of a controller's folder in /dev/input/by-request.
+
+    The result is empty unless the parameter `discovery` contains `names`. Raises Refused if two
+    requests of the claim would get the same folder.
+    """
     if NAMES not in parameters_of(claim, allocation).discovery:
         return ""
     folder = _folder(claim, allocation)
@@ -62,7 +72,11 @@ def folder_of(claim: Claim, allocation: Allocation) -> str:
 
 
 def numbered_folder_of(claim: Claim, allocation: Allocation) -> str:
-    """The second name of a lone controller whose request could have had several, or nothing."""
+    """Return a second folder name, such as "pads-1", for the only controller of a request.
+
+    The controller gets it if another alternative of the request allows several controllers, and no
+    controller of the claim uses that name already. Otherwise the result is an empty string.
+    """
     name = allocation.request.partition("/")[0]
     options = claim.resource_claim.spec.devices.options if claim.resource_claim else ()
     specs = (spec for option, spec in options if option.startswith(f"{name}/"))
@@ -72,10 +86,12 @@ def numbered_folder_of(claim: Claim, allocation: Allocation) -> str:
 
 
 def sdl_order(claim: Claim, gamepads: Collection[str]) -> dict[str, str]:
-    """The variable with which SDL opens the gamepads in the order of their places.
+    """Return the environment variable that makes SDL open a claim's gamepads in player order.
 
-    Otherwise it takes the order in which the relay has created their mirrors. Its documentation
-    says commas, but src/joystick/linux/SDL_sysjoystick.c splits at colons.
+    Without SDL_JOYSTICK_DEVICE, SDL uses the order in which the relay has created their mirrors.
+    SDL's documentation says that commas separate the paths, but
+    src/joystick/linux/SDL_sysjoystick.c splits at colons. The result is empty unless a gamepad has
+    both the parameter `order` and a folder in /dev/input/by-request.
     """
     requests = [each.request for each in claim.allocations]
     ordered = sorted(
@@ -90,13 +106,18 @@ def sdl_order(claim: Claim, gamepads: Collection[str]) -> dict[str, str]:
 
 
 def place_of(claim: Claim, allocation: Allocation) -> int:
-    """The place of a controller among those of its request, from 0."""
+    """Return the position of a controller among the controllers of its request, counted from 0.
+
+    With the order `connected` or `paired`, that is its position in the claim, which `in_order` has
+    sorted. Otherwise the controllers are counted by address.
+    """
     devices = _devices(claim, allocation)
     is_given = parameters_for(claim, allocation, Parameters).puts_connected_first
     return (devices if is_given else sorted(devices)).index(allocation.device)
 
 
 def _folder(claim: Claim, allocation: Allocation) -> str:
+    """Return a controller's folder name: the name of its request, with a number if needed."""
     name = allocation.request.partition("/")[0]
     is_one = len(_devices(claim, allocation)) == 1 and not _takes_all(claim, allocation)
     return name if is_one else f"{name}-{place_of(claim, allocation) + 1}"
@@ -110,4 +131,5 @@ def _takes_all(claim: Claim, allocation: Allocation) -> bool:
 
 
 def _devices(claim: Claim, allocation: Allocation) -> list[str]:
+    """Return the names of all devices that belong to the same request as this allocation."""
     return [each.device for each in claim.allocations if each.request == allocation.request]

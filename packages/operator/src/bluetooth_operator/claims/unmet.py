@@ -1,4 +1,8 @@
-"""What a claim asks for and does not get. Its pod starts anyway: a class has to fit every pad."""
+"""Explains which parameters of a claim have no effect on a controller.
+
+An example is rumble on a gamepad without motors. The pod starts anyway, because the parameters of
+one DeviceClass have to work with every gamepad.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +24,10 @@ def unmet(
     *,
     admin_access: bool = False,
 ) -> Iterator[str]:
-    """One sentence for each parameter that has no effect on this controller, with its remedy."""
+    """Yield a message for each parameter that has no effect on this controller.
+
+    A message includes the remedy if there is one. `kind` is the input kind of the controller.
+    """
     if JOYDEV in asked.discovery:
         yield from _joydev(address, joysticks(mirrors, kind))
     if admin_access:
@@ -45,6 +52,7 @@ def _joydev(address: Address, mirrors: Sequence[NodeState]) -> Iterator[str]:
 
 
 def _without_rumble(address: Address, mirrors: Sequence[NodeState]) -> str:
+    """Return the message that explains why none of a controller's mirrors has rumble."""
     if not any(can_rumble(mirror.snapshot) for mirror in mirrors):
         return f"Controller {address} cannot rumble."
     if not any(mirror.can_rumble for mirror in mirrors):

@@ -1,7 +1,7 @@
-"""The checks: each derives findings from the facts, and reads nothing.
+"""The checks of `doctor`. Each derives findings from the facts, and reads nothing itself.
 
-`kubectl bluetooth doctor` prints these findings too, together with its own. What both can find has
-the same words.
+`kubectl bluetooth doctor` prints these findings together with its own. A problem that both can find
+is described in the same words by both.
 """
 
 from __future__ import annotations
@@ -21,24 +21,27 @@ from .facts import Facts
 
 Status = Literal["ok", "problem", "not visible here"]
 
-# The script keeps components and refuses an installation that is not its own. deploy/install.yaml
-# would remove them, and with encrypted-keys the key of the bonds.
+# The findings recommend this script, because it keeps the installed components and refuses an
+# installation that it did not make. Applying deploy/install.yaml would remove the components, and
+# with the component encrypted-keys also the key that encrypts the bonds.
 INSTALL = "sudo ./install"
 _AGAIN = "Install again in the way that you did before, such as:"
 REBUILD = "sudo ./install --rebuild"
 FROM_OUTSIDE = "kubectl bluetooth doctor"
-OLDEST_KUBERNETES = (1, 34)  # the first with resource.k8s.io/v1
-# The first with the signal Disconnected, which says why a controller is gone (commit 53db78000).
+OLDEST_KUBERNETES = (1, 34)  # the first release with resource.k8s.io/v1
+# The first release with the signal Disconnected, which says why a controller is gone (commit
+# 53db78000).
 OLDEST_BLUEZ = (5, 83)
 OLD_IMAGE = 90  # days
-# Of Broadcom's radios, as in a Raspberry Pi (drivers/bluetooth/btbcm.c, btbcm_check_bdaddr).
+# The default addresses of Broadcom's radios, such as the radio of a Raspberry Pi
+# (drivers/bluetooth/btbcm.c, btbcm_check_bdaddr).
 FACTORY_ADDRESSES = ("AA:AA:AA:AA:AA:AA", "43:43:A0:12:1F:AC", "43:45:C0:00:1F:AC")
 SWITCH_CONTROLLERS = re.compile("v057Ep200[679]")  # drivers/hid/hid-ids.h
 
 
 @dataclass(frozen=True)
 class Finding:
-    """One result, and the command that solves the problem or shows more about it."""
+    """One result of a check, with a command that solves the problem or shows more about it."""
 
     status: Status
     text: str
@@ -50,6 +53,7 @@ def _ok(text: str) -> Finding:
 
 
 def _hidden(text: str, command: str = "") -> Finding:
+    """Return a finding about something that cannot be checked from where `doctor` runs."""
     return Finding("not visible here", text, command)
 
 
@@ -58,7 +62,7 @@ def _problem(text: str, command: str) -> Finding:
 
 
 def modules(facts: Facts) -> Iterator[Finding]:
-    """The kernel modules that create input devices."""
+    """Check that the kernel modules uhid and uinput, which create input devices, are loaded."""
     effects = {
         "uhid": "controllers connect, but have no input device",
         "uinput": "pods get no input device",
@@ -75,7 +79,7 @@ def modules(facts: Facts) -> Iterator[Finding]:
 
 
 def radios(facts: Facts) -> Iterator[Finding]:
-    """The network of this pod, and the radios of the kernel with their addresses."""
+    """Check that this process can use Bluetooth, and that the node has usable radios."""
     if not facts.sockets and facts.files.bluetooth:
         text = (
             "The kernel has Bluetooth, but not for this pod, so the operator finds no radio. The"
@@ -95,6 +99,7 @@ def radios(facts: Facts) -> Iterator[Finding]:
 
 
 def _addresses(facts: Facts) -> Iterator[Finding]:
+    """Yield one finding for each radio: a fault, a problem with its address, or that it is fine."""
     found = facts.radios or ()
     count = Counter(radio.address for radio in found)
     for radio in found:
@@ -125,7 +130,7 @@ def _addresses(facts: Facts) -> Iterator[Finding]:
 
 
 def _fault(facts: Facts, radio: KernelRadio | None) -> Finding | None:
-    """Return the finding about a radio that another address would not repair, or None."""
+    """Return a finding if a radio has a fault that a new address would not repair, or else None."""
     if radio is None or radio.is_unconfigured:
         return None
     if radio.is_initialising:
@@ -164,6 +169,7 @@ def _is_unknown_to_bluetoothd(facts: Facts, address: Address | None) -> bool:
 
 
 def _limit(facts: Facts, index: int) -> str:
+    """Return a sentence to append if the radio does not support LE, or else an empty string."""
     radio = facts.radio_states.get(index)
     if radio is None or radio.supports_le:
         return ""
@@ -173,14 +179,21 @@ def _limit(facts: Facts, index: int) -> str:
 
 
 def _is_hidden(facts: Facts, address: Address) -> bool:
-    """The kernel reports the address of a radio that it hides (HCI_QUIRK_INVALID_BDADDR)."""
+    """Return whether the kernel lists a radio, but hides it from bluetoothd.
+
+    The kernel does that with an invalid address, which it still reports (HCI_QUIRK_INVALID_BDADDR).
+    If bluetoothd cannot be asked, the known factory addresses count as hidden.
+    """
     if facts.bluez is not None and facts.bluez.available:
         return facts.bluez.adapter(address) is None
     return address.colons in FACTORY_ADDRESSES
 
 
 def autosuspend(facts: Facts) -> Iterator[Finding]:
-    """Whether the kernel lets USB radios sleep. That is the default, and most radios bear it."""
+    """Yield a hint if the kernel lets idle USB radios sleep.
+
+    This is not reported as a problem, because it is the default and most radios work with it.
+    """
     if facts.files.autosuspend:
         text = (
             "USB radios sleep while they are idle. If controllers lose their first press or do not"
@@ -191,7 +204,10 @@ def autosuspend(facts: Facts) -> Iterator[Finding]:
 
 
 def switch_controllers(facts: Facts) -> Iterator[Finding]:
-    """The name of each radio that has a Pro Controller or a Joy-Con."""
+    """Check that each radio with a Pro Controller or a Joy-Con has a name that they accept.
+
+    These controllers drop the connection unless the name of the radio starts with "Nintendo".
+    """
     bluez = facts.bluez or State()
     pads = (device for device in bluez.devices.values() if device.bonded)
     paths = {pad.adapter for pad in pads if SWITCH_CONTROLLERS.search(pad.modalias or "")}
@@ -206,7 +222,7 @@ def switch_controllers(facts: Facts) -> Iterator[Finding]:
 
 
 def rfkill(facts: Facts) -> Iterator[Finding]:
-    """The switches that block radios."""
+    """Check that no radio is blocked by an rfkill switch."""
     if facts.files.blocks is None:
         yield _hidden("The switches of rfkill.")
         return
@@ -222,7 +238,7 @@ def rfkill(facts: Facts) -> Iterator[Finding]:
 
 
 def bluetoothd(facts: Facts) -> Iterator[Finding]:
-    """The operator's bluetoothd: whether it runs, and its version."""
+    """Check that the operator's bluetoothd runs, and that its version is new enough."""
     selector = f"--namespace={facts.namespace} --selector=app.kubernetes.io/name=bluetooth-operator"
     if facts.bluez is None:
         yield _hidden(
@@ -250,9 +266,9 @@ def bluetoothd(facts: Facts) -> Iterator[Finding]:
 
 
 def host_bus(facts: Facts) -> Iterator[Finding]:
-    """With the component host-bus: whether the programs of the node reach bluetoothd."""
+    """Report whether the node's own programs can reach bluetoothd, if host-bus is installed."""
     if facts.files.host_bus:
-        # No problem, because most nodes of a cluster have no such program.
+        # This is not a problem, because most nodes of a cluster run no such program.
         text = (
             "The node's own programs have no Bluetooth, which matters only if one needs it."
             f" {facts.files.host_bus} Then run:"
@@ -264,7 +280,7 @@ def host_bus(facts: Facts) -> Iterator[Finding]:
 
 
 def settings(facts: Facts) -> Iterator[Finding]:
-    """The lines of the ConfigMap bluetoothd that are left out."""
+    """Check the ConfigMap with bluetoothd's settings, and report each line that is ignored."""
     if facts.files.settings is None:
         yield _hidden("The settings of bluetoothd.", FROM_OUTSIDE)
     elif not facts.files.settings:
@@ -276,7 +292,10 @@ def settings(facts: Facts) -> Iterator[Finding]:
 
 
 def image(facts: Facts) -> Iterator[Finding]:
-    """The BlueZ in bluetoothd's image and its age, which the node's own updates do not change."""
+    """Report the version of BlueZ in bluetoothd's image, and advise a rebuild if the image is old.
+
+    Updates of the node's own packages do not change the image.
+    """
     package = facts.files.bluez_package
     day = facts.files.packages_date
     if not package:
@@ -289,7 +308,7 @@ def image(facts: Facts) -> Iterator[Finding]:
         text = f"The image has BlueZ {package}, from Debian's packages of {day}: {days} old."
         if age < OLD_IMAGE:
             yield _ok(text)
-        else:  # no problem, because the exit status must not change with the date alone
+        else:  # not a problem, because the exit status must not change with the date alone
             advice = (
                 "Build it again for security updates; docs/start/install.md has the steps for Helm:"
             )
@@ -297,7 +316,7 @@ def image(facts: Facts) -> Iterator[Finding]:
 
 
 def untested_bluez(facts: Facts) -> Iterator[Finding]:
-    """Say if the image contains an upstream version of BlueZ that this release never ran with."""
+    """Yield a hint if this release was not tested with the version of BlueZ in the image."""
     version = facts.files.bluez_package.rpartition("-")[0]
     tested = facts.files.tested_bluez
     if tested and version not in tested:
@@ -311,7 +330,7 @@ def untested_bluez(facts: Facts) -> Iterator[Finding]:
 
 
 def other_daemons(facts: Facts) -> Iterator[Finding]:
-    """The node's own bluetoothd."""
+    """Check that no bluetoothd runs on the node outside a pod, because two cannot share a radio."""
     if facts.files.daemons is None:
         text = "Another bluetoothd. The container of bluetoothd looks for one before it starts."
         yield _hidden(text)
@@ -328,7 +347,7 @@ def other_daemons(facts: Facts) -> Iterator[Finding]:
 
 
 def apparmor(facts: Facts) -> Iterator[Finding]:
-    """The AppArmor profile of this pod, and what AppArmor has denied."""
+    """Check that AppArmor neither confines this pod nor has denied Bluetooth programs anything."""
     profile = facts.files.profile
     if not facts.files.on_node and profile:
         text = (
@@ -347,7 +366,7 @@ def apparmor(facts: Facts) -> Iterator[Finding]:
 
 
 def cluster(facts: Facts) -> Iterator[Finding]:
-    """The API server, its version, and the name of this node."""
+    """Check that the API server answers, that it is new enough, and that it knows this node."""
     found = facts.cluster
     if found is None:
         yield _hidden("The API server, because no kubeconfig can be used.", FROM_OUTSIDE)
@@ -370,7 +389,7 @@ def cluster(facts: Facts) -> Iterator[Finding]:
 
 
 def cdi(facts: Facts) -> Iterator[Finding]:
-    """Whether the container runtime gives devices to pods."""
+    """Check that CDI, which gives devices to pods, is enabled in the container runtime."""
     node = (facts.cluster and facts.cluster.node) or {}
     name = node.get("status", {}).get("nodeInfo", {}).get("containerRuntimeVersion", "")
     found = re.match(r"containerd://(\d+)\.(\d+)", name)
@@ -391,12 +410,13 @@ def cdi(facts: Facts) -> Iterator[Finding]:
         yield _ok("The container runtime gives devices to pods (CDI).")
     else:
         text = "Whether CDI is on in the container runtime. It is by default since containerd 2."
-        # crictl asks the kubelet's runtime. The program containerd in the path can be Docker's.
+        # crictl asks the runtime that the kubelet uses. The program containerd on the PATH can
+        # belong to Docker instead.
         yield _hidden(text, "sudo crictl info | grep enableCDI")
 
 
 def relay(facts: Facts) -> Iterator[Finding]:
-    """The relay's socket, and the input devices that it cannot read."""
+    """Check that the relay answers, and report each error that it has with an input device."""
     pods = f"pods --namespace={facts.namespace} --selector=app.kubernetes.io/name=uinputrelay"
     if facts.relay is None:
         text = f"The relay on node {facts.node} does not answer, so pods receive no input."
@@ -424,7 +444,7 @@ def relay(facts: Facts) -> Iterator[Finding]:
 
 
 def operator(facts: Facts) -> Iterator[Finding]:
-    """Whether the operator is ready, and may write where it has to."""
+    """Check that the operator is ready, and that it can write to the folders that it needs."""
     for folder in facts.files.read_only:
         text = f"The operator cannot write to {folder}, so pods with a claim do not start."
         yield _problem(f"{text} {_AGAIN}", INSTALL)
@@ -439,7 +459,7 @@ def operator(facts: Facts) -> Iterator[Finding]:
 
 
 def udev(facts: Facts) -> Iterator[Finding]:
-    """The udev rule that hides controllers from the programs of the node."""
+    """Check that the udev rule exists that hides controllers from the node's own programs."""
     if facts.files.udev_rule is None:
         yield _hidden("The udev rule of the relay.")
     elif facts.files.udev_rule:
@@ -474,6 +494,6 @@ CHECKS = (
 
 
 def findings(facts: Facts) -> Iterator[Finding]:
-    """The findings of all checks."""
+    """Run all checks on the facts, and yield their findings."""
     for check in CHECKS:
         yield from check(facts)

@@ -17,7 +17,7 @@ OK, PROBLEM = 0, 3  # the exit statuses of `kubectl bluetooth doctor`
 
 
 async def run(config: Config, *, as_json: bool) -> int:
-    """Run all checks and print the findings. Returns the exit status."""
+    """Run all checks of `doctor` on this node, print the findings, and return the exit status."""
     if not as_json:
         print("Checking this node. This takes up to 20 seconds.", file=sys.stderr, flush=True)
     found = list(findings(await read_facts(config)))
@@ -29,7 +29,7 @@ async def run(config: Config, *, as_json: bool) -> int:
 
 
 def as_text(found: Iterable[Finding]) -> str:
-    """One line for each finding, and its command in the next."""
+    """Format findings for a terminal: one line for each, and its command indented below it."""
     lines = []
     for finding in found:
         lines.append(f"{finding.status}: {readable(finding.text)}")

@@ -8,8 +8,9 @@ from typing import Literal
 
 CdiOption = Literal["on", "off", "absent"]
 
-# The configuration -> the units that start this containerd. Where a distribution of Kubernetes has
-# its own, the last one is Docker's.
+# The path of each known configuration file, and the systemd units that start its containerd. The
+# first file that exists counts. If a distribution of Kubernetes brings its own containerd, the last
+# file belongs to Docker's.
 _SERVICES = {
     "var/lib/rancher/k3s/agent/etc/containerd/config.toml": "'k3s*'",
     "var/lib/rancher/rke2/agent/etc/containerd/config.toml": "'rke2-*'",
@@ -20,7 +21,11 @@ _SERVICES = {
 
 
 def read_cdi(read: Callable[[str], str | None]) -> tuple[CdiOption | None, str]:
-    """Return the option `enable_cdi`, None if it is not known, and the service that reads it."""
+    """Return containerd's option `enable_cdi`, and the systemd unit that runs this containerd.
+
+    The option is None if it cannot be determined. `read` returns the text of a file, given its path
+    relative to the root folder, or None if the file cannot be read.
+    """
     for path, service in _SERVICES.items():
         if (text := read(path)) is not None:
             return _option(text), service
@@ -28,6 +33,7 @@ def read_cdi(read: Callable[[str], str | None]) -> tuple[CdiOption | None, str]:
 
 
 def _option(text: str) -> CdiOption | None:
+    """Return `enable_cdi` from a configuration, or None if an imported file might set it."""
     if found := re.search(r"^\s*enable_cdi\s*=\s*(true|false)", text, re.MULTILINE):
         return "on" if found[1] == "true" else "off"
     has_imports = re.search(r"""^\s*imports\s*=\s*\[\s*["']""", text, re.MULTILINE)

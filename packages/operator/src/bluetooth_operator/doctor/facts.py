@@ -1,4 +1,8 @@
-"""Reads what the checks need. A value is None if it is not visible from here."""
+"""Reads the facts about a node that the checks of `doctor` need.
+
+`doctor` can run on the node or in the operator's pod, and sees different things in each place. A
+fact is None if it is not visible from where `doctor` runs.
+"""
 
 from __future__ import annotations
 
@@ -25,71 +29,81 @@ from ..settings import files as settings
 from .containerd import CdiOption, read_cdi
 from .radios import kernel_radios, unresponsive_radios
 
-DEADLINE = 5.0  # s, for the relay and for each call to bluetoothd
+DEADLINE = 5.0  # seconds, for the relay and for each call to bluetoothd or the API server
 UDEV_RULE = "run/udev/rules.d/72-bluetooth.liken.sh.rules"
 
 
 @dataclass(frozen=True, kw_only=True)
 class NodeFiles:
-    """What the files of the node say.
+    """The facts that `doctor` reads from files, such as /proc and /sys. None means not visible."""
 
-    `on_node`: the processes of the node are visible, unlike in a pod.
-    `misc`: the devices of kernel modules such as uhid.
-    `autosuspend`: the kernel lets USB radios sleep.
-    `daemons`: the process and the cgroup of each bluetoothd that is not in a pod.
-    `profile`: the AppArmor profile that confines this process, empty if none does.
-    `denials`: what AppArmor has denied to Bluetooth programs.
-    `cdi`: the option enable_cdi of containerd, which can be absent. `containerd`: its service.
-    `bluez_package`, `packages_date`: the BlueZ in the image, and when its packages were current.
-    `tested_bluez`: the upstream versions of BlueZ that the image's release was tested with.
-    `udev_rule`: whether the rule of the relay exists.
-    `host_bus`: empty if bluetoothd is on the node's bus, else why not; None without the component.
-    `settings`: the faults of the ConfigMap bluetoothd, as the pod has got it.
-    `readiness`: why the operator is not ready, empty if it is.
-    `read_only`: folders that the operator cannot write.
-    """
-
+    # Whether the processes of the node are visible, which they are not in a pod.
     on_node: bool = False
+    # Whether the kernel module bluetooth is loaded.
     bluetooth: bool = False
+    # The names in /sys/class/misc, which show whether kernel modules such as uhid are loaded.
     misc: frozenset[str] | None = None
+    # Whether the kernel lets idle USB radios sleep.
     autosuspend: bool = False
+    # The rfkill switches of the radios.
     blocks: tuple[Block, ...] | None = None
+    # The process ID and the cgroup of each bluetoothd that does not run in a pod.
     daemons: tuple[tuple[int, str], ...] | None = None
+    # The AppArmor profile that confines this process; empty if none does.
     profile: str = ""
+    # The lines of the kernel's log in which AppArmor has denied something to a Bluetooth program.
     denials: tuple[str, ...] | None = None
+    # The option enable_cdi in the configuration of containerd.
     cdi: CdiOption | None = None
+    # The systemd unit that runs containerd.
     containerd: str = "containerd"
+    # The version of the BlueZ package in bluetoothd's image.
     bluez_package: str = ""
+    # The day on which the packages in that image were current.
     packages_date: date | None = None
+    # The upstream versions of BlueZ with which the release of that image was tested.
     tested_bluez: tuple[str, ...] = ()
+    # Whether the relay's udev rule exists.
     udev_rule: bool | None = None
+    # Why bluetoothd's container does not start bluetoothd; empty if it gives no reason.
     refusal: str = ""
+    # Why bluetoothd is not on the node's system bus; empty if it is, and None without the component
+    # host-bus.
     host_bus: str | None = None
+    # The problems in the pod's copy of the ConfigMap named bluetoothd.
     settings: tuple[str, ...] | None = None
+    # Why the operator is not ready; empty if it is ready.
     readiness: str | None = None
+    # The folders that the operator needs to write to, but cannot.
     read_only: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
 class Cluster:
-    """What the API server says: its version, and the Node. `error` says why it does not answer."""
+    """The facts that `doctor` reads from the API server."""
 
+    # The major and the minor version of Kubernetes; None after an error.
     version: tuple[int, int] | None = None
+    # The Node object of this node; None if it does not exist, or after an error.
     node: Mapping[str, Any] | None = None
+    # Why the API server cannot be used; empty if it can.
     error: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Facts:
-    """Everything that the checks use. `sockets`: this process can open Bluetooth sockets."""
+    """Everything that the checks of `doctor` know about a node. None means not visible."""
 
     node: str
     namespace: str = Config.namespace
     files: NodeFiles = field(default_factory=NodeFiles)
+    # Whether this process can open Bluetooth sockets.
     sockets: bool = True
+    # The radios that the kernel lists.
     radios: tuple[KernelAdapter, ...] | None = None
-    # The state of each of these radios, and the radios that do not answer; both by their index.
+    # The state of each radio, by its index.
     radio_states: Mapping[int, KernelRadio] = field(default_factory=dict)
+    # The indexes of the radios that do not answer commands.
     unresponsive: frozenset[int] = frozenset()
     bluez: State | None = None
     relay: Observed | None = None
@@ -98,7 +112,10 @@ class Facts:
 
 
 async def read_facts(config: Config, root: Path = Path("/")) -> Facts:
-    """Read everything; `root` replaces the root folder in tests."""
+    """Read all facts for the checks from files, the kernel, bluetoothd, the relay and Kubernetes.
+
+    Tests pass another folder as `root`, below which the files are read.
+    """
     files = read_files(config, root)
     return Facts(
         node=config.node,
@@ -108,7 +125,8 @@ async def read_facts(config: Config, root: Path = Path("/")) -> Facts:
         radios=_radios(),
         radio_states=kernel_radios(),
         unresponsive=await unresponsive_radios(),
-        # On a node this is the bus of the node. Only the operator's pod has that of bluetoothd.
+        # On a node, the default bus is the node's own. The bus of the operator's bluetoothd is
+        # reachable only in the operator's pod.
         bluez=None if files.on_node and config.bus is None else await _bluez(config.bus),
         relay=await _relay(config.relay),
         cluster=await _cluster(config),
@@ -130,7 +148,10 @@ async def _bluez(bus: str | None) -> State:
 
 
 async def _relay(path: Path) -> Observed | None:
-    """The state that the relay sends first. The running operator stays its client."""
+    """Return the first state that the relay reports, or None if it does not answer in time.
+
+    This sends no desired state, so the running operator remains the relay's client.
+    """
     async with RelayClient(str(path)) as client:
         with suppress(TimeoutError):
             async with asyncio.timeout(DEADLINE):
@@ -155,7 +176,7 @@ async def _cluster(config: Config) -> Cluster | None:
 
 
 def read_files(config: Config, root: Path) -> NodeFiles:
-    """Read the files of the node below `root`."""
+    """Read the facts for `doctor` that come from files, with `root` as the root folder."""
     on_node = _text(root / "proc/2/comm") == "kthreadd"
     has_udev = (root / "run/udev/control").exists()
     cdi, containerd = read_cdi(lambda path: _text(root / path))
@@ -196,7 +217,10 @@ def _confining_profile(label: str) -> str:
 
 
 def _host_bus(folder: Path) -> str | None:
-    """See the script start-bus in the image of bluetoothd."""
+    """Return why bluetoothd is not on the node's bus: "" if it is, and None without host-bus.
+
+    The script start-bus in the image of bluetoothd writes the files in `folder`.
+    """
     return "" if (folder / "shared").exists() else _text(folder / "private")
 
 
@@ -223,7 +247,7 @@ def _blocks(switches: Path) -> tuple[Block, ...] | None:
 
 
 def _daemons(proc: Path) -> Iterator[tuple[int, str]]:
-    """The processes of bluetoothd that are not in a pod of Kubernetes."""
+    """Yield the process ID and the cgroup of each bluetoothd that is not in a Kubernetes pod."""
     for path in sorted(proc.glob("[0-9]*/comm")):
         cgroup = _text(path.with_name("cgroup")) or ""
         if _text(path) == "bluetoothd" and "kubepods" not in cgroup:
@@ -231,7 +255,10 @@ def _daemons(proc: Path) -> Iterator[tuple[int, str]]:
 
 
 def _denials(path: Path) -> tuple[str, ...] | None:
-    """Read the kernel's log. Each read of /dev/kmsg returns one line, and fails after the last."""
+    """Return AppArmor's denials about Bluetooth from the kernel's log; None if it is unreadable.
+
+    Each read of /dev/kmsg returns one line, and the read after the last line fails.
+    """
     lines: list[str] = []
     try:
         log = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
@@ -252,7 +279,10 @@ def _denials(path: Path) -> tuple[str, ...] | None:
 
 
 def _image(text: str) -> tuple[str, date | None]:
-    """Parse the first line that deploy/images/bluetooth-bluetoothd/Containerfile writes."""
+    """Parse the version of the BlueZ package and the date of the packages in bluetoothd's image.
+
+    `text` is the first line that deploy/images/bluetooth-bluetoothd/Containerfile writes.
+    """
     version, _, day = text.partition(" ")
     try:
         return version, date.fromisoformat(day)

@@ -36,7 +36,7 @@ async def _is_unresponsive(radio: KernelRadio) -> bool:
                 if probe.is_answered():
                     return False
                 await asyncio.sleep(_POLL)
-    except OSError:  # it was switched off or unplugged meanwhile
+    except OSError:  # the radio was switched off or unplugged meanwhile
         return False
     later = kernel_radios().get(radio.index)
     return later is not None and later.is_up and later.data == radio.data

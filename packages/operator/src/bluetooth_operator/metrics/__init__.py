@@ -1,8 +1,8 @@
-"""What the operator measures while it runs: nothing without the option `--metrics-address`.
+"""The operator's metrics, which are collected only with the option `--metrics-address`.
 
-The module `exporter` serves metrics for Prometheus; docs/reference/metrics.md lists them.
-It is imported only when they are on, because `prometheus-client` needs memory and time at the
-start. States are derived from the World, and only events are counted.
+The module `exporter` serves them for Prometheus, and docs/reference/metrics.md lists them. That
+module is imported only if metrics are on, because `prometheus-client` needs memory and slows the
+start. Metrics of a state are derived from the latest World; only events are counted.
 """
 
 from __future__ import annotations
@@ -20,18 +20,21 @@ Execute = Callable[[Action], Awaitable[None]]
 
 
 class Measurements:
-    """Measures nothing."""
+    """The hooks through which the operator collects metrics. This base class collects nothing.
+
+    It is used while metrics are off. `exporter.Metrics` overrides the hooks.
+    """
 
     recorder: Recorder = Recorder()
 
     def observing(self, observe: Observe) -> Observe:
-        """Return a function that does the same as `observe` and measures each World."""
+        """Return `observe`, which a subclass wraps to update the metrics from each World."""
         return observe
 
     def executing(self, execute: Execute) -> Execute:
-        """Return a function that does the same as `execute` and counts the actions."""
+        """Return `execute`, which a subclass wraps to count the executed actions."""
         return execute
 
     def measure_pass(self) -> AbstractContextManager[None]:
-        """Measure one pass of the loop."""
+        """Return a context manager for one pass of the loop, with which a subclass times it."""
         return nullcontext()

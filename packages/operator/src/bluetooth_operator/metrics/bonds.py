@@ -1,7 +1,7 @@
-"""Counts the bonds that were restored to this node's disk.
+"""Counts the bonds that were restored from Secrets to this node's disk.
 
-This compares the Secrets with the files, from which bluetoothd loads the bonds. So it also counts
-those that an earlier process has restored.
+The count compares the Secrets with the files from which bluetoothd loads the bonds. So it includes
+the bonds that an earlier process has restored.
 """
 
 from __future__ import annotations
@@ -19,14 +19,18 @@ from ..world import World
 
 
 class BondCollector(Collector):
-    """Reads the files at each scrape; `root` is bluetoothd's storage directory."""
+    """A Prometheus collector that counts the stored bonds that are usable on this node's disk.
+
+    It reads the files at each scrape. `latest` returns the latest World, and `root` is bluetoothd's
+    storage directory.
+    """
 
     def __init__(self, latest: Callable[[], World | None], root: Path) -> None:
         self._latest = latest
         self._root = root
 
     def collect(self) -> Iterator[Metric]:
-        """Return the metric, without values until the Secrets are known."""
+        """Yield the gauge of restored and refused bonds; it is empty until Secrets are listed."""
         metric = GaugeMetricFamily(
             "bluetooth_stored_bonds",
             "Bonds in Secrets: restored to the disk of this node, or refused",
@@ -34,7 +38,8 @@ class BondCollector(Collector):
         )
         world = self._latest()
         if world is not None and world.cluster is not None:
-            # Those of an unplugged radio are restored when it returns, at the latest.
+            # The bonds of an unplugged radio are not counted. They are restored when it returns, at
+            # the latest.
             bonds = (b for b in world.cluster.bonds.values() if b.adapter in world.radios())
             states = Counter(map(self._is_restored, bonds))
             metric.add_metric(["restored"], states[True])

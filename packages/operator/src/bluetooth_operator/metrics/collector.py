@@ -21,23 +21,26 @@ from ..plan.controllers.controller import Controller, controllers, is_connected
 from ..plan.radios.node_problem import node_problem
 from ..world import World
 
-# The values of a metric: those of its labels, and the number.
+# The samples of a metric. Each consists of the values of the labels, and the number.
 Samples = Iterable[tuple[tuple[str, ...], float]]
 PERIPHERAL = ("peripheral",)
 
 
 class WorldCollector(Collector):
-    """Exports the World that `latest` returns; nothing while that is None."""
+    """A Prometheus collector that derives the metrics of radios and controllers from a World.
+
+    `latest` returns the latest World. No metric is exported while it returns None.
+    """
 
     def __init__(self, latest: Callable[[], World | None]) -> None:
         self._latest = latest
 
     def describe(self) -> Iterator[Metric]:
-        """Return the metrics without values, for the registry."""
+        """Return the metrics without values, so that the registry learns their names."""
         return (family(name, help_, labels) for name, help_, labels, _ in METRICS)
 
     def collect(self) -> Iterator[Metric]:
-        """Return the metrics with their present values."""
+        """Yield each metric with its values in the latest World."""
         world = self._latest()
         if world is None:
             return
@@ -51,18 +54,21 @@ class WorldCollector(Collector):
 def family(
     name: str, help_: str, labels: tuple[str, ...]
 ) -> CounterMetricFamily | GaugeMetricFamily:
-    """A metric without values. Its name says whether it is a counter."""
+    """Return a metric without samples: a counter if its name ends in _total, or else a gauge."""
     kind = CounterMetricFamily if name.endswith("_total") else GaugeMetricFamily
     return kind(name, help_, labels=labels)
 
 
 def _one(read: Callable[[World], float]) -> Callable[[World], Samples]:
-    """A metric without labels."""
+    """Return a function that makes the one sample of a metric without labels, using `read`."""
     return lambda world: [((), float(read(world)))]
 
 
 def _each(read: Callable[[World, Controller], float | None]) -> Callable[[World], Samples]:
-    """A metric of each controller; those for which `read` returns None are left out."""
+    """Return a function that makes one sample for each controller, labelled with its address.
+
+    `read` returns the value for a controller, or None to leave that controller out.
+    """
 
     def samples(world: World) -> Samples:
         for controller in controllers(world):
@@ -90,7 +96,7 @@ def _problem(world: World) -> Samples:
 
 
 def _conditions(world: World) -> Samples:
-    """How many Peripherals of this node's radios have each condition."""
+    """Count the Peripherals of this node's radios by the type, status and reason of conditions."""
     owned = world.owned_adapters()
     conditions = Counter(
         (known.type, known.status, known.reason)

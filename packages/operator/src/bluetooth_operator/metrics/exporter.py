@@ -35,13 +35,14 @@ _log = logging.getLogger(__name__)
 
 
 class Metrics(Measurements):
-    """The metrics of one operator. The state is that of the last World that the loop observed.
+    """The Prometheus metrics of the operator, in a registry of their own.
 
-    `bluetooth` is bluetoothd's storage directory. `liken` adds the metrics of the Go operator.
+    The metrics of a state come from the last World that the loop observed. `bluetooth` is
+    bluetoothd's storage directory. `liken` adds the metrics of liken's Go operator.
     """
 
     def __init__(self, bluetooth: Path = Config.bluetooth, *, liken: bool = False) -> None:
-        # They would double the number of time series.
+        # The series with the suffix _created would double the number of time series.
         disable_created_metrics()  # type: ignore[no-untyped-call]
         self.registry = registry = CollectorRegistry()
         self.recorder = PrometheusRecorder(names.DRIVER, registry)
@@ -86,7 +87,7 @@ class Metrics(Measurements):
         )
 
     def observing(self, observe: Observe) -> Observe:
-        """See Measurements."""
+        """Return a function that calls `observe`, and updates the metrics from each World."""
 
         def observed() -> World:
             world = observe()
@@ -96,7 +97,7 @@ class Metrics(Measurements):
         return observed
 
     def _follow(self, world: World) -> None:
-        """Count what has changed since the last World."""
+        """Store the latest World, and count the disconnections and wakes since the previous one."""
         before = self._awake
         self._world = world
         self._liken.follow(world)
@@ -115,7 +116,10 @@ class Metrics(Measurements):
                 self._liken.count_wake(address)
 
     def executing(self, execute: Execute) -> Execute:
-        """See Measurements."""
+        """Return a function that calls `execute`, and counts each action by its result.
+
+        It also counts the Kubernetes events of each successful write of a status.
+        """
 
         async def counted(action: Action) -> None:
             name = type(action.action if isinstance(action, IfAbandoned) else action).__name__
@@ -137,7 +141,7 @@ class Metrics(Measurements):
 
     @contextmanager
     def measure_pass(self) -> Iterator[None]:
-        """See Measurements."""
+        """Measure the duration of one pass of the loop, and count the pass if it raises."""
         with self._failed_passes.count_exceptions(), self._passes.time():
             yield
 
@@ -146,9 +150,10 @@ class Metrics(Measurements):
 def serving(
     address: tuple[str, int], bluetooth: Path = Config.bluetooth, *, liken: bool = False
 ) -> Iterator[Metrics]:
-    """Serve metrics at http://HOST:PORT/metrics until the block ends.
+    """Serve metrics at http://HOST:PORT/metrics until the `with` block ends.
 
-    An address that cannot be used is logged: controllers work without metrics.
+    If the address cannot be used, the error is only logged, because controllers work without
+    metrics.
     """
     host, port = address
     metrics = Metrics(bluetooth, liken=liken)

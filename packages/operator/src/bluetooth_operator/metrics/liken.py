@@ -1,7 +1,7 @@
-"""The metrics of liken's Go operator (its metrics.go), for the setting `--liken-status`.
+"""Exports the metrics of liken's Go operator (its metrics.go), for the option `--liken-status`.
 
-Its label `peripheral` is the name of the Peripheral. So that metrics can be joined, this operator's
-own metrics then have that value too.
+In those metrics, the label `peripheral` is the name of the Peripheral instead of the address with
+colons. With this option the operator's own metrics use that name too, so that both can be joined.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from .collector import Samples, family
 
 _PERIPHERAL = ("peripheral",)
 _SOURCE = ("source",)
-# Name -> its labels, and what it says.
+# The labels and the help text of each metric, by its name.
 METRICS = {
     "liken_build_info": (("component", "version"), "1 with the version of the operator"),
     "bluetooth_adapter_present": ((), "1 if bluetoothd shows a radio"),
@@ -39,7 +39,7 @@ METRICS = {
 
 
 class LikenCollector(Collector):
-    """Exports the metrics of `own`, and those of the Go operator."""
+    """A Prometheus collector that adds the metrics of liken's Go operator to collector `own`."""
 
     def __init__(self, own: Collector) -> None:
         self._own = own
@@ -50,7 +50,7 @@ class LikenCollector(Collector):
         self._attempts: Counter[tuple[str, ...]] = Counter()
 
     def follow(self, world: World) -> None:
-        """Export this World from now on, and count the pairings that have ended since the last."""
+        """Store the latest World, and count the pairings that ended since the previous World."""
         before = self._world.windows if self._world else {}
         for uid, window in world.windows.items():
             old = before.get(uid)
@@ -62,15 +62,15 @@ class LikenCollector(Collector):
         self._answered = world.now if world.bluez.available else self._answered
 
     def count_disconnection(self, address: Address, reason: str) -> None:
-        """Count one, with this operator's reason."""
+        """Count one disconnection of a device, under the Go operator's name for this reason."""
         self._disconnects[address.dashes, liken_reason(reason)] += 1
 
     def count_wake(self, address: Address) -> None:
-        """Count one return after a sleep."""
+        """Count one reconnection of a device after it was asleep."""
         self._wakes[address.dashes,] += 1
 
     def collect(self) -> Iterator[Metric]:
-        """Return the metrics with their present values."""
+        """Yield the operator's own metrics and the Go operator's metrics, with current values."""
         for own in self._own.collect():
             own.samples = [sample._replace(labels=_named(sample.labels)) for sample in own.samples]
             yield own
@@ -87,7 +87,7 @@ class LikenCollector(Collector):
         answered = [] if self._answered is None else [(("bluez",), self._answered)]
 
         def of_served(counts: Counter[tuple[str, ...]]) -> Samples:
-            # A copy, because the server of the metrics has a thread of its own.
+            # The counter is copied, because the metrics server runs in a thread of its own.
             return [(key, count) for key, count in dict(counts).items() if key[:1] in served]
 
         def events(address: Address) -> int:
@@ -112,5 +112,6 @@ class LikenCollector(Collector):
 
 
 def _named(labels: dict[str, str]) -> dict[str, str]:
+    """Return the labels with the address in `peripheral` replaced by the name of the Peripheral."""
     address = labels.get("peripheral")
     return {**labels, "peripheral": Address(address).dashes} if address else labels

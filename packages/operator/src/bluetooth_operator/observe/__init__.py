@@ -1,1 +1,4 @@
-"""Reads every source into one World. Nothing here decides, and each source may be unavailable."""
+"""Reads the state of bluetoothd, the kernel, the relay and the API server into one World.
+
+This package decides no action, and each of its sources may be unavailable.
+"""

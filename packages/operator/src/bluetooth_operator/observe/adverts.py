@@ -1,6 +1,7 @@
-"""Keeps advertisements from waking the loop, unless a pairing window lists their senders.
+"""Keeps Bluetooth advertisements from waking the operator's loop while no pairing window is open.
 
-On the node's bus another program, such as Home Assistant, can scan all day.
+If bluetoothd is on the node's system bus, another program such as Home Assistant can scan all day.
+Each advertisement then changes the state of bluetoothd, although no plan depends on it.
 """
 
 from __future__ import annotations
@@ -14,7 +15,11 @@ from bluezclient import State
 def without_adverts(
     changed: Callable[[], None], is_listening: Callable[[], object]
 ) -> Callable[[State], None]:
-    """A subscriber of bluetoothd that calls `changed` for each change that a plan can depend on."""
+    """Return a subscriber to bluetoothd's state that calls `changed`, except for advertisements.
+
+    While `is_listening` returns a true value, a pairing window lists the devices in range, and so
+    every change calls `changed`.
+    """
     last: object = None
 
     def follow(state: State) -> None:
@@ -28,6 +33,7 @@ def without_adverts(
 
 
 def _essence(state: State) -> object:
+    """Return the part of bluetoothd's state that plans use while no pairing window is open."""
     known = (d for d in state.devices.values() if d.has_bond or d.connected or d.blocked)
     devices = {
         d.path: (replace(d, rssi=None, tx_power=None, extra={}), state.links.get(d.key))

@@ -1,7 +1,8 @@
-"""The claims that have devices of this node, and the taints that its slices have.
+"""Watches the claims that are allocated devices of this node, and reads the taints of its slices.
 
-The kubelet never asks for a claim whose pod is evicted at once, so only a watch shows those. The
-API server cannot select claims by their node; of all others only the name is kept.
+The kubelet never asks the operator to prepare a claim whose pod is evicted at once, so only a watch
+shows such a claim. The API server cannot select claims by their node. The operator therefore
+watches all claims, and keeps only the identifying metadata of the claims for other nodes.
 """
 
 from __future__ import annotations
@@ -17,7 +18,11 @@ _IDENTITY = ("name", "namespace", "uid", "resourceVersion")
 
 
 class Allocations:
-    """Calls `changed` when `claims` has changed. `watch` has to be started."""
+    """Watches the ResourceClaims to which devices of this node are allocated.
+
+    `changed` is called when the result of `claims` may have changed. The caller has to start
+    `watch`.
+    """
 
     def __init__(self, api: Api, node: str, changed: Callable[[], None]) -> None:
         self._node = node
@@ -28,7 +33,11 @@ class Allocations:
         self.watch.subscribe_to_lists(changed)
 
     def claims(self) -> tuple[AllocatedClaim, ...] | None:
-        """None until they are listed. With the permissions of 0.2.0 they never are."""
+        """Return the claims with devices of this node, or None until they have been listed.
+
+        With the RBAC rules of release 0.2.0 the operator cannot list them, so the result stays
+        None.
+        """
         return tuple(self._claims.values()) if self.watch.synced else None
 
     def _keep(self, raw: Object) -> Object:
@@ -45,19 +54,26 @@ class Allocations:
 
 
 class TaintSupport:
-    """Whether the API server keeps taints. Only a slice that has one shows it."""
+    """Remembers whether the API server stores the taints of devices or drops them.
+
+    That can be observed only while the operator publishes a slice with a taint.
+    """
 
     def __init__(self) -> None:
         self._is_kept = True
 
     def observe(self, *, has_dropped: bool, has_some: bool) -> bool:
-        """Return the last answer that a slice has given."""
+        """Update and return whether the API server stores device taints.
+
+        `has_dropped` says that the server has dropped taints from a slice, and `has_some` that a
+        stored slice contains a taint. If neither is true, the previous answer stays.
+        """
         self._is_kept = not has_dropped and (has_some or self._is_kept)
         return self._is_kept
 
 
 def published_taints(slices: Iterable[Object]) -> dict[str, tuple[Taint, ...]]:
-    """The taints of each device, with the times that the API server has given them."""
+    """Return the taints in these ResourceSlices by device name, each with its `timeAdded`."""
     return {
         device["name"]: tuple(_taint(it) for it in device["taints"])
         for found in slices

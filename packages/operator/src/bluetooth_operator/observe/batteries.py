@@ -1,4 +1,4 @@
-"""Reads the charge of controllers that only the kernel knows, such as that of a DualSense."""
+"""Reads the battery charge of controllers that report it only to the kernel, such as DualSense."""
 
 from __future__ import annotations
 
@@ -9,14 +9,15 @@ from contextlib import suppress
 from bluezclient import Address, Battery, State, kernel_battery
 
 READ_EVERY = 60.0  # seconds; the kernel sends no event
-# Seconds after a connection, until the driver of the device has read its charge.
+# The seconds to wait after a device has connected, until its kernel driver has read the charge.
 READ_AFTER = 3.0
 
 
 class Batteries:
-    """The batteries of connected devices for which bluetoothd has none.
+    """Polls the kernel for the charge of connected devices whose battery bluetoothd does not show.
 
-    `bluez` returns the present state of bluetoothd. `changed` is called after each change.
+    The result is in `charge`, and `changed` is called after each change of it. `bluez` returns the
+    current state of bluetoothd.
     """
 
     def __init__(
@@ -33,16 +34,17 @@ class Batteries:
         self._due = asyncio.Event()
 
     def follow(self, *_: object) -> None:
-        """Read soon if other devices are connected than before; a subscriber of bluetoothd."""
+        """Schedule a read if the devices to poll have changed. This subscribes to bluetoothd."""
         if self._unknown() != self._devices:
             self._due.set()
 
     async def run(self) -> None:
-        """Read until cancelled."""
+        """Read the batteries once a minute, and soon after a device connects, until cancelled."""
         while True:
             self._due.clear()
             self._devices = self._unknown()
-            # In a thread, because the kernel asks some devices over the air and waits for seconds.
+            # This runs in a thread, because the kernel asks some devices over the air and then
+            # blocks for seconds.
             charge = await asyncio.to_thread(self._read_all, self._devices)
             if charge != self.charge:
                 self.charge = charge
@@ -53,6 +55,7 @@ class Batteries:
                     await asyncio.sleep(READ_AFTER)
 
     def _unknown(self) -> list[Address]:
+        """Return the addresses of the connected devices whose battery bluetoothd does not show."""
         devices = self._bluez().devices.values()
         return [device.address for device in devices if device.connected and not device.battery]
 

@@ -1,7 +1,7 @@
-"""The time of day, without its steps while a pairing window is open.
+"""A wall clock that ignores jumps of the system time while a pairing window is open.
 
-A Raspberry Pi has no real-time clock: its time of day can be wrong by years until the first answer
-of a time server. That step must neither close a pairing window nor extend one.
+A Raspberry Pi has no real-time clock, so its system time can be wrong by years until a time server
+first answers. The jump that follows must neither close a pairing window nor extend it.
 """
 
 from __future__ import annotations
@@ -11,7 +11,10 @@ from collections.abc import Callable
 
 
 class Clock:
-    """Seconds since the epoch; `time_of_day` can step, `steady` cannot."""
+    """A clock in seconds since the epoch that can ignore jumps of the system time.
+
+    `time_of_day` returns the system time, which can jump. `steady` is a monotonic clock.
+    """
 
     def __init__(
         self,
@@ -23,9 +26,10 @@ class Clock:
         self._difference = time_of_day() - steady()
 
     def now(self, *, ignore_steps: bool) -> float:
-        """The time now, in seconds since the epoch.
+        """Return the current time in seconds since the epoch.
 
-        With `ignore_steps`, the result leaves out all steps since the last call without it.
+        With `ignore_steps`, the result leaves out every jump of the system time since the last call
+        without `ignore_steps`.
         """
         if not ignore_steps:
             self._difference = self._time_of_day() - self._steady()

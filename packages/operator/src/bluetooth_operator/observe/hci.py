@@ -1,7 +1,8 @@
-"""What a raw HCI socket shows about the kernel's radios, without any capability.
+"""Reads the state of the kernel's radios through a raw HCI socket, which needs no capability.
 
-Such a socket may send the commands that only read information, and gets the replies to commands,
-but no data, no key and no event of LE (net/bluetooth/hci_sock.c, hci_sec_filter).
+Without a capability, such a socket may send only the commands that read information. It receives
+the replies to commands, but no data, no keys and no LE events (net/bluetooth/hci_sock.c,
+hci_sec_filter).
 """
 
 from __future__ import annotations
@@ -52,7 +53,7 @@ class KernelRadio:
     is_initialising: bool = False
     # The kernel waits for a user to give the radio an address (HCI_UNCONFIGURED).
     is_unconfigured: bool = False
-    # The radio has told the kernel the size of its buffers, early in its initialisation.
+    # The radio has reported the size of its buffers, which it does early in its initialisation.
     has_answered: bool = True
     supports_le: bool = True
     # These counters rise with each command to the radio, and each event and data packet from it.
@@ -89,7 +90,7 @@ def parse_radio(info: bytes) -> KernelRadio:
 
 
 def open_socket() -> socket.socket:
-    """Return a raw HCI socket that belongs to no radio. Raises OSError."""
+    """Return a raw HCI socket that is not bound to a radio. Raises OSError."""
     return socket.socket(_AF_BLUETOOTH, socket.SOCK_RAW | socket.SOCK_NONBLOCK, _BTPROTO_HCI)
 
 
@@ -103,7 +104,7 @@ def read_radios(hci: socket.socket) -> list[KernelRadio]:
         try:
             fcntl.ioctl(hci, _HCIGETDEVINFO, info, True)
         except OSError as error:
-            if error.errno != errno.ENODEV:  # it was unplugged just now
+            if error.errno != errno.ENODEV:  # with ENODEV, the radio was unplugged just now
                 raise
         else:
             radios.append(parse_radio(bytes(info)))
@@ -111,7 +112,10 @@ def read_radios(hci: socket.socket) -> list[KernelRadio]:
 
 
 def open_replies(index: int, opcode: int = 0) -> socket.socket:
-    """Return a socket that receives a radio's replies to one command, or to all. Raises OSError."""
+    """Return a socket that receives the replies of the radio with this index. Raises OSError.
+
+    With an `opcode` it receives only the replies to that command, and otherwise all replies.
+    """
     with ExitStack() as stack:
         hci = stack.enter_context(open_socket())
         events = 1 << COMMAND_COMPLETE | 1 << COMMAND_STATUS
@@ -125,26 +129,26 @@ def open_replies(index: int, opcode: int = 0) -> socket.socket:
 
 
 class Probe:
-    """Sends a harmless command to one radio, and notices an answer however late it comes.
+    """Tests whether a radio answers, by sending it a harmless command.
 
-    The constructor and the methods raise OSError if the radio is unplugged, and `send` also if it
-    is switched off.
+    An answer is noticed however late it arrives. The constructor and the methods raise OSError if
+    the radio is unplugged. `send` also raises it if the radio is switched off.
     """
 
     def __init__(self, index: int) -> None:
         self._socket = open_replies(index, _READ_VERSION)
 
     def send(self) -> None:
-        """Send the command, without waiting."""
+        """Send the command Read Local Version Information to the radio, without waiting."""
         self._socket.send(struct.pack("<BHB", 1, _READ_VERSION, 0))
 
     def is_answered(self) -> bool:
-        """Return whether an answer has arrived."""
+        """Return whether the radio has answered the command since this probe was created."""
         try:
             return bool(self._socket.recv(1, socket.MSG_PEEK))
         except BlockingIOError:
             return False
 
     def close(self) -> None:
-        """Close the socket."""
+        """Close the probe's HCI socket."""
         self._socket.close()

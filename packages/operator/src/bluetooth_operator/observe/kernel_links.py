@@ -1,4 +1,7 @@
-"""The kernel's own view of connections, which a raw HCI socket shows without any capability."""
+"""Reads the kernel's own list of Bluetooth connections, which can differ from bluetoothd's.
+
+It uses raw HCI sockets, which need no capability for that.
+"""
 
 from __future__ import annotations
 
@@ -30,20 +33,23 @@ _CANCEL = b"\x0e\x20"
 
 @dataclass(frozen=True, slots=True)
 class Links:
-    """The devices to which a radio has a link, and the LE devices that it is still connecting.
+    """The connections of one radio, as the kernel lists them."""
 
-    `cancelled` counts the attempts to connect an LE device that the kernel has given up.
-    `encrypted` are the devices whose link is encrypted.
-    """
-
+    # The devices to which the radio has a link.
     established: frozenset[Address] = frozenset()
+    # The LE devices that the kernel is still trying to connect.
     connecting: frozenset[Address] = frozenset()
+    # How many attempts to connect an LE device the kernel was seen to give up.
     cancelled: int = 0
+    # The devices whose link is encrypted.
     encrypted: frozenset[Address] = frozenset()
 
 
 class KernelLinks:
-    """Calls `changed` when the kernel begins or gives up an attempt to connect an LE device."""
+    """Reads the connections of radios from the kernel, and watches its attempts to connect.
+
+    `changed` is called when the kernel begins or gives up an attempt to connect an LE device.
+    """
 
     def __init__(self, changed: Callable[[], None]) -> None:
         self._changed = changed
@@ -51,7 +57,10 @@ class KernelLinks:
         self._cancelled: dict[Address, int] = {}
 
     def read(self, radios: Set[Address]) -> Mapping[Address, Links]:
-        """Follow these radios and no others. Those that the kernel does not show are left out."""
+        """Return the kernel's connections on each of these radios, and stop watching all others.
+
+        A radio that the kernel does not show is left out of the result.
+        """
         for radio in self._sockets.keys() - radios:
             self._close(radio)
         links = {}
@@ -80,7 +89,7 @@ class KernelLinks:
             event = self._sockets[radio][1].recv(16)
         except BlockingIOError:
             return
-        except OSError:  # it was unplugged
+        except OSError:  # the radio was unplugged
             self._close(radio)
             return
         if event[1] == COMMAND_COMPLETE and event[4:6] == _CANCEL:

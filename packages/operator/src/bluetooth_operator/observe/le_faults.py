@@ -1,6 +1,9 @@
-"""Notes the evidence of failed LE connections. A device that only sleeps leaves none.
+"""Detects the faults that a failed LE connection leaves in the kernel and in bluetoothd.
 
-After such a failure Linux 7.2 is in one of three states, and leaves none of them by itself:
+Such a fault can keep a gamepad from connecting again, however often its button is pressed. A device
+that merely sleeps causes none of these faults.
+
+After a failed connection, Linux 7.2 is in one of three states, and leaves none of them by itself:
 
 * It has given the attempt up, and does not scan again (hci_conn.c, hci_connect_le_scan_cleanup).
 * It keeps an attempt that the radio has ended, and so scans for no device (hci_event.c,
@@ -27,14 +30,20 @@ from .kernel_links import Links
 STALE_AFTER = 1.0  # seconds; bluetoothd learns of each disconnection a moment after the kernel
 UNENCRYPTED_AFTER = 15.0  # bluetoothd encrypts a bonded device's link before anything else
 STUCK_AFTER = 5.0  # a device that has just advertised answers sooner
-# Longer than any attempt that works: the kernel's take up to 20 s, and bluetoothd's 40 s.
+# This is longer than any attempt that succeeds. The kernel's attempts take up to 20 s, and
+# bluetoothd's take up to 40 s.
 STALLED_AFTER = 45.0
+# STALLED_AFTER doubles each time that a radio recovers from a stall, at most this often.
 MOST_DOUBLINGS = 6
 LOOK_EVERY = 1.0
 
 
 class LeFaultWatch:
-    """`read` returns the kernel's links of some radios."""
+    """Finds stale LE links, stuck connection attempts and stalled radios.
+
+    It compares the state of bluetoothd with the kernel's connections, and remembers since when each
+    fault has lasted. `read` returns the kernel's connections on the given radios.
+    """
 
     def __init__(self, read: Callable[[Set[Address]], Mapping[Address, Links]]) -> None:
         self._read = read
@@ -42,17 +51,20 @@ class LeFaultWatch:
         self._unencrypted: Mapping[BondKey, float] = {}
         self._connecting: Mapping[BondKey, float] = {}
         self._last = LeFaults()
-        self._ended: Counter[Address] = Counter()  # dead links
-        self._cured: Counter[Address] = Counter()  # times that a radio was deaf
+        self._ended: Counter[Address] = Counter()  # how many stale links have ended on each radio
+        self._cured: Counter[Address] = Counter()  # how many stalls have ended on each radio
         self._refusing: set[BondKey] = set()
         self._returns: Counter[BondKey] = Counter()
 
     def stop(self) -> None:
-        """Follow no radio any more."""
+        """Stop watching the kernel's connections on all radios."""
         self._read(frozenset())
 
     def observe(self, bluez: State, now: float) -> LeFaults:
-        """`now` is in seconds since the epoch."""
+        """Read the kernel's connections, and return the current faults of bonded LE input devices.
+
+        `bluez` is the state of bluetoothd, and `now` is in seconds since the epoch.
+        """
         powered = {radio.address for radio in bluez.adapters.values() if radio.powered}
         devices = [d for d in bluez.devices.values() if d.bonded and HID_OVER_GATT in d.uuids]
         links = self._read(powered & {device.adapter_address for device in devices})
@@ -71,7 +83,8 @@ class LeFaultWatch:
         )
         self._ended.update(radio for radio, _ in self._last.stale_links - stale_links)
         self._cured.update(self._last.stalled_radios - stalled_radios)
-        # The kernel reports nothing when it forgets a link, and does that only to a silent device.
+        # The kernel sends no event when it forgets a link, so the links have to be polled. It
+        # forgets only the link of a device that does not answer.
         is_open = any(device.connected and not device.services_resolved for device, _ in shown)
         self._last = LeFaults(
             stale_links=stale_links,
@@ -109,11 +122,12 @@ def _is_unencrypted(device: Device, links: Links) -> bool:
 
 
 def _lasting(since: Mapping[BondKey, float], seconds: float, now: float) -> frozenset[BondKey]:
-    """Return the devices that have been in a state for at least this many seconds."""
+    """Return the devices whose time in `since` is at least `seconds` before `now`."""
     return frozenset(key for key, began in since.items() if began + seconds <= now)
 
 
 def _since(
     devices: Iterable[Device], known: Mapping[BondKey, float], now: float
 ) -> Mapping[BondKey, float]:
+    """Return since when each device has been in a state: its time in `known`, or else `now`."""
     return {device.key: min(known.get(device.key, now), now) for device in devices}

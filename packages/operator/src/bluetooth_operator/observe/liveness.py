@@ -2,13 +2,13 @@
 
 The built-in radio of a Raspberry Pi can lose the framing of its serial line after some hours. It
 then passes nothing in either direction, while bluetoothd still shows it as powered and its devices
-as connected (raspberrypi/linux issue 5460). From outside this looks like a room in which nobody
-plays, so silence proves nothing. After some silence the operator therefore sends the radio a probe,
-which is a harmless command. Only a radio that leaves several probes in a row unanswered, and
-delivers no data meanwhile, counts as unresponsive and is reset.
+as connected (raspberrypi/linux issue 5460). A radio whose devices are idle is just as silent, so
+silence proves nothing. After some silence the operator therefore sends the radio a probe, which is
+a harmless command. Only a radio that leaves several probes in a row unanswered, and delivers no
+data meanwhile, counts as unresponsive and is reset.
 
-Probes are counted instead of seconds. So a node that was suspended or too busy to look for an hour
-has still seen only one probe without an answer.
+The operator counts probes instead of seconds. If the node was suspended or too busy for an hour,
+that hour counts as only one unanswered probe.
 """
 
 from __future__ import annotations
@@ -21,40 +21,45 @@ from .hci import KernelRadio
 # usbcore.autosuspend), so a radio without connections gets it less often.
 SILENCE_WITH_DEVICES = 30.0
 SILENCE_WHEN_IDLE = 120.0
-ANSWER_WITHIN = 10.0  # seconds; the kernel itself waits two
+ANSWER_WITHIN = 10.0  # seconds; the kernel itself waits only 2 s for an answer
 UNANSWERED_PROBES = 3
-# After each reset twice as many probes must stay unanswered before the next, up to an hour's worth.
+# Each reset doubles the number of unanswered probes that the next reset needs. After this many
+# doublings, the probes take about an hour.
 MOST_DOUBLINGS = 7
 FORGET_RESETS_AFTER = 3600.0  # seconds
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Liveness:
-    """What is known about the answers of one radio. Times are seconds of a monotonic clock."""
+    """The record of whether one radio answers probes. Times are seconds of a monotonic clock."""
 
+    # The radio and its counters at the last check.
     radio: KernelRadio
+    # When the current period of silence began.
     heard_at: float
-    # When the last probe was sent, as long as it waits for its answer.
+    # When the last probe was sent; None unless a probe is waiting for its answer.
     probed_at: float | None = None
+    # How many probes in a row have stayed unanswered.
     unanswered: int = 0
     # This stays true during a reset, until the radio answers again.
     is_unresponsive: bool = False
+    # How many resets the radio has needed recently, and when the last reset ended.
     recent_resets: int = 0
     reset_at: float = 0.0
 
     @property
     def needs_reset(self) -> bool:
-        """Whether enough probes have stayed unanswered for a reset."""
+        """Whether so many probes have stayed unanswered that the radio has to be reset."""
         return self.unanswered >= UNANSWERED_PROBES << min(self.recent_resets, MOST_DOUBLINGS)
 
 
 def next_liveness(
     before: Liveness, radio: KernelRadio, now: float, *, is_answered: bool, has_devices: bool
 ) -> Liveness:
-    """Return the state after a look at the radio. A probe is due if `probed_at` has become `now`.
+    """Return the new liveness of a radio, from its previous liveness and its current counters.
 
-    `is_answered` says whether a probe was answered, and `has_devices` whether a device is
-    connected.
+    The caller has to send a probe if `probed_at` of the result has become `now`. `is_answered` says
+    whether the radio has answered a probe, and `has_devices` whether a device is connected to it.
     """
     state = replace(before, radio=radio)
     if not radio.is_up:  # it is off, blocked by rfkill, or loading its firmware
@@ -75,6 +80,7 @@ def next_liveness(
 
 
 def _without_suspicion(state: Liveness, now: float) -> Liveness:
+    """Return the state with its silence and probes cleared, and count a reset if one was due."""
     if state.needs_reset:
         state = replace(state, recent_resets=state.recent_resets + 1, reset_at=now)
     elif now >= state.reset_at + FORGET_RESETS_AFTER:

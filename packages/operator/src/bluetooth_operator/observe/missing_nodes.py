@@ -1,4 +1,4 @@
-"""Notes since when each connected input device has had no input node."""
+"""Tracks since when each connected input device has been without an input node."""
 
 from __future__ import annotations
 
@@ -11,16 +11,24 @@ from ..world import MissingInputNode
 
 
 class MissingNodes:
-    """Each connection has no nodes at its beginning and its end, so only time shows a fault."""
+    """Tracks the input devices that are connected, but for which the kernel has no input node.
+
+    Every connection is briefly without input nodes when it begins and when it ends. So only the
+    duration of this state shows a fault.
+    """
 
     def __init__(self) -> None:
         self._missing: Mapping[Address, MissingInputNode] = {}
-        self._connections: dict[str, int] = {}  # without a node, in a row
+        # For each device address: how many connections in a row were without an input node.
+        self._connections: dict[str, int] = {}
 
     def observe(
         self, bluez: State, relay: Observed | None, now: float
     ) -> Mapping[Address, MissingInputNode]:
-        """Each such device. `now` is in seconds since the epoch."""
+        """Return the connected input devices that have no input node, and since when.
+
+        `now` is in seconds since the epoch. The result is empty while the relay is unavailable.
+        """
         self._connections = {
             state.address: self._connections.get(state.address, 0)
             for state in (relay.peripherals if relay else ())
@@ -36,6 +44,7 @@ class MissingNodes:
         return self._missing
 
     def _noted(self, address: Address, now: float) -> MissingInputNode:
+        """Return the record of a device without an input node, and count a new connection."""
         if (known := self._missing.get(address)) is not None:
             return MissingInputNode(min(known.since, now), known.earlier)
         self._connections[address.colons] += 1
@@ -43,7 +52,11 @@ class MissingNodes:
 
 
 def _needs_one(device: Device) -> bool:
-    """Headphones and phones can have buttons too, and be connected without them."""
+    """Return whether a device is expected to have an input node whenever it is connected.
+
+    Audio devices are not. Headphones and phones can offer the input profile for their buttons, and
+    be connected without it.
+    """
     profiles = classify.profile_flags(device.uuids)
     is_audio = not profiles.isdisjoint({"audioSink", "audioSource"})
     return device.bonded and "input" in profiles and not is_audio

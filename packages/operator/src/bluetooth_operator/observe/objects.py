@@ -1,4 +1,10 @@
-"""Live copies of the Kubernetes objects that the operator reads, as typed values."""
+"""Keeps cached copies of the Kubernetes objects that the operator reads, as typed values.
+
+An operator watches only the objects of its own radios, so the set of watches changes while it runs.
+For example, plugging in a radio starts watches of its Adapter, Peripherals, PairingRequests and
+Secrets. Until a watch has listed its objects, a missing object must not be taken for a deleted one.
+The resulting `Cluster` therefore also says what has not been read yet.
+"""
 
 from __future__ import annotations
 
@@ -39,7 +45,11 @@ _IDENTITY = ("name", "namespace", "uid", "resourceVersion")
 
 
 class Objects:
-    """Watches what `selections` names, and calls `changed` after each change and each list."""
+    """Watches the Adapters, Peripherals, PairingRequests and Secrets that this node needs.
+
+    The module `selections` defines the watches. `changed` is called after each change of an object
+    and after each list. `listed` becomes true when the node's own objects have been listed once.
+    """
 
     def __init__(
         self,
@@ -71,22 +81,26 @@ class Objects:
         kept: Set[BondKey] = frozenset(),
         identities: Set[Address] = frozenset(),
     ) -> Cluster | None:
-        """The objects as they were last known; None until those of the node's radios are listed.
+        """Return the cached objects, and start and stop watches to match the arguments.
 
-        This also starts and ends watches. `present` are the radios that are plugged in, `paired`
-        the devices that are being paired. With `whole`, the objects of all nodes are included.
-        `kept` are the bonds on this node's disk, and `identities` the radios whose identity
-        keys are there.
+        The result is None until the objects of this node's radios have been listed once.
+
+        `present` are the radios that are plugged in, and `paired` the devices that are being
+        paired. With `whole`, the objects of all nodes are included. `kept` are the bonds on this
+        node's disk, and `identities` the radios whose identity keys are on that disk.
         """
-        # Only at the start, because each change of a Peripheral would arrive twice.
+        # Peripherals are watched by their node only at the start. Later each change would arrive
+        # twice, because they are also watched by their radio.
         kinds = (ADAPTERS,) if self.listed else (ADAPTERS, PERIPHERALS)
         of_node = [on_node(kind, self._node) for kind in kinds]
         known = self._values([*of_node, *_of_radios(self._radios)])
         radios = {*present, *last_seen_on(self._node, known)}
-        # At the start an Adapter is kept, since it can show that a Peripheral's node is outdated.
+        # At the start no radio is dropped from the watches, because its Adapter can show that the
+        # node in the status of a Peripheral is outdated.
         self._radios = radios if self.listed else radios | set(self._radios)
         own = _of_radios(self._radios)
-        # Most of them are about to be listed with their radios.
+        # The devices of a radio that is still being listed get no watches by name yet, because that
+        # list will contain most of their objects. They count as unread until then.
         late = {radio for radio in self._radios if not self._are_synced(of_radio(radio))}
         is_early = not (self.listed or self._are_synced(of_node))
         awaited = {device for radio, device in kept if is_early or radio in late}
@@ -113,7 +127,7 @@ class Objects:
         )
 
     def relist(self) -> None:
-        """Doubt all copies until they are listed again."""
+        """Make every watch list its objects again. The copies count as stale until it has."""
         for reflector, _ in self._watches.values():
             reflector.relist()
 
@@ -124,9 +138,11 @@ class Objects:
         await asyncio.gather(*tasks, return_exceptions=True)
 
     def _ahead_of(self, own: Sequence[Selection]) -> Iterator[Selection]:
-        """The watches by name that have a later version of an object than those of its radio.
+        """Yield the watches by name that are ahead of the watch of the object's radio.
 
-        Without them the copy would go back, and a device that was just blocked would be unblocked.
+        Such a watch has delivered a later version of its object, and has to be kept for now.
+        Otherwise the cached copy would return to an earlier version, and a device that was just
+        blocked would be unblocked.
         """
         versions = {
             (selection.resource, entry["metadata"]["name"]): _version(entry)
@@ -140,6 +156,7 @@ class Objects:
                 yield selection
 
     def _watch(self, wanted: Set[Selection]) -> None:
+        """Run exactly these watches: start the missing watches, and cancel all others."""
         for selection in self._watches.keys() - wanted:
             self._watches.pop(selection)[1].cancel()
         for selection in sorted(wanted - self._watches.keys(), key=repr):
@@ -168,7 +185,10 @@ class Objects:
 
 
 def parse_entry(kind: str, parse: Callable[[RawObject], Value], raw: Object) -> Object:
-    """What a reflector keeps of an object. One that cannot be parsed is logged and has no value."""
+    """Return the cache entry for a raw object: its identifying metadata and its parsed value.
+
+    If the object cannot be parsed, the error is logged and the entry contains only the metadata.
+    """
     metadata = {name: raw["metadata"][name] for name in _IDENTITY if name in raw["metadata"]}
     try:
         return {"metadata": metadata, "value": parse(cast("RawObject", raw))}
@@ -186,7 +206,11 @@ def _version(entry: Object) -> int:
 
 
 def _newest(entries: Iterable[Object]) -> list[Value]:
-    """The values, of two versions of an object the later one last; see `Reflector.includes`."""
+    """Return the values of the cache entries, sorted by resource version with the newest last.
+
+    Of two copies of one object, the later version thus overwrites the earlier one in a dictionary.
+    `Reflector.includes` explains why resource versions can be compared.
+    """
     ordered = sorted(entries, key=_version)
     return [entry["value"] for entry in ordered]
 

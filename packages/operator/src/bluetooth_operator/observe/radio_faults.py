@@ -22,10 +22,11 @@ LOOK_EVERY = ANSWER_WITHIN
 
 
 class RadioWatch:
-    """Reads the kernel's counters of each radio, and probes a silent radio: see `liveness`.
+    """Finds the radios that have stopped answering, lack LE, or could not be initialised.
 
-    `bluez` returns the present state of bluetoothd, whose radios are the only ones that are probed.
-    `changed` is called when the result of `faults` has changed.
+    It reads the kernel's counters of each radio, and probes a silent radio as the module `liveness`
+    explains. `bluez` returns the current state of bluetoothd; only the radios that it shows are
+    probed. `changed` is called when the result of `faults` has changed.
     """
 
     def __init__(self, bluez: Callable[[], State], changed: Callable[[], None]) -> None:
@@ -38,13 +39,17 @@ class RadioWatch:
         self._faults = RadioFaults()
 
     def faults(self) -> RadioFaults:
-        """Return the present faults. No reset is ever decided from an earlier look at the radio."""
+        """Return the current faults of the radios.
+
+        If a radio is unresponsive, the radios are checked again first, so that no reset is decided
+        from an outdated observation.
+        """
         if self._faults.unresponsive:
             self._look()
         return self._faults
 
     async def run(self) -> None:
-        """Look at the radios until cancelled."""
+        """Check the radios every `LOOK_EVERY` seconds until cancelled."""
         try:
             while True:
                 before = self._faults
@@ -56,6 +61,7 @@ class RadioWatch:
             self._close()
 
     def _look(self) -> None:
+        """Check all radios once, send the probes that are due, and update the faults."""
         radios = self._read()
         bluez = self._bluez()
         known = {
@@ -78,7 +84,7 @@ class RadioWatch:
 
     def _read(self) -> list[KernelRadio]:
         try:
-            # The socket stays open, because each new one is a line in a user's trace of btmon.
+            # The socket stays open, because each new socket adds a line to a user's btmon trace.
             self._socket = self._socket or hci.open_socket()
             return hci.read_radios(self._socket)
         except OSError as error:

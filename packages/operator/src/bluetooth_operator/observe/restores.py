@@ -1,4 +1,9 @@
-"""Remembers for a day that the API server has gone back, and what that has undone."""
+"""Reports for a day that the datastore was restored from a snapshot, and what that has undone.
+
+For example, a user unpairs a gamepad, and the datastore is later restored from an older snapshot.
+The gamepad's Secret is then back, and the gamepad may connect again. The operator calls such a
+device revived, and reports it to the user.
+"""
 
 from __future__ import annotations
 
@@ -16,29 +21,40 @@ REPORT_FOR = 24 * 3600.0  # seconds
 
 
 class Restores:
-    """Compares the objects after a restore with those since the last renewal of the Lease.
+    """Finds the bonds and the privacy settings that a restore of the datastore has changed.
 
-    A watch can show the restored objects before the next renewal has noticed the restore.
+    A restore is noticed when the node's Lease is renewed, but a watch can show the restored objects
+    before that. So the objects after a restore are compared with all states of the objects since
+    the last renewal, and not only with the latest state.
     """
 
     def __init__(self) -> None:
         self._latest: frozenset[BondKey] = frozenset()
         self._throughout: frozenset[BondKey] = frozenset()
-        # The value of `spec.privacy` of each radio that has one: now, and since the last renewal.
+        # The current `spec.privacy` of each radio that sets it. The list below contains every such
+        # value that was seen since the last renewal of the Lease.
         self._privacy: dict[Address, str] = {}
         self._recent_privacy: list[tuple[Address, str]] = []
         self._is_due = False
         self._restore: DatastoreRestore | None = None
 
     def renewed(self, has_gone_back: bool) -> None:
-        """The Lease was read or written. After `has_gone_back` the objects are listed again."""
+        """Record that the node's Lease was read or written, and whether that revealed a restore.
+
+        If `has_gone_back` is true, the caller has to list the objects again. `observe` then
+        compares them with the earlier objects.
+        """
         self._is_due |= has_gone_back
         if not self._is_due:
             self._throughout = self._latest
             self._recent_privacy = list(self._privacy.items())
 
     def observe(self, cluster: Cluster | None, now: float) -> DatastoreRestore | None:
-        """The last restore, with the revived devices that may still connect."""
+        """Return the last restore of the datastore, or None if there was none within a day.
+
+        The result lists the revived devices that are still allowed to connect. While `cluster` is
+        missing or stale, the previous result is returned.
+        """
         if cluster is None or cluster.is_stale:
             return self._restore
         self._latest = _allowed(cluster)
@@ -68,6 +84,7 @@ class Restores:
 
 
 def _allowed(cluster: Cluster) -> frozenset[BondKey]:
+    """Return the bonds in Secrets whose device is neither blocked nor being unpaired."""
     peripherals = cluster.peripherals.values()
     barred = {it.address for it in peripherals if it.metadata.deleting or not it.spec.trusted}
     return frozenset(

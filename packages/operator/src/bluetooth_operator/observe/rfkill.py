@@ -1,7 +1,8 @@
 """Finds out which radios are blocked by rfkill.
 
-bluetoothd knows it only until a client tries to switch the radio on. The kernel refuses that with a
-general error, and the property PowerState is "off" from then on (BlueZ 5.87, Linux 7.2).
+bluetoothd shows the block only until a client tries to switch the radio on. The kernel refuses that
+with a general error, and the property PowerState is "off" from then on (BlueZ 5.87, Linux 7.2). So
+the operator reads the kernel's rfkill switches itself.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ SWITCHES = Path("/sys/class/rfkill")
 
 @dataclass(frozen=True, kw_only=True)
 class Block:
-    """One rfkill switch of a radio: blocked by software, by hardware, or not at all."""
+    """The state of one radio's rfkill switch: blocked by software, by hardware, or not at all."""
 
     radio: str
     soft: bool = False
@@ -30,7 +31,7 @@ class Block:
 
 
 def blocks(switches: Path = SWITCHES) -> Iterator[Block]:
-    """The switches of all Bluetooth radios. Raises OSError if they cannot be read."""
+    """Yield the rfkill switch of each Bluetooth radio. Raises OSError if they cannot be listed."""
     for switch in sorted(switches.iterdir()):
         if _text(switch / "type") == "bluetooth":
             yield Block(
@@ -41,7 +42,7 @@ def blocks(switches: Path = SWITCHES) -> Iterator[Block]:
 
 
 def with_blocks(state: State, switches: Path = SWITCHES) -> State:
-    """The state of bluetoothd, but each radio that is off is `blocked` if the kernel says so."""
+    """Return bluetoothd's state, with each radio that rfkill keeps off marked as blocked."""
     if all(radio.powered for radio in state.adapters.values()) or not switches.exists():
         return state
     blocked = {f"/org/bluez/{block.radio}" for block in blocks(switches) if block.is_active}
@@ -55,7 +56,7 @@ def with_blocks(state: State, switches: Path = SWITCHES) -> State:
 
 
 def _text(path: Path) -> str:
-    """The content of a file; empty if the radio was unplugged meanwhile."""
+    """Return the text of a sysfs file, or an empty string if the radio was unplugged meanwhile."""
     try:
         return path.read_text().strip()
     except OSError:

@@ -1,6 +1,7 @@
-"""Which objects an operator watches: those of its own radios, so that other nodes cost it nothing.
+"""Defines which Kubernetes objects an operator watches.
 
-The fields in the selectors are `selectableFields` of the CustomResourceDefinitions.
+It normally watches only the objects of its own radios, so that other nodes cause it no load. The
+fields in the selectors are `selectableFields` of the CustomResourceDefinitions.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ Value = Adapter | Peripheral | PairingRequest | StoredBond
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """The objects of one kind that match a label selector and a field selector."""
+    """The subject of one watch: the objects of a kind that match a label and a field selector."""
 
     resource: Resource
     labels: str | None = None
@@ -32,14 +33,16 @@ class Selection:
 
 
 _ALL_PERIPHERALS = Selection(PERIPHERALS, names.ADAPTER_LABEL)
-# For the leader. It needs no key.
+# The additional watches of the leader. They include no Secrets, because the leader needs no keys.
 WHOLE_CLUSTER = (Selection(ADAPTERS), _ALL_PERIPHERALS, Selection(PAIRINGREQUESTS))
 
 
 def for_choosing(own: Iterable[Value]) -> tuple[Selection, ...]:
-    """All Peripherals while a user chooses a device, which may be in use on another node.
+    """Return a watch of all Peripherals if a PairingRequest waits for a user to choose a device.
 
-    Not by name, because anyone in range could then start watches.
+    The user may choose a device that is in use on another node. The Peripherals of the seen devices
+    are not watched by name, because anyone in radio range could then make the operator start
+    watches. `own` are the objects of this node's radios.
     """
     requests = (value for value in own if isinstance(value, PairingRequest))
     is_choosing = any(it.status.phase == "Open" and it.device is None for it in requests)
@@ -47,12 +50,12 @@ def for_choosing(own: Iterable[Value]) -> tuple[Selection, ...]:
 
 
 def on_node(resource: Resource, node: str) -> Selection:
-    """The Adapters or the Peripherals that were last seen on a node."""
+    """Return the selection of the Adapters or the Peripherals that were last seen on a node."""
     return Selection(resource, fields=f"status.node={node}")
 
 
 def of_radio(radio: Address) -> tuple[Selection, ...]:
-    """All objects of a radio."""
+    """Return the selections of a radio's Adapter, Peripherals, PairingRequests and bond Secrets."""
     label = f"{names.ADAPTER_LABEL}={radio.dashes}"
     return (
         Selection(ADAPTERS, fields=f"metadata.name={radio.dashes}"),
@@ -72,7 +75,10 @@ def of_identity(radio: Address) -> tuple[Selection, ...]:
 
 
 def last_seen_on(node: str, values: Iterable[Value]) -> set[Address]:
-    """The radios that were last seen on a node. If the Adapter was deleted, its Peripherals say."""
+    """Return the radios that these objects show as last seen on a node.
+
+    The status of a radio's Adapter decides. If the Adapter was deleted, its Peripherals decide.
+    """
     values = list(values)
     adapters = [value for value in values if isinstance(value, Adapter)]
     of_peripherals = {
@@ -85,11 +91,14 @@ def last_seen_on(node: str, values: Iterable[Value]) -> set[Address]:
 
 
 def by_name(own: Iterable[Value], paired: Iterable[Address]) -> Iterator[tuple[Address, Selection]]:
-    """The Secrets and Peripherals that the objects of the node's radios name, but do not include.
+    """Yield a watch by name for each Secret and Peripheral that a device lacks among `own`.
 
-    They can belong to another radio, or be on their way to one. So they do not count as absent
-    until they were read by name. `paired` are the devices that are being paired here, or whose keys
-    the node has: no two watches are in step, so one alone never shows that an object is gone.
+    `own` are the objects of this node's radios. A device that they mention can have a Secret or a
+    Peripheral that belongs to another radio, or is being moved to one. So that object does not
+    count as absent until it was read by name. Each watch is yielded together with its device.
+
+    `paired` adds the devices that are being paired here, or whose keys are on this node. Watches
+    are not synchronised with each other, so one watch alone never proves that an object is gone.
     """
     own = list(own)
     secrets = {value.device for value in own if isinstance(value, StoredBond) and not value.held}

@@ -1,1 +1,1 @@
-"""bluetoothd's main.conf and input.conf: the defaults, and the lines of the user's ConfigMap."""
+"""Builds bluetoothd's main.conf and input.conf from the defaults and the user's ConfigMap."""

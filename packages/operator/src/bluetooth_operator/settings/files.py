@@ -1,4 +1,7 @@
-"""Writes both files into the storage directory, where the links in bluetoothd's image point."""
+"""Writes bluetoothd's main.conf and input.conf into a folder of its storage directory.
+
+Symbolic links in bluetoothd's image point to these files.
+"""
 
 from __future__ import annotations
 
@@ -12,12 +15,17 @@ from .values import content
 
 FOLDER = "settings"
 _COPIES = "user"
-# The manifests of 0.2.0 mount the ConfigMap in bluetoothd's container, whose `wait-for` copies it.
+# The manifests of 0.2.0 mount the ConfigMap in bluetoothd's container instead of the operator's.
+# The script `wait-for` of that container copies it into this folder.
 _OF_SIDECAR = "sidecar"
 
 
 def begin(root: Path, config_map: Path) -> None:
-    """Write the files of a new pod. It keeps a copy of the ConfigMap, which changes at any time."""
+    """Copy the user's ConfigMap, and write bluetoothd's configuration files for a new pod.
+
+    The pod uses the copy from then on, because the mounted ConfigMap can change at any time. `root`
+    is bluetoothd's storage directory.
+    """
     copies = root / FOLDER / _COPIES
     shutil.rmtree(copies, ignore_errors=True)
     copies.mkdir(parents=True)
@@ -27,12 +35,15 @@ def begin(root: Path, config_map: Path) -> None:
 
 
 def read(root: Path) -> Settings:
-    """The user's settings that bluetoothd has in this pod."""
+    """Return the user's settings from the copy of the ConfigMap that this pod started with."""
     return check(_entries(root / FOLDER / _COPIES))
 
 
 def write(root: Path, privacy: str) -> None:
-    """Write the files with this value of `Adapter.spec.privacy`. bluetoothd must be stopped."""
+    """Write main.conf and input.conf from the user's settings. bluetoothd must be stopped.
+
+    `privacy` is a value of `Adapter.spec.privacy`, and `root` is bluetoothd's storage directory.
+    """
     folder = root / FOLDER
     settings = read(root)
     folder.mkdir(exist_ok=True)
@@ -42,5 +53,8 @@ def write(root: Path, privacy: str) -> None:
 
 
 def _entries(folder: Path) -> dict[str, bytes]:
-    """The kubelet's own entries in a volume are folders."""
+    """Return the content of each file in a folder, such as a ConfigMap volume, by its name.
+
+    Subfolders are skipped, because the kubelet keeps its own data of a volume in them.
+    """
     return {path.name: path.read_bytes() for path in folder.glob("*") if path.is_file()}

@@ -1,7 +1,7 @@
-"""The keys that bluetoothd reads, and the values that it accepts for each.
+"""Lists the configuration keys that bluetoothd reads, and the values that it accepts for each.
 
-From BlueZ 5.87: src/main.c, plugins/policy.c, and manager.c and hog.c in profiles/input.
-bluetoothd ignores any other spelling, and says so only in its log.
+They are taken from BlueZ 5.87: src/main.c, plugins/policy.c, and manager.c and hog.c in
+profiles/input. bluetoothd ignores any other spelling, and says so only in its log.
 """
 
 from __future__ import annotations
@@ -15,24 +15,27 @@ INPUT = "input.conf"
 
 
 class Key(NamedTuple):
-    """A key and its place, in bluetoothd's spelling."""
+    """A configuration key of bluetoothd, with its file and group, as bluetoothd spells them."""
 
     file: str
     group: str
     name: str
 
 
-# Returns a value as bluetoothd wants it. Raises ValueError with what it accepts.
+# A function that converts a user's value to the spelling that bluetoothd accepts. For an invalid
+# value it raises ValueError with a description of the valid values.
 Spelling = Callable[[str], str]
 
 
 def _bare(value: str) -> str:
-    """GLib knows neither quotes nor a comment after a value."""
+    """Return a value without its quotes and its trailing comment, because GLib supports neither."""
     value = re.split("[#;]", value)[0].strip()
     return value[1:-1].strip() if re.fullmatch(r"""(["']).*\1""", value) else value
 
 
 def _words(*words: str, **others: str) -> Spelling:
+    """Return a `Spelling` that accepts these words, and replaces each synonym in `others`."""
+
     def spell(value: str) -> str:
         word = _bare(value).lower()
         if word not in (*words, *others):
@@ -44,7 +47,7 @@ def _words(*words: str, **others: str) -> Spelling:
 
 def _number(least: int, most: int) -> Spelling:
     def spell(value: str) -> str:
-        # With a leading zero, bluetoothd takes some numbers for octal ones and others not.
+        # A leading zero is refused, because bluetoothd reads it as octal for some keys only.
         found = re.fullmatch("0|-?[1-9][0-9]{0,9}|0x[0-9a-f]{1,8}", _bare(value).lower())
         if not found or not least <= int(found[0], 0) <= most:
             raise ValueError(f"a number from {least} to {most}")
@@ -54,6 +57,8 @@ def _number(least: int, most: int) -> Spelling:
 
 
 def _like(pattern: str, description: str) -> Spelling:
+    """Return a `Spelling` that accepts the values which match a regular expression."""
+
     def spell(value: str) -> str:
         text = re.sub(" *, *", ",", _bare(value).lower())
         if not re.fullmatch(pattern, text):

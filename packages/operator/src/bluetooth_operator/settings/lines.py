@@ -1,6 +1,7 @@
-"""Decides what becomes of each line of the ConfigMap: a setting, or a sentence about its fault.
+"""Parses the user's ConfigMap. Each line becomes a setting, or a message about what is wrong.
 
-No line keeps bluetoothd from starting, because that would take all controllers of a node away.
+An invalid line is ignored and never keeps bluetoothd from starting, because that would disconnect
+all controllers of a node.
 """
 
 from __future__ import annotations
@@ -15,11 +16,13 @@ from bluezclient.storage.keyfile import parse
 from .keys import INPUT, KEYS, MAIN, Key
 
 SHORTEST, LONGEST = (Key(MAIN, "LE", f"{end}ConnectionInterval") for end in ("Min", "Max"))
-# The one entry that is for the operator. The range is that of spec.idleTimeoutSeconds.
+# The only entry of the ConfigMap that configures the operator instead of bluetoothd. It accepts the
+# same range as spec.idleTimeoutSeconds.
 IDLE_TIMEOUT = "gamepadIdleTimeoutSeconds"
 _IDLE_TIMEOUTS = range(10, 86_401)
 _MAX_QUOTED = 80  # characters of a line
-# The name of a key -> a pattern for the allowed values, and what the user is told about others.
+# The keys whose values the operator restricts. Each has a pattern for the allowed values, or None
+# if the key must not be set, and the message that explains why other values are refused.
 _RESTRICTED = {
     "ClassicBondedOnly": ("true", "Other devices in range could send input without being paired."),
     "LEAutoSecurity": ("true", "LE devices could send input without encryption."),
@@ -35,15 +38,21 @@ _RESTRICTED = {
 
 @dataclass(frozen=True, slots=True)
 class Settings:
-    """The user's values as bluetoothd wants them, and why each other line is left out."""
+    """The valid settings in the user's ConfigMap, and the problems with its other lines."""
 
+    # The value of each key, in the spelling that bluetoothd accepts.
     values: Mapping[Key, str] = field(default_factory=dict)
+    # One message for each line or entry that is ignored.
     problems: tuple[str, ...] = ()
+    # The default idle timeout of gamepads, in seconds; 0 for none.
     gamepad_idle_timeout: int = 0
 
 
 def check(entries: Mapping[str, bytes]) -> Settings:
-    """The settings in the entries of the ConfigMap. Of two lines for one key the last counts."""
+    """Parse and validate the entries of the ConfigMap, and return the settings and the problems.
+
+    If several valid lines set the same key, the last of them counts.
+    """
     values: dict[Key, str] = {}
     places: dict[Key, str] = {}
     problems = [
@@ -73,13 +82,17 @@ def check(entries: Mapping[str, bytes]) -> Settings:
 
 
 def _idle_timeout(content: bytes) -> int | None:
+    """Parse the idle timeout in seconds. Return 0 for an empty entry, and None if it is invalid."""
     text = " ".join(line for _, _, line in _lines(content)) or "0"
     number = int(text) if re.fullmatch("[0-9]{1,9}", text) else None
     return number if number == 0 or number in _IDLE_TIMEOUTS else None
 
 
 def _lines(content: bytes) -> Iterator[tuple[int, str, str]]:
-    """Each line that is neither a comment nor the name of a group, with its number and group."""
+    """Yield the line number, the group and the text of each line of a configuration file.
+
+    Empty lines, comments and the headers of groups are skipped.
+    """
     is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))  # as Windows PowerShell writes it
     text = content.decode("utf-16" if is_wide else "utf-8-sig", "replace")
     group = ""
@@ -91,7 +104,10 @@ def _lines(content: bytes) -> Iterator[tuple[int, str, str]]:
 
 
 def _setting(file: str, group: str, line: str) -> tuple[Key, str]:
-    """Raises ValueError with a sentence for the user."""
+    """Parse a line KEY=VALUE, and return its key and its value in bluetoothd's spelling.
+
+    Raises ValueError with a message for the user if the line is invalid or not allowed.
+    """
     try:
         ((name, written),) = parse(b"[_]\n" + line.encode())["_"].items()
     except ValueError:
@@ -108,7 +124,11 @@ def _setting(file: str, group: str, line: str) -> tuple[Key, str]:
 
 
 def _key(file: str, group: str, name: str) -> Key:
-    """The place of a line matters only if bluetoothd has its key in several places."""
+    """Return bluetoothd's key with this name, ignoring case. Raises ValueError for the user.
+
+    The file and the group of the line matter only if bluetoothd has keys of this name in several
+    groups.
+    """
     named = [key for key in KEYS if key.name.lower() == name.lower()]
     here = [key for key in named if (key.file, key.group.lower()) == (file, group.lower())]
     if not named:

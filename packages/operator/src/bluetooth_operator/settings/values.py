@@ -1,4 +1,4 @@
-"""What bluetoothd and the kernel get: the user's settings on top of the defaults."""
+"""Merges the user's settings with the defaults, for bluetoothd's files and for the kernel."""
 
 from __future__ import annotations
 
@@ -9,34 +9,43 @@ from .keys import INPUT, MAIN, Key
 from .lines import LONGEST, SHORTEST, Settings
 
 _DEFAULTS = {
-    # Answer controllers that return in 0.2 s instead of up to 2.5 s, with a little more power.
+    # A controller reconnects in 0.2 s instead of up to 2.5 s. The radio uses a little more power.
     Key(MAIN, "General", "FastConnectable"): "true",
     # A radio must accept no connection before its bonds are loaded and its blocked devices are set.
     Key(MAIN, "Policy", "AutoEnable"): "false",
-    # Without this any device in range could type (CVE-2023-45866).
+    # Without this, any device in range could send key presses (CVE-2023-45866).
     Key(INPUT, "General", "ClassicBondedOnly"): "true",
     # The operator and the relay find input devices by the names that they get through /dev/uhid.
-    # Those of keyboards persist while they sleep, so the relay has them when the first key comes.
+    # The input devices of a keyboard persist while it sleeps, so the relay already reads them when
+    # the first key press arrives.
     Key(INPUT, "General", "UserspaceHID"): "persist",
 }
 
 
 class Timing(NamedTuple):
-    """The parameters of an LE connection. Intervals are in 1.25 ms, the timeout is in 10 ms."""
+    """The timing parameters of an LE connection."""
 
+    # The minimum and the maximum connection interval, in units of 1.25 ms.
     shortest: int
     longest: int
+    # How many connection events the device may skip.
     latency: int = 0
+    # The supervision timeout, in units of 10 ms.
     timeout: int = 42
 
 
-# Xbox controllers ask for no interval, and lag with that of the kernel (hci_alloc_dev_priv).
+# Xbox controllers request no connection interval, and lag with the kernel's default interval
+# (hci_alloc_dev_priv).
 GAMEPAD = Timing(7, 9)
 KERNEL = Timing(24, 40)
 
 
 def timing(settings: Settings, default: Timing) -> Timing:
-    """The user's values. An end of the range that they lack stays on its side of the other one."""
+    """Return the LE connection parameters that the user has configured, or else from `default`.
+
+    If only one bound of the connection interval is set, the default of the other is moved so that
+    minimum <= maximum.
+    """
     values = settings.values
     longest = int(values.get(LONGEST, max(default.longest, int(values.get(SHORTEST, 0)))))
     return Timing(
@@ -48,12 +57,18 @@ def timing(settings: Settings, default: Timing) -> Timing:
 
 
 def resolves_addresses(settings: Settings) -> bool:
-    """Whether radios may get the identity keys of devices."""
+    """Return whether radios may get the identity keys of devices, to resolve private addresses.
+
+    That is allowed unless the user has set CentralAddressResolution to 0.
+    """
     return settings.values.get(Key(MAIN, "LE", "CentralAddressResolution")) != "0"
 
 
 def content(file: str, settings: Settings, privacy: str = NO_PRIVACY) -> str:
-    """The text of one of bluetoothd's two files."""
+    """Return the text of main.conf or input.conf: the defaults, overridden by the user's settings.
+
+    `privacy` is a value of `Adapter.spec.privacy`.
+    """
     values = {**_DEFAULTS, **settings.values}
     if SHORTEST in values or LONGEST in values:
         values[SHORTEST], values[LONGEST] = map(str, timing(settings, KERNEL)[:2])

@@ -1,4 +1,7 @@
-"""Blocks and unblocks devices. With an LE input device, bluetoothd 5.87 needs help for both."""
+"""Blocks and unblocks devices in bluetoothd.
+
+For an LE input device, both need a workaround for a bug in bluetoothd 5.87.
+"""
 
 from __future__ import annotations
 
@@ -13,23 +16,27 @@ from .storage import BondStorage
 
 
 async def set_blocked(bluez: Client, storage: BondStorage, action: SetBlocked) -> None:
-    """Execute the action; raises what the call raises."""
+    """Block or unblock a device in bluetoothd. Errors of the calls are passed on.
+
+    An LE input device is disconnected before it is blocked, and bluetoothd is restarted after such
+    a device was unblocked.
+    """
     address = action.device
     adapter = action.adapter
     change = partial(bluez.set_blocked, address, action.blocked, adapter=adapter)
     if HID_OVER_GATT not in bluez.state.require_device(address, adapter).uuids:
         await change()
     elif action.blocked:
-        # bluetoothd can crash if it is blocked while it is connected. Disconnect also keeps the
-        # kernel from calling an untrusted device (BlueZ src/device.c, dev_disconnect).
-        # `plan.controllers.le_kernel_entries` does that for a bond that was loaded while the radio
-        # was off.
-        with suppress(BluezError):  # a failure must not keep a stranger from being blocked
+        # bluetoothd can crash if the device is blocked while it is connected. Disconnect also keeps
+        # the kernel from connecting an untrusted device again (BlueZ src/device.c, dev_disconnect).
+        # For a bond that was loaded while the radio was off, `plan.controllers.le_kernel_entries`
+        # does that instead. The device has to be blocked even if the next two calls fail.
+        with suppress(BluezError):
             await bluez.set_trusted(address, False, adapter=adapter)
             await bluez.disconnect(address, adapter=adapter)
         await change()
     else:
-        # The same bluetoothd would create its input node from a cache before it has read which
-        # report is which, and pass the reports on without their numbers, so that the kernel drops
-        # them (profiles/input/hog-lib.c: foreach_hog_chrc, set_numbered).
+        # Without a restart, bluetoothd would create the device's input node from a cache before it
+        # has read which report is which. It would then pass the reports on without their numbers,
+        # and the kernel would drop them (profiles/input/hog-lib.c: foreach_hog_chrc, set_numbered).
         await storage.load((), first=change)

@@ -27,7 +27,7 @@ from .storage import BondStorage
 
 
 async def call_bluez(bluez: Client, storage: BondStorage, call: BluezCall) -> None:
-    """Execute one action; raises what the call raises."""
+    """Execute one action by calling bluetoothd. Errors of the call are passed on."""
     match call:
         case SetPowered(adapter, powered):
             await bluez.set_powered(adapter, powered)
@@ -61,7 +61,8 @@ async def _change_link(bluez: Client, call: Reset | Disconnect | Call | Reconnec
                 raise NoAnswer(str(error)) from error
         case Reconnect(adapter, device):
             await bluez.disconnect(device, adapter=adapter)
-            # Not one that connects by itself: the call would collide with the user's next press.
+            # `connect` does not page a device that reconnects by itself, because that would collide
+            # with the user's next press of a button.
             with suppress(BluezError):
                 await bluez.connect(device, adapter=adapter)
         case _:

@@ -1,7 +1,9 @@
-"""Tells the kernel about LE devices, through the program le-commands in bluetoothd's container.
+"""Configures LE devices in the kernel, through the helper le-commands in bluetoothd's container.
 
-The commands are those of BlueZ's doc/mgmt-protocol.rst. The program also closes a radio that has
-stopped answering.
+The operator has no Linux capabilities, so it sends each management command to the helper's socket,
+and the helper passes it to the kernel. BlueZ's doc/mgmt-protocol.rst defines the commands, and
+`plan.controllers.le_kernel_entries` explains why they are needed. The helper also closes a radio
+that has stopped answering.
 """
 
 from __future__ import annotations
@@ -34,11 +36,11 @@ _SET_FLAGS = 0x50
 _TAKE_DOWN = 0xFF01
 _DEVICE_PRIVACY = 1 << 1
 _ADDRESS_RESOLUTION = 1 << 2
-# When the kernel connects a device that advertises.
+# The actions of the command Add Device, which say when the kernel connects an advertising device.
 _NEVER = b"\0"
 _IF_DIRECTED = b"\1"
 _ALWAYS = b"\2"
-_STATUS = 8  # its place in a reply
+_STATUS = 8  # the offset of the status byte in a reply
 # The number of addresses that fills the accept list of a radio. Broadcom's radios hold this many.
 _LONGEST_ACCEPT_LIST = 128
 
@@ -50,12 +52,20 @@ def _always_uses_accept_list() -> bool:
 
 
 def _urgency(device: LeDevice) -> tuple[bool, bool, Address]:
-    """A stuck attempt holds up all other commands, and an unwanted device can connect meanwhile."""
+    """Return a sort key that puts the device first whose commands are the most urgent.
+
+    A stuck connection attempt comes first, because it delays all other commands. Blocked and paused
+    devices follow, because they can connect while they wait.
+    """
     return not device.is_stuck, not (device.is_blocked or device.is_paused), device.address
 
 
 class LeCommands:
-    """`root` is bluetoothd's storage directory. That of a host has no socket, and needs none."""
+    """Sends the desired state of LE devices to the kernel, through the helper le-commands.
+
+    `root` is bluetoothd's storage directory, which contains the helper's socket. With the host's
+    own bluetoothd there is no such socket, and the devices need no commands.
+    """
 
     def __init__(self, root: Path) -> None:
         self._path = root / SOCKET
@@ -64,16 +74,20 @@ class LeCommands:
         self._task: asyncio.Task[None] | None = None
 
     def set_desired(self, devices: frozenset[LeDevice]) -> None:
-        """Tell the kernel about each device that was not in the last call."""
+        """Set the desired state of all LE devices, and send each new or changed one to the kernel.
+
+        The commands run in the background, and are retried with back-off.
+        """
         self._desired = devices if devices and self._path.exists() else frozenset()
         self._told &= self._desired
         if self._desired - self._told and (self._task is None or self._task.done()):
             self._task = asyncio.create_task(self._run(), name="the LE devices")
 
     async def wait_for_blocks(self) -> None:
-        """Return when a radio can be switched on without connecting a blocked device.
+        """Wait until a radio can be switched on without connecting a blocked device.
 
-        The wait is limited, so that a helper that does not answer keeps no other device away.
+        The wait is limited, so that a helper that does not answer cannot keep the other devices
+        from connecting.
         """
         if self._task is not None and any(device.is_blocked for device in self._desired):
             await asyncio.wait([self._task], timeout=RETRY_AFTER)
@@ -87,13 +101,17 @@ class LeCommands:
             raise OSError(f"the kernel refuses to close {radio}")
 
     async def stop(self) -> None:
-        """End the commands that are running."""
+        """Cancel the background task that sends commands, and wait until it has ended."""
         if self._task is not None:
             self._task.cancel()
             await asyncio.gather(self._task, return_exceptions=True)
 
     async def _run(self) -> None:
-        """One device after the other, and none by half."""
+        """Send the commands for each pending device, the most urgent device first.
+
+        All commands for one device are sent before the next device begins. After an error they are
+        repeated from the start.
+        """
         backoff = Backoff(RETRY_AFTER, LONGEST_WAIT)
         while due := self._desired - self._told:
             device = min(due, key=_urgency)
@@ -109,12 +127,14 @@ class LeCommands:
                 await asyncio.sleep(wait)
 
     async def _tell(self, device: LeDevice) -> None:
+        """Send the commands that bring the kernel's entry for one device to its desired state."""
         if device.is_stuck:
             await self._command(device, _DISCONNECT)
         if device.is_blocked:
             await self._command(device, _REMOVE_DEVICE)
             return
-        # Without a reply bluetoothd does not want the device connected.
+        # If the kernel refuses this command, bluetoothd has not added the device, and so does not
+        # want it to connect.
         if reply := await self._command(device, _GET_FLAGS):
             supported, present = struct.unpack_from("<7xII", reply)
             wanted = _ADDRESS_RESOLUTION * device.resolved | _DEVICE_PRIVACY * device.device_privacy
@@ -124,8 +144,9 @@ class LeCommands:
                 present = 0
             if flags != present:
                 await self._command(device, _SET_FLAGS, struct.pack("<I", flags))
-            # Only a change puts it back on the kernel's list (mgmt.c, hci_conn_params_set). Each of
-            # these commands also renews the lists of the radio, and its scan.
+            # Only a change of the action puts the device back on the kernel's list (mgmt.c,
+            # hci_conn_params_set). Each of these commands also renews the radio's lists and its
+            # scan.
             for action in (
                 (_IF_DIRECTED, _ALWAYS) if device.is_le_only and not device.is_paused else ()
             ):
@@ -151,10 +172,14 @@ class LeCommands:
             await self._command(unused, _ADD_DEVICE, _NEVER)
 
     async def _pause(self, device: LeDevice) -> None:
-        """Add it anew, which loses its flags. The kernel keeps explicit_connect from the pairing,
-        and would connect it in spite of _NEVER (hci_event.c, le_conn_complete_evt).
+        """Keep the kernel from connecting a device, by removing it and adding it with `_NEVER`.
 
-        Both commands are sent at once: a device that was only removed would never connect again.
+        This clears the device's flags. The removal is necessary because the kernel keeps
+        explicit_connect from the pairing, and would connect the device in spite of `_NEVER`
+        (hci_event.c, le_conn_complete_evt).
+
+        Both commands are sent at once, because a device that was only removed would never connect
+        again.
         """
         removing = self._command(device, _REMOVE_DEVICE)
         await asyncio.gather(removing, self._command(device, _ADD_DEVICE, _NEVER))
@@ -162,14 +187,18 @@ class LeCommands:
     async def _command(
         self, device: LeDevice, code: int, values: bytes = b"", count: bytes = b""
     ) -> bytes:
-        """Returns the values of the reply, or nothing if the kernel refuses. Raises OSError."""
+        """Send one management command about a device, and return the parameters of the reply.
+
+        The result is empty if the kernel refuses the command. `count` is sent before the device's
+        address, and `values` after it. Raises OSError.
+        """
         address = bytes.fromhex(device.address.colons.replace(":", ""))[::-1]
         body = count + address + bytes([2 if device.is_random else 1]) + values
         reply = await self._send(device.radio, code, body)
         return b"" if reply[_STATUS] else reply[_STATUS + 1 :]
 
     async def _send(self, radio: str, code: int, body: bytes = b"") -> bytes:
-        """Send one command and return the whole reply. Raises OSError."""
+        """Send a command for a radio to the helper, and return the whole reply. Raises OSError."""
         header = struct.pack("<3H", code, int(radio.removeprefix("hci")), len(body))
         loop = asyncio.get_running_loop()
         with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as connection:

@@ -1,8 +1,9 @@
 """Keeps one pairing window open on each radio that needs one, and pairs the approved devices.
 
-The requests for a radio share its window. An open window only runs discovery, and the agent rejects
-every device except the one that is being paired. Approved devices are paired one after another,
-each when it is seen: the pairing of a device that is not there would hold up the others.
+All PairingRequests for a radio share its window. An open window only runs discovery, and the agent
+rejects every device except the device that is being paired. Approved devices are paired one after
+another. Each is paired only when discovery sees it, because an attempt to pair an absent device
+would delay the others.
 """
 
 from __future__ import annotations
@@ -37,16 +38,20 @@ from .sensors import release
 _log = logging.getLogger(__name__)
 
 PAIRING_TIMEOUT = 60.0  # seconds
-# Discovery disturbs a new device while it connects for the first time.
+# The seconds between a pairing and the next discovery, which would disturb the new device while it
+# connects for the first time.
 REOPEN_AFTER = 3.0
 LONGEST_WAIT = 20.0  # seconds until a window that keeps failing is opened again
-# After a failed pairing the device is paired again if it is still in pairing mode, or again.
+# The seconds after a failed pairing until the device is paired again, if it is in pairing mode.
 RETRY_AFTER = 10.0
 MAX_SEEN = 64
 
 
 class Windows:
-    """The pairing windows of this operator; calls `changed` whenever the state of one changes."""
+    """Opens and closes the pairing windows of this node's radios, and pairs the approved devices.
+
+    `changed` is called whenever the state of a window changes.
+    """
 
     def __init__(
         self,
@@ -62,11 +67,14 @@ class Windows:
         self._windows: dict[Address, _Window] = {}
 
     def states(self) -> Mapping[str, WindowState]:
-        """The window as each request sees it, by the UID of the request."""
+        """Return the state of the pairing window for each PairingRequest, by the request's UID."""
         return {uid: state for window in self._windows.values() for uid, state in window.states()}
 
     def set_desired(self, desired: Iterable[DesiredWindow]) -> None:
-        """Open these windows, approve their devices, and close all others."""
+        """Open a window on each radio that these requests name, and close all other windows.
+
+        The window pairs the approved device of each request as soon as it sees that device.
+        """
         requests: dict[Address, dict[str, DesiredWindow]] = {}
         for request in desired:
             requests.setdefault(request.adapter, {})[request.uid] = request
@@ -79,7 +87,7 @@ class Windows:
             self._windows[adapter].set_requests(sharing)
 
     async def stop(self) -> None:
-        """Close all windows and wait until they are closed."""
+        """Close all pairing windows, and wait until they are closed."""
         tasks = [window.task for window in self._windows.values()]
         self._windows = {}
         for task in tasks:
@@ -88,7 +96,7 @@ class Windows:
 
 
 class _Window:
-    """The window of one radio, and the task that keeps it open."""
+    """The pairing window of one radio, and the task that keeps it open."""
 
     def __init__(
         self,
@@ -115,7 +123,10 @@ class _Window:
         self.task = asyncio.create_task(self._run(), name=f"pairing window of {adapter}")
 
     def states(self) -> Iterable[tuple[str, WindowState]]:
-        """The state for each request: what was seen, and the pairing of its own device."""
+        """Yield the UID of each request that shares this window, with the state for that request.
+
+        The state contains all devices that were seen, but only the pairing of the request's device.
+        """
         window = self._window
         bonding = window.pairing.address if window and window.pairing else None
         seen = tuple(self._all_seen().values())
@@ -127,7 +138,7 @@ class _Window:
             yield uid, state
 
     def set_requests(self, requests: Mapping[str, DesiredWindow]) -> None:
-        """Set the requests that share the window; ends the pairing of one that is gone."""
+        """Set the requests that share this window, and cancel the pairing of a removed request."""
         self._requests = requests
         if self._running is not None and self._running[0] not in requests:
             self._running[1].cancel()
@@ -158,7 +169,7 @@ class _Window:
             unsubscribe()
 
     async def _open(self) -> None:
-        """Open the window until one device was paired or could not be paired."""
+        """Open the window, and keep it open until one attempt to pair a device has ended."""
         opened = self._client.pairing_window(self._adapter, self._agent, on_prompt=self._answer)
         async with opened as window:
             self._window = window
@@ -180,9 +191,10 @@ class _Window:
             pairing.result()
 
     async def _next(self) -> DesiredWindow:
-        """Wait for an approved device that is in pairing mode and was not paired yet.
+        """Wait for a request whose approved device is unpaired and in pairing mode, and return it.
 
-        The namespaces take turns: a device that never answers holds up the others for a minute.
+        The namespace with the fewest attempts so far goes first. A device that never answers delays
+        all others for a minute, so one namespace could otherwise occupy the radio.
         """
         while True:
             self._woken.clear()
@@ -198,18 +210,19 @@ class _Window:
             await self._woken.wait()
 
     def _may_pair(self, uid: str) -> bool:
-        """Whether the device is not paired yet, and the last attempt ended a while ago."""
+        """Return whether a request has had no attempt yet, or its failed attempt may be retried."""
         state = self._pairings.get(uid)
         return state is None or (state.failure is not None and uid not in self._resting)
 
     def _is_in_pairing_mode(self, address: Address | None) -> bool:
-        """Whether discovery sees the device now, and it is not connected with an older bond."""
+        """Return whether discovery sees a device now, and it is not connected with an old bond."""
         device = self._window.find(address) if self._window and address else None
         if device is None or device.rssi is None:
             return False
         if not device.bonded:
             return True
-        # The window does not list one that only another program's scan has heard, perhaps long ago.
+        # The signal strength can come from another program's scan, perhaps long ago. The window
+        # does not list a device that only such a scan has seen.
         listed = self._window.seen if self._window else ()
         return not device.connected and any(seen.address == address for seen in listed)
 
@@ -239,6 +252,8 @@ class _Window:
     def _failed(
         self, request: DesiredWindow, failure: PairingFailure, keys: Mapping[str, str]
     ) -> None:
+        """Log and record a failed pairing, and allow a new attempt after `RETRY_AFTER` seconds."""
+
         def retry() -> None:
             self._resting.discard(request.uid)
             self._woken.set()
@@ -250,13 +265,17 @@ class _Window:
         self._set(request, WindowState(failure=failure))
 
     async def _answer(self, prompt: Prompt) -> bool | str | None:
-        """Answer a prompt about the device that is being paired, once the user has answered it."""
+        """Return the answer to bluetoothd's prompt about the device that is being paired.
+
+        A passkey or PIN that is only shown needs no answer, and a gamepad is confirmed at once. For
+        any other prompt this waits until the user has answered in `spec.confirm` of the request.
+        """
         self._changed()
         if prompt.kind in (PromptKind.SHOW_PASSKEY, PromptKind.SHOW_PIN):
             return None
         if prompt.kind is PromptKind.CONFIRM and self._has_no_display():
             return True
-        # A device shows another passkey at each attempt.
+        # A device shows a new passkey at each attempt, so an earlier answer cannot be right.
         outdated = self._confirmed() if prompt.kind is PromptKind.ENTER_PASSKEY else ""
         while (code := self._confirmed()) in ("", outdated) or prompt.code not in ("", code):
             self._woken.clear()
@@ -264,10 +283,11 @@ class _Window:
         return True if prompt.kind is PromptKind.CONFIRM else code
 
     def _has_no_display(self) -> bool:
-        """Whether the device is a gamepad. Some claim to have a display (`DisplayYesNo`).
+        """Return whether the device that is being paired announces itself as a gamepad.
 
-        This is as secure as a pairing with a gamepad that claims to have none, which needs no
-        confirmation at all.
+        Some gamepads claim to have a display (`DisplayYesNo`), but cannot show a passkey.
+        Confirming their pairing without the user is as secure as pairing a gamepad that claims to
+        have no display, which needs no confirmation at all.
         """
         device = self._window.pairing if self._window else None
         return (
@@ -276,7 +296,7 @@ class _Window:
         )
 
     def _confirmed(self) -> str:
-        """`spec.confirm` of the request whose device is being paired."""
+        """Return `spec.confirm` of the request whose device is being paired, or an empty string."""
         request = self._requests.get(self._running[0]) if self._running else None
         return request.confirm if request else ""
 
@@ -285,12 +305,15 @@ class _Window:
         self._changed()
 
     def _all_seen(self) -> dict[Address, SeenDevice]:
-        """The devices seen now, and then those seen before the window was opened again."""
+        """Return at most `MAX_SEEN` seen devices, including devices from before the last reopening.
+
+        The devices that the currently open window lists come first.
+        """
         now = {seen.address: seen for seen in self._window.seen} if self._window else {}
         seen = [*now.items(), *((key, old) for key, old in self._seen.items() if key not in now)]
         return dict(seen[:MAX_SEEN])
 
 
 def _reason(error: BluezError) -> Reason:
-    """The condition reason for a failed pairing."""
+    """Return the reason for a PairingRequest's condition after this error of a pairing."""
     return Reason(error.reason) if error.reason in set(Reason) else Reason.PAIRING_FAILED

@@ -14,7 +14,10 @@ SERVICES_WITHIN = 30.0  # seconds
 
 
 async def release(client: Client, paired: Device) -> None:
-    """Disconnect it once its services show that it is no input device."""
+    """Disconnect a newly paired LE device if its services show that it is not an input device.
+
+    This waits up to `SERVICES_WITHIN` seconds for the services, and ignores errors of bluetoothd.
+    """
 
     def is_known(state: State) -> bool:
         device = state.devices.get(paired.path)

@@ -15,7 +15,10 @@ from ...world import SwitchedOff
 
 
 class SwitchOffs:
-    """`last` has the latest one of each device."""
+    """Disconnects devices that are idle or whose user has requested it, and records that.
+
+    `last` stores the time and the cause of the latest such disconnection of each device.
+    """
 
     def __init__(self, api: Api, bluez: Client) -> None:
         self._api = api
@@ -23,11 +26,16 @@ class SwitchOffs:
         self.last: Mapping[Address, SwitchedOff] = {}
 
     async def execute(self, action: SwitchOff) -> None:
-        """Raises what the calls raise."""
+        """Disconnect the device if the action says so, and mark a user's request as handled.
+
+        A request is marked by removing its annotation from the Peripheral. Errors of bluetoothd and
+        of the API server are passed on.
+        """
         if action.is_connected:
             self.last = {**self.last, action.device: SwitchedOff(time.time(), action.idle_seconds)}
             await self._bluez.disconnect(action.device, adapter=action.adapter)
         if not action.idle_seconds:
-            # For any version: the status changes meanwhile, and a retry could end a new connection.
+            # The patch has no precondition on the resource version. The status changes meanwhile,
+            # and a retry after a conflict could end a new connection.
             answered = {"metadata": {"annotations": {names.DISCONNECT_ANNOTATION: None}}}
             await self._api.patch(PERIPHERALS, action.device.dashes, answered)

@@ -9,13 +9,17 @@ from draplugin import DeviceHealth
 
 from ...plan.health import Health
 
-# No report is repeated, so that an idle operator stays idle. The kubelet forgets them all when the
-# stream of the operator ends (pkg/kubelet/cm/dra/manager.go, HandleWatchResourcesStream).
+# A report is valid for ten years and is never repeated, so that an idle operator stays idle. The
+# kubelet forgets all reports when the operator's stream ends (pkg/kubelet/cm/dra/manager.go,
+# HandleWatchResourcesStream).
 VALID_FOR = 10 * 365 * 24 * 3600  # seconds
 
 
 class HealthReports:
-    """`pool` is the name of the node."""
+    """The stream of reports that tells the kubelet the health of the claimed controllers.
+
+    `pool` is the name of the pool of devices, which is the name of the node.
+    """
 
     def __init__(self, pool: str) -> None:
         self._pool = pool
@@ -23,13 +27,19 @@ class HealthReports:
         self._changed = asyncio.Event()
 
     def set_desired(self, health: Health | None) -> None:
-        """Report this unless it was reported; None changes nothing."""
+        """Set the health of the claimed controllers, and report it if it has changed.
+
+        None keeps the previous value.
+        """
         if health is not None and health != self._desired:
             self._desired = health
             self._changed.set()
 
     async def reports(self) -> AsyncIterator[Sequence[DeviceHealth]]:
-        """Yield the health of all claimed controllers after each change."""
+        """Yield the health of all claimed controllers, at once and then after each change.
+
+        Nothing is yielded while no controller is claimed.
+        """
         while True:
             self._changed.clear()
             if items := self._desired.items():

@@ -42,7 +42,7 @@ from ...world import World
 from .health import HealthReports
 from .udev_entries import deliver
 
-REPLACEMENT_TIMEOUT = 5.0  # seconds; it takes a fraction of one
+REPLACEMENT_TIMEOUT = 5.0  # seconds; the relay replaces a mirror in less than a second
 REPLACEMENT_INTERVAL = 0.05  # seconds
 RECORD_TIMEOUT = 60.0  # seconds; a claim that has no record by then has failed
 
@@ -51,17 +51,24 @@ Warn = Callable[[ClaimRef, str, str], Awaitable[None]]
 
 
 class _Begun(NamedTuple):
-    """A claim that gets the present mirrors. The plugin writes its record only after `prepare`."""
+    """A claim whose preparation has begun, and which gets the current mirrors of its controllers.
 
+    The plugin writes the claim's CDI file only after `prepare` has returned. Until then, this entry
+    keeps another claim from getting the same mirrors.
+    """
+
+    # When the preparation began, in seconds since the epoch.
     since: float
+    # Whether the claim requests rumble, for each of its controllers.
     rumble: Mapping[Address, bool]
 
 
 class ControllerHandler:
-    """The driver's half of the kubelet plugin; `observe` returns the World at this instant.
+    """Handles the kubelet's calls to prepare and unprepare claims on controllers and media buses.
 
-    Calls `changed` when `requested_devices` or `awaiting_rumble` may have changed. `cdi` is the
-    folder of the CDI files, and `warn` creates an event with a reason and a note.
+    `observe` returns the current World. `changed` is called when the result of `requested_devices`
+    or `awaiting_rumble` may have changed. `cdi` is the folder of the CDI files, and `warn` creates
+    an event about a claim, with a reason and a note.
     """
 
     def __init__(
@@ -81,23 +88,30 @@ class ControllerHandler:
         self._begun: dict[str, _Begun] = {}
 
     def health(self) -> AsyncIterator[Sequence[DeviceHealth]]:
-        """The reports for the status of pods."""
+        """Return the stream of health reports, which the kubelet shows in the status of pods."""
         return self._health.reports()
 
     def requested_devices(self) -> frozenset[str]:
-        """The devices of refused claims. After a restart, the kubelet soon asks for them again."""
+        """Return the names of the devices in the claims that this handler has refused to prepare.
+
+        They are kept only in memory, because the kubelet soon asks for them again after a restart.
+        """
         return frozenset[str]().union(*self._refused.values())
 
     def awaiting_rumble(self) -> frozenset[Address]:
-        """The controllers whose mirrors need force feedback, even if no record says so yet."""
+        """Return the controllers for which a claim with rumble is being or was just prepared.
+
+        Their mirrors need force feedback even if no CDI file records that claim yet.
+        """
         wants_rumble = (item for begun in self._begun.values() for item in begun.rumble.items())
         return frozenset(address for address, rumble in wants_rumble if rumble)
 
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
-        """Return the devices of the claim, with the mirrors that exist now.
+        """Return the device nodes, mounts and records that the containers of a claim get.
 
         The relay replaces the mirrors of a controller after its last claim has ended, so that no
-        mirror was ever in another pod, and again for a claim with rumble. This waits for both.
+        pod gets a mirror that another pod had. It replaces them again for a claim with rumble. This
+        method waits for both replacements. Raises Refused if a device cannot be used.
         """
         try:
             world = await self._with_new_mirrors(claim)
@@ -115,12 +129,13 @@ class ControllerHandler:
         return prepared
 
     async def unprepare(self, ref: ClaimRef) -> None:
-        """Forget a claim. The plugin deletes the CDI file of a prepared one."""
+        """Forget what is kept in memory about a claim. The plugin deletes the claim's CDI file."""
         self._refused.pop(ref.uid, None)
         if self._begun.pop(ref.uid, None):
             self._changed()
 
     async def _with_new_mirrors(self, claim: Claim) -> World:
+        """Wait until the relay has the right mirrors for a claim, and return that World."""
         controllers = {_address(each): each for each in _controllers(claim)}
         world = self._observe()
         self._begun = {k: v for k, v in self._begun.items() if world.now < v.since + RECORD_TIMEOUT}
@@ -145,6 +160,7 @@ class ControllerHandler:
         )
 
     async def _until(self, world: World, is_done: Callable[[World], bool], refusal: str) -> World:
+        """Return the first World that satisfies `is_done`. Raises Refused after a timeout."""
         end = world.now + REPLACEMENT_TIMEOUT
         while not is_done(world):
             if world.now > end:
@@ -154,7 +170,11 @@ class ControllerHandler:
         return world
 
     def _is_used(self, world: World, claim: Claim, address: Address) -> bool:
-        """Whether the mirrors belong to claims that have ended, or to one without a record yet."""
+        """Return whether a claim has to wait because another claim is using a controller's mirrors.
+
+        That is the case if the mirrors are still reserved for claims that have ended, or if another
+        claim is being prepared with them and has no CDI file yet.
+        """
         recorded = {claimed.claim.uid for claimed in world.claims_on(address)}
         begun = {uid for uid, each in self._begun.items() if address in each.rumble}
         is_released = not recorded and any(node.reserved for node in world.mirrors(address))
@@ -162,9 +182,9 @@ class ControllerHandler:
 
 
 def _places(world: World, claim: Claim, order: str | None) -> list[str]:
-    """Return the names of the devices in the order of their player numbers.
+    """Return the names of the devices in the order in which they get player numbers.
 
-    The kubelet can ask again for a claim, whose devices then keep their recorded places.
+    The kubelet can ask again to prepare a claim. Its devices then keep their recorded order.
     """
     recorded = (each for each in world.prepared if each.claim.uid == claim.uid)
     earlier = sorted(recorded, key=lambda each: each.place or 0)
@@ -173,7 +193,10 @@ def _places(world: World, claim: Claim, order: str | None) -> list[str]:
 
 
 def _changes_rumble(world: World, address: Address, rumble: bool) -> bool:
-    """Whether the relay is about to replace a mirror. It never replaces those of another claim."""
+    """Return whether the relay still has to replace a mirror to switch its rumble on or off.
+
+    The relay never replaces the mirrors of a controller that is already in a prepared claim.
+    """
     mirrors = () if world.claims_on(address) else world.mirrors(address)
     return any(mirror.can_rumble and mirror.rumble != rumble for mirror in mirrors)
 
@@ -183,6 +206,7 @@ def _controllers(claim: Claim) -> list[Allocation]:
 
 
 def _unmet(world: World, claim: Claim) -> Iterator[str]:
+    """Yield a message for each parameter of a claim that has no effect on a controller."""
     for allocation in _controllers(claim):
         address = _address(allocation)
         asked = parameters_for(claim, allocation, Parameters)
@@ -216,6 +240,7 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
 
 
 def _gamepads(world: World, claim: Claim) -> set[str]:
+    """Return the names of the claim's devices that have a mirror of the class joystick."""
     addresses = map(_address, _controllers(claim))
     return {it.dashes for it in addresses if joysticks(world.mirrors(it), input_kind_of(world, it))}
 
@@ -275,10 +300,11 @@ def _refuse_silent(world: World, address: Address, parameters: Parameters) -> No
 
 
 def _refuse_untolerated(world: World, allocation: Allocation) -> None:
-    """Refuse a device with a taint that the claim does not tolerate.
+    """Raise Refused if the allocated device has a taint that the claim does not tolerate.
 
-    The scheduler does that, unless the API server drops taints, as 1.33 to 1.35 do by default.
-    1.35 then drops tolerations too (kubernetes #132927), so a controller may always be asleep.
+    The scheduler normally checks that. It cannot if the API server drops taints, as Kubernetes 1.33
+    to 1.35 do by default. 1.35 then drops tolerations too (kubernetes #132927), so the taint of a
+    disconnected controller is always accepted here.
     """
     device = next((dev for dev in devices(world) if dev.name == allocation.device), None)
     for taint in device.taints if device else ():

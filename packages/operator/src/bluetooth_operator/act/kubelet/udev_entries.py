@@ -1,7 +1,8 @@
-"""Writes the files that containers have as udev's database, and mounts them.
+"""Writes the files that a container sees as udev's database, and adds mounts for them.
 
-Each entry is a mount of its own, because one of the folder would hide those of another claim.
-Claims share a file with the same text, so none has to be removed.
+Each entry is mounted on its own, because a mount of the whole folder would hide the entries of
+another claim. A file is named after the hash of its text and shared by all claims that need that
+text, so no file has to be removed.
 """
 
 from __future__ import annotations
@@ -21,8 +22,12 @@ _READ_ONLY = ("ro", "nosuid", "nodev", "noexec", "bind")
 
 
 def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
-    """Return the device with this delivery. `cdi` is the folder of CDI files. Raises OSError."""
-    # Container runtimes do not read the folders in it (container-device-interface, scanSpecDirs).
+    """Return the prepared device with the device nodes and the udev entries of a delivery.
+
+    The entries are written to files below `cdi`, the folder of the CDI files. Raises OSError.
+    """
+    # Container runtimes do not read the subfolders of the CDI folder (container-device-interface,
+    # scanSpecDirs).
     folder = cdi / names.DRIVER / "udev"
     mounts = tuple(
         Mount(str(_file_with(text, folder)), f"/run/udev/data/c{number}", _READ_ONLY)
@@ -33,6 +38,7 @@ def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
 
 
 def _file_with(text: str, folder: Path) -> Path:
+    """Return the path of a read-only file in `folder` with this text, creating it if needed."""
     path = folder / hashlib.sha256(text.encode()).hexdigest()[:16]
     if not path.exists():
         folder.mkdir(parents=True, exist_ok=True)

@@ -65,8 +65,10 @@ class Relay(FakeRelay):
             PeripheralState(
                 wanted.address,
                 tuple(
-                    NodeState(node.snapshot, f"/dev/input/event{n}", 13, 64 + n, connected=True)
-                    for node, n in zip(wanted.nodes, numbers, strict=False)
+                    NodeState(
+                        node.snapshot, f"/dev/input/event{number}", 13, 64 + number, connected=True
+                    )
+                    for node, number in zip(wanted.nodes, numbers, strict=False)
                 ),
             )
             for wanted in desired.peripherals

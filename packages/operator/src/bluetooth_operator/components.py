@@ -201,7 +201,9 @@ class Components:
 
 def _found(config: Config, state: State) -> frozenset[BondKey]:
     """Return the bonds that existed before the operator first started, and log their devices."""
-    found = found_bonds(config.bluetooth, (d.key for d in state.devices.values() if d.bonded))
+    found = found_bonds(
+        config.bluetooth, (device.key for device in state.devices.values() if device.bonded)
+    )
     if listed := ", ".join(str(device) for _, device in sorted(found)):
         message = "bonds from before the operator are left alone, unless the cluster has them: %s"
         _log.warning(message, listed)

@@ -385,7 +385,9 @@ class World:
         Some cheap radios all have the same address. Only the first of them is served, until it is
         unplugged or its operator is gone.
         """
-        adapters = (self.objects.adapters.get(r.address) for r in self.bluez.adapters.values())
+        adapters = (
+            self.objects.adapters.get(radio.address) for radio in self.bluez.adapters.values()
+        )
         return frozenset(
             adapter.address
             for adapter in adapters

@@ -55,7 +55,9 @@ def delivery(
         own = [node, *(_joystick(mirror, classes) if JOYDEV in parameters.discovery else ())]
         nodes += own
         if UDEV in parameters.discovery:
-            entries |= {f"{each.major}:{each.minor}": _entry(mirror, classes) for each in own}
+            entries |= {
+                f"{own_node.major}:{own_node.minor}": _entry(mirror, classes) for own_node in own
+            }
         for name in classes if NAMES in parameters.discovery else ():
             named[name] += 1
             suffix = f"-{named[name]}" if named[name] > 1 else ""
@@ -84,7 +86,9 @@ def for_user_namespace(device: Prepared) -> Prepared:
 
 def device_nodes(mirrors: Iterable[NodeState]) -> tuple[DeviceNode, ...]:
     """Return a container's device node for each mirror, with read and write access but no mknod."""
-    return tuple(_node(each.path, each.major, each.minor) for each in mirrors if each.path)
+    return tuple(
+        _node(mirror.path, mirror.major, mirror.minor) for mirror in mirrors if mirror.path
+    )
 
 
 def joysticks(mirrors: Iterable[NodeState], kind: str) -> list[NodeState]:

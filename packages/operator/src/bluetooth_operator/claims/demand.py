@@ -67,8 +67,10 @@ def lights(all_parameters: Iterable[Parameters]) -> Lights:
 
     Only the one claim without admin access can set lights, so the first that sets any is used.
     """
-    asked = (Lights(each.lights.player, each.lights.color) for each in all_parameters)
-    return next((each for each in asked if each != Lights()), Lights())
+    asked = (
+        Lights(parameters.lights.player, parameters.lights.color) for parameters in all_parameters
+    )
+    return next((requested for requested in asked if requested != Lights()), Lights())
 
 
 def reserved_numbers(

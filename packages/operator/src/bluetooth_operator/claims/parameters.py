@@ -132,7 +132,11 @@ class Parameters:
         Parameters with their default value are left out.
         """
         axes = {
-            name: {k: v for k, v in (("fuzz", axis.fuzz), ("flat", axis.flat)) if v is not None}
+            name: {
+                member: amount
+                for member, amount in (("fuzz", axis.fuzz), ("flat", axis.flat))
+                if amount is not None
+            }
             for name, axis in self.axes.items()
         }
         members = {

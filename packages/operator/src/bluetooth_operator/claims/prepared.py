@@ -62,7 +62,9 @@ class DeliveredNode:
 
         If the record does not name its `device`, only the number and the fingerprint are compared.
         """
-        return self in (mirrors if self.device else {replace(m, device="") for m in mirrors})
+        return self in (
+            mirrors if self.device else {replace(mirror, device="") for mirror in mirrors}
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -162,7 +164,11 @@ def discovery_record(
     received before its mirrors changed.
     """
     minors = {node.minor for node in delivery.device_nodes if node.path.startswith(JOYSTICK_PATH)}
-    given = (replace(delivered(m), minor=m.joystick or 0) for m in mirrors if m.joystick in minors)
+    given = (
+        replace(delivered(mirror), minor=mirror.joystick or 0)
+        for mirror in mirrors
+        if mirror.joystick in minors
+    )
     nodes = [astuple(node) for node in dict.fromkeys((*earlier, *given))]
     members = {FOLDER: folder, JOYSTICKS: json.dumps(nodes) if nodes else ""}
     return {name: text for name, text in members.items() if text}

@@ -24,7 +24,7 @@ def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Cl
 
     `ranking` returns the names of the devices, best first, for a value of the parameter `order`.
     """
-    requests = [each.request for each in claim.allocations]
+    requests = [allocation.request for allocation in claim.allocations]
 
     def key(allocation: Allocation) -> tuple[int, int]:
         request = requests.index(allocation.request)
@@ -93,13 +93,13 @@ def sdl_order(claim: Claim, gamepads: Collection[str]) -> dict[str, str]:
     src/joystick/linux/SDL_sysjoystick.c splits at colons. The result is empty unless a gamepad has
     both the parameter `order` and a folder in /dev/input/by-request.
     """
-    requests = [each.request for each in claim.allocations]
+    requests = [allocation.request for allocation in claim.allocations]
     ordered = sorted(
-        (requests.index(each.request), place_of(claim, each), folder)
-        for each in claim.allocations
-        if each.device in gamepads
-        and parameters_of(claim, each).order
-        and (folder := folder_of(claim, each))
+        (requests.index(allocation.request), place_of(claim, allocation), folder)
+        for allocation in claim.allocations
+        if allocation.device in gamepads
+        and parameters_of(claim, allocation).order
+        and (folder := folder_of(claim, allocation))
     )
     paths = ":".join(f"{BY_REQUEST}/{folder}/joystick" for *_, folder in ordered)
     return {"SDL_JOYSTICK_DEVICE": paths} if paths else {}
@@ -132,4 +132,4 @@ def _takes_all(claim: Claim, allocation: Allocation) -> bool:
 
 def _devices(claim: Claim, allocation: Allocation) -> list[str]:
     """Return the names of all devices that belong to the same request as this allocation."""
-    return [each.device for each in claim.allocations if each.request == allocation.request]
+    return [other.device for other in claim.allocations if other.request == allocation.request]

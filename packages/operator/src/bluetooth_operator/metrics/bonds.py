@@ -40,7 +40,9 @@ class BondCollector(Collector):
         if world is not None and world.cluster is not None:
             # The bonds of an unplugged radio are not counted. They are restored when it returns, at
             # the latest.
-            bonds = (b for b in world.cluster.bonds.values() if b.adapter in world.radios())
+            bonds = (
+                bond for bond in world.cluster.bonds.values() if bond.adapter in world.radios()
+            )
             states = Counter(map(self._is_restored, bonds))
             metric.add_metric(["restored"], states[True])
             metric.add_metric(["refused"], states[False])

@@ -82,8 +82,8 @@ class LikenCollector(Collector):
             yield metric
 
     def _samples(self, world: World) -> Iterable[tuple[str, Samples]]:
-        served = {(each.address.dashes,): each for each in controllers(world)}
-        charges = ((key, battery(world, each.device)) for key, each in served.items())
+        served = {(controller.address.dashes,): controller for controller in controllers(world)}
+        charges = ((key, battery(world, controller.device)) for key, controller in served.items())
         answered = [] if self._answered is None else [(("bluez",), self._answered)]
 
         def of_served(counts: Counter[tuple[str, ...]]) -> Samples:
@@ -98,12 +98,19 @@ class LikenCollector(Collector):
             "bluetooth_adapter_present": [((), bool(world.bluez.adapters))],
             "bluetooth_observation_valid": [(("bluez",), world.bluez.available)],
             "bluetooth_observation_last_success_timestamp_seconds": answered,
-            "bluetooth_peripheral_bonded": [(k, bool(c.bonded)) for k, c in served.items()],
-            "bluetooth_peripheral_claimed": [
-                (key, bool(world.claims_on(each.address))) for key, each in served.items()
+            "bluetooth_peripheral_bonded": [
+                (key, bool(controller.bonded)) for key, controller in served.items()
             ],
-            "bluetooth_peripheral_battery_percent": [(k, n) for k, n in charges if n is not None],
-            "bluetooth_input_events_total": [(k, events(c.address)) for k, c in served.items()],
+            "bluetooth_peripheral_claimed": [
+                (key, bool(world.claims_on(controller.address)))
+                for key, controller in served.items()
+            ],
+            "bluetooth_peripheral_battery_percent": [
+                (key, charge) for key, charge in charges if charge is not None
+            ],
+            "bluetooth_input_events_total": [
+                (key, events(controller.address)) for key, controller in served.items()
+            ],
             "bluetooth_disconnects_total": of_served(self._disconnects),
             "bluetooth_wake_presses_total": of_served(self._wakes),
             "bluetooth_pair_attempts_total": dict(self._attempts).items(),

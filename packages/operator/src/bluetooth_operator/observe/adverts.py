@@ -24,9 +24,9 @@ def without_adverts(
 
     def follow(state: State) -> None:
         nonlocal last
-        now = None if is_listening() else _essence(state)
-        if now is None or now != last:
-            last = now
+        current = None if is_listening() else _essence(state)
+        if current is None or current != last:
+            last = current
             changed()
 
     return follow
@@ -34,9 +34,16 @@ def without_adverts(
 
 def _essence(state: State) -> object:
     """Return the part of bluetoothd's state that plans use while no pairing window is open."""
-    known = (d for d in state.devices.values() if d.has_bond or d.connected or d.blocked)
+    known = (
+        device
+        for device in state.devices.values()
+        if device.has_bond or device.connected or device.blocked
+    )
     devices = {
-        d.path: (replace(d, rssi=None, tx_power=None, extra={}), state.links.get(d.key))
-        for d in known
+        device.path: (
+            replace(device, rssi=None, tx_power=None, extra={}),
+            state.links.get(device.key),
+        )
+        for device in known
     }
     return state.availability, state.detail, dict(state.adapters), devices

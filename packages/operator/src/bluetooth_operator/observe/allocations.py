@@ -75,9 +75,9 @@ class TaintSupport:
 def published_taints(slices: Iterable[Object]) -> dict[str, tuple[Taint, ...]]:
     """Return the taints in these ResourceSlices by device name, each with its `timeAdded`."""
     return {
-        device["name"]: tuple(_taint(it) for it in device["taints"])
-        for found in slices
-        for device in found["spec"].get("devices") or ()
+        device["name"]: tuple(_taint(taint) for taint in device["taints"])
+        for resource_slice in slices
+        for device in resource_slice["spec"].get("devices") or ()
         if device.get("taints")
     }
 

@@ -66,12 +66,24 @@ class LeFaultWatch:
         `bluez` is the state of bluetoothd, and `now` is in seconds since the epoch.
         """
         powered = {radio.address for radio in bluez.adapters.values() if radio.powered}
-        devices = [d for d in bluez.devices.values() if d.bonded and HID_OVER_GATT in d.uuids]
+        devices = [
+            device
+            for device in bluez.devices.values()
+            if device.bonded and HID_OVER_GATT in device.uuids
+        ]
         links = self._read(powered & {device.adapter_address for device in devices})
-        shown = [(d, links[d.adapter_address]) for d in devices if d.adapter_address in links]
-        lost = (d for d, of in shown if d.connected and d.address not in of.established)
-        connecting = (d for d, of in shown if d.address in of.connecting)
-        unencrypted = (d for d, of in shown if _is_unencrypted(d, of))
+        shown = [
+            (device, links[device.adapter_address])
+            for device in devices
+            if device.adapter_address in links
+        ]
+        lost = (
+            device
+            for device, kernel in shown
+            if device.connected and device.address not in kernel.established
+        )
+        connecting = (device for device, kernel in shown if device.address in kernel.connecting)
+        unencrypted = (device for device, kernel in shown if _is_unencrypted(device, kernel))
         self._lost = _since(lost, self._lost, now)
         self._unencrypted = _since(unencrypted, self._unencrypted, now)
         self._connecting = _since(connecting, self._connecting, now)
@@ -85,13 +97,17 @@ class LeFaultWatch:
         self._cured.update(self._last.stalled_radios - stalled_radios)
         # The kernel sends no event when it forgets a link, so the links have to be polled. It
         # forgets only the link of a device that does not answer.
-        is_open = any(device.connected and not device.services_resolved for device, _ in shown)
+        is_unresolved = any(
+            device.connected and not device.services_resolved for device, _ in shown
+        )
         self._last = LeFaults(
             stale_links=stale_links,
             stuck_connections=frozenset(key for key, wait in waits.items() if wait >= STUCK_AFTER),
             stalled_radios=stalled_radios,
-            failures={radio: of.cancelled + self._ended[radio] for radio, of in links.items()},
-            next_check_at=now + LOOK_EVERY if is_open or self._lost or waits else None,
+            failures={
+                radio: kernel.cancelled + self._ended[radio] for radio, kernel in links.items()
+            },
+            next_check_at=now + LOOK_EVERY if is_unresolved or self._lost or waits else None,
             returns_after_refusal=self._count_returns(bluez, devices),
         )
         return self._last

@@ -113,17 +113,24 @@ class Objects:
         if not self.listed:
             return None
         listed = frozenset(self._radios) - late
-        is_current = all(self._watches[each][0].current for each in extra)
+        is_current = all(self._watches[selection][0].current for selection in extra)
         others = self._values(extra if is_current else ())
-        unread = awaited | {device for device, each in named if not self._are_synced([each])}
+        unread = awaited | {
+            device for device, selection in named if not self._are_synced([selection])
+        }
         values = _newest(self._entries(mine))
         return _cluster(
             [*(value for value in others if value.adapter not in listed), *values],
             radios=listed,
             unread=frozenset(unread),
-            read_identities=frozenset(r for r in identities if self._are_synced(of_identity(r))),
+            read_identities=frozenset(
+                radio for radio in identities if self._are_synced(of_identity(radio))
+            ),
             is_whole=whole and is_current,
-            is_stale=any(r.synced and not r.current for r in (self._watches[s][0] for s in mine)),
+            is_stale=any(
+                reflector.synced and not reflector.current
+                for reflector in (self._watches[selection][0] for selection in mine)
+            ),
         )
 
     def relist(self) -> None:
@@ -152,7 +159,9 @@ class Objects:
         for selection in self._watches:
             name = (selection.fields or "").removeprefix("metadata.name=")
             known = versions.get((selection.resource, name))
-            if known is not None and any(_version(it) > known for it in self._entries([selection])):
+            if known is not None and any(
+                _version(entry) > known for entry in self._entries([selection])
+            ):
                 yield selection
 
     def _watch(self, wanted: Set[Selection]) -> None:
@@ -172,7 +181,10 @@ class Objects:
             self._watches[selection] = reflector, task
 
     def _are_synced(self, selections: Iterable[Selection]) -> bool:
-        return all(each in self._watches and self._watches[each][0].synced for each in selections)
+        return all(
+            selection in self._watches and self._watches[selection][0].synced
+            for selection in selections
+        )
 
     def _entries(self, selections: Iterable[Selection]) -> Iterator[Object]:
         for selection in selections:
@@ -224,17 +236,23 @@ def _cluster(
     is_whole: bool,
     is_stale: bool,
 ) -> Cluster:
-    unmigrated = frozenset(v.address for v in values if isinstance(v, Adapter) and is_unmigrated(v))
+    unmigrated = frozenset(
+        value.address for value in values if isinstance(value, Adapter) and is_unmigrated(value)
+    )
     values = [value for value in values if value.adapter not in unmigrated]
-    requests = {v.metadata.uid: v for v in values if isinstance(v, PairingRequest)}
-    secrets = {v.name: v for v in values if isinstance(v, StoredBond)}.values()
+    requests = {value.metadata.uid: value for value in values if isinstance(value, PairingRequest)}
+    secrets = {value.name: value for value in values if isinstance(value, StoredBond)}.values()
     return Cluster(
-        adapters={v.address: v for v in values if isinstance(v, Adapter)},
-        peripherals={v.address: v for v in values if isinstance(v, Peripheral)},
+        adapters={value.address: value for value in values if isinstance(value, Adapter)},
+        peripherals={value.address: value for value in values if isinstance(value, Peripheral)},
         requests=tuple(sorted(requests.values(), key=_age)),
-        bonds={v.device: v for v in secrets if not (v.held or v.is_identity)},
-        held=tuple(v for v in secrets if v.held),
-        identities={v.adapter: v for v in secrets if v.is_identity and not v.held},
+        bonds={
+            secret.device: secret for secret in secrets if not (secret.held or secret.is_identity)
+        },
+        held=tuple(secret for secret in secrets if secret.held),
+        identities={
+            secret.adapter: secret for secret in secrets if secret.is_identity and not secret.held
+        },
         read_identities=read_identities,
         radios=radios - unmigrated,
         unmigrated=unmigrated,

@@ -75,7 +75,9 @@ class Restores:
     def _lost_privacy(self, cluster: Cluster) -> dict[Address, str]:
         """Return each `spec.privacy` that a restore has undone and nobody has set again."""
         adapters = cluster.adapters.values()
-        self._privacy = {it.address: it.spec.privacy for it in adapters if it.spec.privacy}
+        self._privacy = {
+            adapter.address: adapter.spec.privacy for adapter in adapters if adapter.spec.privacy
+        }
         self._recent_privacy += self._privacy.items() - set(self._recent_privacy)
         lost = list(self._restore.lost_privacy.items()) if self._restore else []
         if self._is_due:
@@ -86,7 +88,11 @@ class Restores:
 def _allowed(cluster: Cluster) -> frozenset[BondKey]:
     """Return the bonds in Secrets whose device is neither blocked nor being unpaired."""
     peripherals = cluster.peripherals.values()
-    barred = {it.address for it in peripherals if it.metadata.deleting or not it.spec.trusted}
+    barred = {
+        peripheral.address
+        for peripheral in peripherals
+        if peripheral.metadata.deleting or not peripheral.spec.trusted
+    }
     return frozenset(
-        (b.adapter, b.device) for b in cluster.bonds.values() if b.device not in barred
+        (bond.adapter, bond.device) for bond in cluster.bonds.values() if bond.device not in barred
     )

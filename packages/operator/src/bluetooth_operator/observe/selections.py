@@ -45,7 +45,9 @@ def for_choosing(own: Iterable[Value]) -> tuple[Selection, ...]:
     watches. `own` are the objects of this node's radios.
     """
     requests = (value for value in own if isinstance(value, PairingRequest))
-    is_choosing = any(it.status.phase == "Open" and it.device is None for it in requests)
+    is_choosing = any(
+        request.status.phase == "Open" and request.device is None for request in requests
+    )
     return (_ALL_PERIPHERALS,) if is_choosing else ()
 
 

@@ -163,4 +163,8 @@ _GROUPS: Mapping[tuple[str, str], Mapping[str, Spelling]] = {
         **dict.fromkeys(("ClassicBondedOnly", "LEAutoSecurity"), _BOOLEAN),
     },
 }
-KEYS = {Key(*place, name): spell for place, of in _GROUPS.items() for name, spell in of.items()}
+KEYS = {
+    Key(*place, name): spell
+    for place, spellings in _GROUPS.items()
+    for name, spell in spellings.items()
+}

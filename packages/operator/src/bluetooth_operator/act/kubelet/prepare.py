@@ -116,9 +116,13 @@ class ControllerHandler:
         try:
             world = await self._with_new_mirrors(claim)
             claim = in_order(claim, partial(_places, world, claim))
-            prepared = [_prepare(world, claim, each, self._cdi) for each in claim.allocations]
+            prepared = [
+                _prepare(world, claim, allocation, self._cdi) for allocation in claim.allocations
+            ]
         except Refused:
-            self._refused[claim.uid] = frozenset(each.device for each in claim.allocations)
+            self._refused[claim.uid] = frozenset(
+                allocation.device for allocation in claim.allocations
+            )
             self._begun.pop(claim.uid, None)
             self._changed()
             raise
@@ -136,9 +140,13 @@ class ControllerHandler:
 
     async def _with_new_mirrors(self, claim: Claim) -> World:
         """Wait until the relay has the right mirrors for a claim, and return that World."""
-        controllers = {_address(each): each for each in _controllers(claim)}
+        controllers = {_address(allocation): allocation for allocation in _controllers(claim)}
         world = self._observe()
-        self._begun = {k: v for k, v in self._begun.items() if world.now < v.since + RECORD_TIMEOUT}
+        self._begun = {
+            uid: begun
+            for uid, begun in self._begun.items()
+            if world.now < begun.since + RECORD_TIMEOUT
+        }
         world = await self._until(
             world,
             lambda world: not any(self._is_used(world, claim, address) for address in controllers),
@@ -155,7 +163,9 @@ class ControllerHandler:
             self._changed()
         return await self._until(
             world,
-            lambda world: not any(_changes_rumble(world, *wish) for wish in wants_rumble.items()),
+            lambda world: (
+                not any(_changes_rumble(world, *requested) for requested in wants_rumble.items())
+            ),
             "The relay has not replaced the input nodes for rumble yet.",
         )
 
@@ -176,7 +186,7 @@ class ControllerHandler:
         claim is being prepared with them and has no CDI file yet.
         """
         recorded = {claimed.claim.uid for claimed in world.claims_on(address)}
-        begun = {uid for uid, each in self._begun.items() if address in each.rumble}
+        begun = {uid for uid, preparation in self._begun.items() if address in preparation.rumble}
         is_released = not recorded and any(node.reserved for node in world.mirrors(address))
         return is_released or bool(begun - recorded - {claim.uid})
 
@@ -186,10 +196,12 @@ def _places(world: World, claim: Claim, order: str | None) -> list[str]:
 
     The kubelet can ask again to prepare a claim. Its devices then keep their recorded order.
     """
-    recorded = (each for each in world.prepared if each.claim.uid == claim.uid)
-    earlier = sorted(recorded, key=lambda each: each.place or 0)
+    recorded = (claimed for claimed in world.prepared if claimed.claim.uid == claim.uid)
+    earlier = sorted(recorded, key=lambda claimed: claimed.place or 0)
     present = preferred(world) if order == PAIRED else connected_first(world)
-    return [each.address.dashes for each in earlier] + [each.address.dashes for each in present]
+    return [controller.address.dashes for controller in earlier] + [
+        controller.address.dashes for controller in present
+    ]
 
 
 def _changes_rumble(world: World, address: Address, rumble: bool) -> bool:
@@ -202,7 +214,11 @@ def _changes_rumble(world: World, address: Address, rumble: bool) -> bool:
 
 
 def _controllers(claim: Claim) -> list[Allocation]:
-    return [each for each in claim.allocations if not each.device.endswith(names.MEDIA_SUFFIX)]
+    return [
+        allocation
+        for allocation in claim.allocations
+        if not allocation.device.endswith(names.MEDIA_SUFFIX)
+    ]
 
 
 def _unmet(world: World, claim: Claim) -> Iterator[str]:
@@ -242,7 +258,11 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
 def _gamepads(world: World, claim: Claim) -> set[str]:
     """Return the names of the claim's devices that have a mirror of the class joystick."""
     addresses = map(_address, _controllers(claim))
-    return {it.dashes for it in addresses if joysticks(world.mirrors(it), input_kind_of(world, it))}
+    return {
+        address.dashes
+        for address in addresses
+        if joysticks(world.mirrors(address), input_kind_of(world, address))
+    }
 
 
 def _refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
@@ -289,7 +309,7 @@ def _refuse_silent(world: World, address: Address, parameters: Parameters) -> No
             " again.",
             Reason.NO_EVENTS,
         )
-    present = input_classes((each.snapshot for each in mirrors), input_kind_of(world, address))
+    present = input_classes((mirror.snapshot for mirror in mirrors), input_kind_of(world, address))
     if parameters.inputs is not None and parameters.inputs.isdisjoint(present):
         wanted = ", ".join(sorted(parameters.inputs))
         raise Refused(
@@ -306,7 +326,7 @@ def _refuse_untolerated(world: World, allocation: Allocation) -> None:
     to 1.35 do by default. 1.35 then drops tolerations too (kubernetes #132927), so the taint of a
     disconnected controller is always accepted here.
     """
-    device = next((dev for dev in devices(world) if dev.name == allocation.device), None)
+    device = next((listed for listed in devices(world) if listed.name == allocation.device), None)
     for taint in device.taints if device else ():
         if taint.key != names.TAINT_DISCONNECTED and not allocation.tolerates(taint):
             raise Refused(

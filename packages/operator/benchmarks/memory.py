@@ -210,7 +210,8 @@ async def measure(plane: ControlPlane, folder: Path, bus: str) -> None:
         await load.store_controllers(api, RADIO)
         bluez = await enter(FakeBluez.on_bus(bus))
         add_controllers(bluez, bluez.add_adapter(RADIO), folder / "bluetooth", load.CONTROLLERS)
-        relay, ready = Daemon(Relay(), str(folder / "relay.sock")), asyncio.Event()  # type: ignore[arg-type]
+        relay = Daemon(Relay(), str(folder / "relay.sock"))  # type: ignore[arg-type]
+        ready = asyncio.Event()
         stack.callback(asyncio.create_task(relay.serve(ready)).cancel)
         await ready.wait()
         kubelet = await enter(FakeKubelet(folder / "kubelet"))

@@ -213,7 +213,8 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
         joysticks = _nodes(device.annotations.get(JOYSTICKS, "[]"))
         place = int(device.annotations[PLACE]) if PLACE in device.annotations else None
     except (ValueError, RecursionError, ParameterError) as error:
-        nodes, joysticks = _unknown(numbers), _unknown(_numbers(device, joysticks=True))
+        nodes = _unknown(numbers)
+        joysticks = _unknown(_numbers(device, joysticks=True))
         return PreparedController(
             claim, address, Parameters(), nodes, numbers, str(error), joysticks
         )

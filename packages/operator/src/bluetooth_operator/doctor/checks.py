@@ -52,7 +52,7 @@ def _ok(text: str) -> Finding:
     return Finding("ok", text)
 
 
-def _hidden(text: str, command: str = "") -> Finding:
+def _not_visible(text: str, command: str = "") -> Finding:
     """Return a finding about something that cannot be checked from where `doctor` runs."""
     return Finding("not visible here", text, command)
 
@@ -68,7 +68,7 @@ def modules(facts: Facts) -> Iterator[Finding]:
         "uinput": "pods get no input device",
     }
     if facts.files.misc is None:
-        yield _hidden("The kernel modules uhid and uinput.")
+        yield _not_visible("The kernel modules uhid and uinput.")
         return
     for module, effect in effects.items():
         if module in facts.files.misc:
@@ -87,7 +87,7 @@ def radios(facts: Facts) -> Iterator[Finding]:
         )
         yield _problem(f"{text} {_AGAIN}", INSTALL)
     elif facts.radios is None:
-        yield _hidden("The radios. Run this command as root.")
+        yield _not_visible("The radios. Run this command as root.")
     elif not facts.radios:
         text = (
             f"Node {facts.node} has no Bluetooth radio, so no controller can connect. Plug one in."
@@ -224,7 +224,7 @@ def switch_controllers(facts: Facts) -> Iterator[Finding]:
 def rfkill(facts: Facts) -> Iterator[Finding]:
     """Check that no radio is blocked by an rfkill switch."""
     if facts.files.blocks is None:
-        yield _hidden("The switches of rfkill.")
+        yield _not_visible("The switches of rfkill.")
         return
     for block in facts.files.blocks:
         text = f"The radio {block.radio} is blocked by rfkill, so no controller can connect."
@@ -241,7 +241,7 @@ def bluetoothd(facts: Facts) -> Iterator[Finding]:
     """Check that the operator's bluetoothd runs, and that its version is new enough."""
     selector = f"--namespace={facts.namespace} --selector=app.kubernetes.io/name=bluetooth-operator"
     if facts.bluez is None:
-        yield _hidden(
+        yield _not_visible(
             "The operator's bluetoothd. Its bus is only in the operator's pod.", FROM_OUTSIDE
         )
         return
@@ -282,7 +282,7 @@ def host_bus(facts: Facts) -> Iterator[Finding]:
 def settings(facts: Facts) -> Iterator[Finding]:
     """Check the ConfigMap with bluetoothd's settings, and report each line that is ignored."""
     if facts.files.settings is None:
-        yield _hidden("The settings of bluetoothd.", FROM_OUTSIDE)
+        yield _not_visible("The settings of bluetoothd.", FROM_OUTSIDE)
     elif not facts.files.settings:
         yield _ok("bluetoothd has all its settings.")
     for fault in facts.files.settings or ():
@@ -299,7 +299,7 @@ def image(facts: Facts) -> Iterator[Finding]:
     package = facts.files.bluez_package
     day = facts.files.packages_date
     if not package:
-        yield _hidden("The BlueZ in the image of bluetoothd, and its age.")
+        yield _not_visible("The BlueZ in the image of bluetoothd, and its age.")
     elif day is None:
         yield _ok(f"The image has BlueZ {package}. The age of its packages is not known.")
     else:
@@ -333,7 +333,7 @@ def other_daemons(facts: Facts) -> Iterator[Finding]:
     """Check that no bluetoothd runs on the node outside a pod, because two cannot share a radio."""
     if facts.files.daemons is None:
         text = "Another bluetoothd. The container of bluetoothd looks for one before it starts."
-        yield _hidden(text)
+        yield _not_visible(text)
     effect = "Two cannot share a radio, so the operator's does not start."
     for process, cgroup in facts.files.daemons or ():
         if "/system.slice/bluetooth.service" in cgroup:
@@ -357,7 +357,7 @@ def apparmor(facts: Facts) -> Iterator[Finding]:
         yield _problem(f"{text} {_AGAIN}", INSTALL)
     if facts.files.denials is None:
         command = "sudo dmesg | grep apparmor=.DENIED"
-        yield _hidden("What AppArmor has denied. Run this on the node:", command)
+        yield _not_visible("What AppArmor has denied. Run this on the node:", command)
     elif facts.files.denials:
         text = f"AppArmor has denied something to a Bluetooth program: {facts.files.denials[-1]}"
         yield _problem(text, "sudo aa-status")
@@ -369,7 +369,7 @@ def cluster(facts: Facts) -> Iterator[Finding]:
     """Check that the API server answers, that it is new enough, and that it knows this node."""
     found = facts.cluster
     if found is None:
-        yield _hidden("The API server, because no kubeconfig can be used.", FROM_OUTSIDE)
+        yield _not_visible("The API server, because no kubeconfig can be used.", FROM_OUTSIDE)
         return
     if found.version is None:
         text = f"The API server cannot be used, so nothing is published or paired: {found.error}"
@@ -385,7 +385,7 @@ def cluster(facts: Facts) -> Iterator[Finding]:
         text = f"The cluster has no node {facts.node}, so no pod gets its devices. Use --node NAME:"
         yield _problem(text, "kubectl get nodes")
     gate = "The feature gate DRADeviceTaints. It is on by default since Kubernetes 1.36."
-    yield _hidden(gate, FROM_OUTSIDE)
+    yield _not_visible(gate, FROM_OUTSIDE)
 
 
 def cdi(facts: Facts) -> Iterator[Finding]:
@@ -412,7 +412,7 @@ def cdi(facts: Facts) -> Iterator[Finding]:
         text = "Whether CDI is on in the container runtime. It is by default since containerd 2."
         # crictl asks the runtime that the kubelet uses. The program containerd on the PATH can
         # belong to Docker instead.
-        yield _hidden(text, "sudo crictl info | grep enableCDI")
+        yield _not_visible(text, "sudo crictl info | grep enableCDI")
 
 
 def relay(facts: Facts) -> Iterator[Finding]:
@@ -449,7 +449,7 @@ def operator(facts: Facts) -> Iterator[Finding]:
         text = f"The operator cannot write to {folder}, so pods with a claim do not start."
         yield _problem(f"{text} {_AGAIN}", INSTALL)
     if facts.files.readiness is None:
-        yield _hidden("Whether the operator is ready.", FROM_OUTSIDE)
+        yield _not_visible("Whether the operator is ready.", FROM_OUTSIDE)
     elif facts.files.readiness:
         selector = "--selector=app.kubernetes.io/name=bluetooth-operator"
         command = f"kubectl logs --namespace={facts.namespace} {selector} --prefix"
@@ -461,7 +461,7 @@ def operator(facts: Facts) -> Iterator[Finding]:
 def udev(facts: Facts) -> Iterator[Finding]:
     """Check that the udev rule exists that hides controllers from the node's own programs."""
     if facts.files.udev_rule is None:
-        yield _hidden("The udev rule of the relay.")
+        yield _not_visible("The udev rule of the relay.")
     elif facts.files.udev_rule:
         yield _ok("A udev rule hides the controllers from the node's own programs.")
     else:

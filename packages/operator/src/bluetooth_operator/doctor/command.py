@@ -13,7 +13,9 @@ from ..config import Config
 from .checks import Finding, findings
 from .facts import read_facts
 
-OK, PROBLEM = 0, 3  # the exit statuses of `kubectl bluetooth doctor`
+# The exit statuses, which are the same as for `kubectl bluetooth doctor`.
+OK = 0  # no check has found a problem
+PROBLEM = 3  # at least one check has found a problem
 
 
 async def run(config: Config, *, as_json: bool) -> int:

@@ -59,12 +59,14 @@ def family(
     return kind(name, help_, labels=labels)
 
 
-def _one(read: Callable[[World], float]) -> Callable[[World], Samples]:
+def _unlabelled(read: Callable[[World], float]) -> Callable[[World], Samples]:
     """Return a function that makes the one sample of a metric without labels, using `read`."""
     return lambda world: [((), float(read(world)))]
 
 
-def _each(read: Callable[[World, Controller], float | None]) -> Callable[[World], Samples]:
+def _per_controller(
+    read: Callable[[World, Controller], float | None],
+) -> Callable[[World], Samples]:
     """Return a function that makes one sample for each controller, labelled with its address.
 
     `read` returns the value for a controller, or None to leave that controller out.
@@ -131,7 +133,7 @@ def _of_last_battery(read: Callable[[World, LastBattery], float]) -> Callable[[W
         last = last_battery(world, controller)
         return None if last is None else read(world, last)
 
-    return _each(sample)
+    return _per_controller(sample)
 
 
 def _is_flapping(world: World, controller: Controller) -> bool:
@@ -157,19 +159,19 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
         "bluetooth_bluetoothd_up",
         "1 if bluetoothd answers",
         (),
-        _one(lambda world: world.bluez.available),
+        _unlabelled(lambda world: world.bluez.available),
     ),
     (
         "bluetooth_relay_up",
         "1 if the relay answers",
         (),
-        _one(lambda world: world.relay is not None),
+        _unlabelled(lambda world: world.relay is not None),
     ),
     (
         "bluetooth_device_taints_supported",
         "0 if the API server drops the taints of devices",
         (),
-        _one(lambda world: world.taints_kept),
+        _unlabelled(lambda world: world.taints_kept),
     ),
     (
         "bluetooth_node_problem",
@@ -188,7 +190,7 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
         "bluetooth_pairing_windows",
         "PairingRequests whose window is open",
         (),
-        _one(lambda world: len(world.windows)),
+        _unlabelled(lambda world: len(world.windows)),
     ),
     (
         "bluetooth_peripherals",
@@ -212,19 +214,19 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
         "bluetooth_peripheral_connected",
         "1 if the controller is connected",
         PERIPHERAL,
-        _each(is_connected),
+        _per_controller(is_connected),
     ),
     (
         "bluetooth_peripheral_flapping",
         "1 if the connection ended three times within a minute",
         PERIPHERAL,
-        _each(_is_flapping),
+        _per_controller(_is_flapping),
     ),
     (
         "bluetooth_peripheral_battery_ratio",
         "Charge of a connected controller, from 0 to 1",
         PERIPHERAL,
-        _each(_battery),
+        _per_controller(_battery),
     ),
     (
         "bluetooth_peripheral_last_battery_ratio",
@@ -248,18 +250,18 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
         "bluetooth_peripheral_events_relayed_total",
         "Input events that were forwarded to pods",
         PERIPHERAL,
-        _each(_events),
+        _per_controller(_events),
     ),
     (
         "bluetooth_peripheral_event_losses_total",
         "How often the kernel dropped input events, because they were not read in time",
         PERIPHERAL,
-        _each(_losses),
+        _per_controller(_losses),
     ),
     (
         "bluetooth_peripheral_failed_input_nodes",
         "Input nodes that the relay cannot read or mirror",
         PERIPHERAL,
-        _each(_failed_nodes),
+        _per_controller(_failed_nodes),
     ),
 )

@@ -24,7 +24,7 @@ def without_adverts(
 
     def follow(state: State) -> None:
         nonlocal last
-        current = None if is_listening() else _essence(state)
+        current = None if is_listening() else _relevant_state(state)
         if current is None or current != last:
             last = current
             changed()
@@ -32,7 +32,7 @@ def without_adverts(
     return follow
 
 
-def _essence(state: State) -> object:
+def _relevant_state(state: State) -> object:
     """Return the part of bluetoothd's state that plans use while no pairing window is open."""
     known = (
         device

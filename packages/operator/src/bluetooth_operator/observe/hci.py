@@ -35,7 +35,9 @@ _INFO = struct.Struct("=H8x6sIx8s15xH14xII4xI4xI8x")
 _UP = 1 << 0
 _INIT = 1 << 1
 _RAW = 1 << 8
-_LE_BYTE, _LE_BIT = 4, 0x40  # Core, Vol 2 Part C 3.3
+# The position of "LE Supported" among a radio's features (Core, Vol 2 Part C 3.3).
+_LE_BYTE = 4  # the index of the byte
+_LE_BIT = 0x40  # the mask within that byte
 # Read Local Version Information (Core, Vol 4 Part E 7.4.1). Every radio must answer it, and it
 # changes nothing.
 _READ_VERSION = 0x1001

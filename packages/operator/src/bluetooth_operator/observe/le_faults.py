@@ -51,8 +51,8 @@ class LeFaultWatch:
         self._unencrypted: Mapping[BondKey, float] = {}
         self._connecting: Mapping[BondKey, float] = {}
         self._last = LeFaults()
-        self._ended: Counter[Address] = Counter()  # how many stale links have ended on each radio
-        self._cured: Counter[Address] = Counter()  # how many stalls have ended on each radio
+        self._ended_stale_links: Counter[Address] = Counter()  # counted for each radio
+        self._ended_stalls: Counter[Address] = Counter()  # counted for each radio
         self._refusing: set[BondKey] = set()
         self._returns: Counter[BondKey] = Counter()
 
@@ -93,8 +93,8 @@ class LeFaultWatch:
         stalled_radios = frozenset(
             key[0] for key, wait in waits.items() if wait >= self._stall_timeout(key[0])
         )
-        self._ended.update(radio for radio, _ in self._last.stale_links - stale_links)
-        self._cured.update(self._last.stalled_radios - stalled_radios)
+        self._ended_stale_links.update(radio for radio, _ in self._last.stale_links - stale_links)
+        self._ended_stalls.update(self._last.stalled_radios - stalled_radios)
         # The kernel sends no event when it forgets a link, so the links have to be polled. It
         # forgets only the link of a device that does not answer.
         is_unresolved = any(
@@ -105,7 +105,8 @@ class LeFaultWatch:
             stuck_connections=frozenset(key for key, wait in waits.items() if wait >= STUCK_AFTER),
             stalled_radios=stalled_radios,
             failures={
-                radio: kernel.cancelled + self._ended[radio] for radio, kernel in links.items()
+                radio: kernel.cancelled + self._ended_stale_links[radio]
+                for radio, kernel in links.items()
             },
             next_check_at=now + LOOK_EVERY if is_unresolved or self._lost or waits else None,
             returns_after_refusal=self._count_returns(bluez, devices),
@@ -128,7 +129,7 @@ class LeFaultWatch:
         return dict(self._returns)
 
     def _stall_timeout(self, radio: Address) -> float:
-        return STALLED_AFTER * (1 << min(self._cured[radio], MOST_DOUBLINGS))
+        return STALLED_AFTER * (1 << min(self._ended_stalls[radio], MOST_DOUBLINGS))
 
 
 def _is_unencrypted(device: Device, links: Links) -> bool:

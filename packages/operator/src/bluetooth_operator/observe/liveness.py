@@ -63,10 +63,10 @@ def next_liveness(
     """
     state = replace(before, radio=radio)
     if not radio.is_up:  # it is off, blocked by rfkill, or loading its firmware
-        return _without_suspicion(state, now)
+        return _with_probes_cleared(state, now)
     # To come up, a radio has to answer dozens of the kernel's commands.
     if is_answered or not before.radio.is_up or radio.data != before.radio.data:
-        return replace(_without_suspicion(state, now), is_unresponsive=False)
+        return replace(_with_probes_cleared(state, now), is_unresponsive=False)
     if state.probed_at is not None:
         # Events do not count as answers, because a line without framing delivers random ones.
         return state if now < state.probed_at + ANSWER_WITHIN else _probe_again(state, now)
@@ -79,7 +79,7 @@ def next_liveness(
     return state
 
 
-def _without_suspicion(state: Liveness, now: float) -> Liveness:
+def _with_probes_cleared(state: Liveness, now: float) -> Liveness:
     """Return the state with its silence and probes cleared, and count a reset if one was due."""
     if state.needs_reset:
         state = replace(state, recent_resets=state.recent_resets + 1, reset_at=now)

@@ -35,15 +35,15 @@ class MissingNodes:
             if not state.error and not any(node.connected for node in state.nodes)
         }
         self._missing = {
-            device.address: self._noted(device.address, now)
+            device.address: self._record(device.address, now)
             for device in bluez.devices.values()
             if device.connected
             and device.address.colons in self._connections
-            and _needs_one(device)
+            and _needs_input_node(device)
         }
         return self._missing
 
-    def _noted(self, address: Address, now: float) -> MissingInputNode:
+    def _record(self, address: Address, now: float) -> MissingInputNode:
         """Return the record of a device without an input node, and count a new connection."""
         if (known := self._missing.get(address)) is not None:
             return MissingInputNode(min(known.since, now), known.earlier)
@@ -51,7 +51,7 @@ class MissingNodes:
         return MissingInputNode(now, self._connections[address.colons] - 1)
 
 
-def _needs_one(device: Device) -> bool:
+def _needs_input_node(device: Device) -> bool:
     """Return whether a device is expected to have an input node whenever it is connected.
 
     Audio devices are not. Headphones and phones can offer the input profile for their buttons, and

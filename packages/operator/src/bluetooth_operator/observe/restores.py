@@ -29,8 +29,8 @@ class Restores:
     """
 
     def __init__(self) -> None:
-        self._latest: frozenset[BondKey] = frozenset()
-        self._throughout: frozenset[BondKey] = frozenset()
+        self._allowed_now: frozenset[BondKey] = frozenset()
+        self._allowed_since_renewal: frozenset[BondKey] = frozenset()
         # The current `spec.privacy` of each radio that sets it. The list below contains every such
         # value that was seen since the last renewal of the Lease.
         self._privacy: dict[Address, str] = {}
@@ -46,7 +46,7 @@ class Restores:
         """
         self._is_due |= has_gone_back
         if not self._is_due:
-            self._throughout = self._latest
+            self._allowed_since_renewal = self._allowed_now
             self._recent_privacy = list(self._privacy.items())
 
     def observe(self, cluster: Cluster | None, now: float) -> DatastoreRestore | None:
@@ -57,18 +57,18 @@ class Restores:
         """
         if cluster is None or cluster.is_stale:
             return self._restore
-        self._latest = _allowed(cluster)
+        self._allowed_now = _allowed(cluster)
         known = self._restore
         at, revived = (known.at, known.revived) if known else (now - REPORT_FOR, frozenset())
         lost_privacy = self._lost_privacy(cluster)
         if self._is_due:
             at = now
-            revived = revived | (self._latest - self._throughout)
+            revived = revived | (self._allowed_now - self._allowed_since_renewal)
             self._is_due = False
             listed = ", ".join(sorted(str(device) for _, device in revived)) or "none"
             _log.warning("the API server is back at an earlier state; revived devices: %s", listed)
-        self._throughout &= self._latest
-        restore = DatastoreRestore(at, revived & self._latest, lost_privacy)
+        self._allowed_since_renewal &= self._allowed_now
+        restore = DatastoreRestore(at, revived & self._allowed_now, lost_privacy)
         self._restore = restore if now - at < REPORT_FOR else None
         return self._restore
 

@@ -70,7 +70,7 @@ class LeCommands:
     def __init__(self, root: Path) -> None:
         self._path = root / SOCKET
         self._desired: frozenset[LeDevice] = frozenset()
-        self._told: frozenset[LeDevice] = frozenset()
+        self._applied: frozenset[LeDevice] = frozenset()
         self._task: asyncio.Task[None] | None = None
 
     def set_desired(self, devices: frozenset[LeDevice]) -> None:
@@ -79,8 +79,8 @@ class LeCommands:
         The commands run in the background, and are retried with back-off.
         """
         self._desired = devices if devices and self._path.exists() else frozenset()
-        self._told &= self._desired
-        if self._desired - self._told and (self._task is None or self._task.done()):
+        self._applied &= self._desired
+        if self._desired - self._applied and (self._task is None or self._task.done()):
             self._task = asyncio.create_task(self._run(), name="the LE devices")
 
     async def wait_for_blocks(self) -> None:
@@ -113,20 +113,20 @@ class LeCommands:
         repeated from the start.
         """
         backoff = Backoff(RETRY_AFTER, LONGEST_WAIT)
-        while due := self._desired - self._told:
+        while due := self._desired - self._applied:
             device = min(due, key=_urgency)
-            self._told |= {device}
+            self._applied |= {device}
             try:
-                await self._tell(device)
+                await self._apply(device)
             except OSError as error:
-                self._told -= {device}
+                self._applied -= {device}
                 message = "the kernel cannot be told about %s; retrying in %.0f s: %s"
                 keys = {"peripheral": str(device.address)}
                 wait = backoff.next()
                 _log.warning(message, device.address, wait, error, extra=keys)
                 await asyncio.sleep(wait)
 
-    async def _tell(self, device: LeDevice) -> None:
+    async def _apply(self, device: LeDevice) -> None:
         """Send the commands that bring the kernel's entry for one device to its desired state."""
         if device.is_stuck:
             await self._command(device, _DISCONNECT)

@@ -113,8 +113,8 @@ class _Window:
         self._recorder = recorder
         self._requests: Mapping[str, DesiredWindow] = {}
         self._pairings: dict[str, WindowState] = {}
-        self._write_limiter: Counter[str] = Counter()
-        self._resting: set[str] = set()
+        self._attempts: Counter[str] = Counter()
+        self._awaiting_retry: set[str] = set()
         self._problem = ""
         self._seen: dict[Address, SeenDevice] = {}
         self._window: PairingWindow | None = None
@@ -204,15 +204,15 @@ class _Window:
                 if self._may_pair(request.uid) and self._is_in_pairing_mode(request.device)
             ]
             if ready:
-                request = min(ready, key=lambda request: self._write_limiter[request.namespace])
-                self._write_limiter[request.namespace] += 1
+                request = min(ready, key=lambda request: self._attempts[request.namespace])
+                self._attempts[request.namespace] += 1
                 return request
             await self._woken.wait()
 
     def _may_pair(self, uid: str) -> bool:
         """Return whether a request has had no attempt yet, or its failed attempt may be retried."""
         state = self._pairings.get(uid)
-        return state is None or (state.failure is not None and uid not in self._resting)
+        return state is None or (state.failure is not None and uid not in self._awaiting_retry)
 
     def _is_in_pairing_mode(self, address: Address | None) -> bool:
         """Return whether discovery sees a device now, and it is not connected with an old bond."""
@@ -255,12 +255,12 @@ class _Window:
         """Log and record a failed pairing, and allow a new attempt after `RETRY_AFTER` seconds."""
 
         def retry() -> None:
-            self._resting.discard(request.uid)
+            self._awaiting_retry.discard(request.uid)
             self._woken.set()
 
         message = "pairing %s failed: %s: %s"
         _log.warning(message, request.device, failure.reason, failure.message, extra=keys)
-        self._resting.add(request.uid)
+        self._awaiting_retry.add(request.uid)
         asyncio.get_running_loop().call_later(RETRY_AFTER, retry)
         self._set(request, WindowState(failure=failure))
 

@@ -50,7 +50,7 @@ RECORD_TIMEOUT = 60.0  # seconds; a claim that has no record by then has failed
 Warn = Callable[[ClaimRef, str, str], Awaitable[None]]
 
 
-class _Begun(NamedTuple):
+class _Preparation(NamedTuple):
     """A claim whose preparation has begun, and which gets the current mirrors of its controllers.
 
     The plugin writes the claim's CDI file only after `prepare` has returned. Until then, this entry
@@ -85,7 +85,7 @@ class ControllerHandler:
         self._cdi = cdi
         self._warn = warn
         self._refused: dict[str, frozenset[str]] = {}
-        self._begun: dict[str, _Begun] = {}
+        self._begun: dict[str, _Preparation] = {}
 
     def health(self) -> AsyncIterator[Sequence[DeviceHealth]]:
         """Return the stream of health reports, which the kubelet shows in the status of pods."""
@@ -158,7 +158,7 @@ class ControllerHandler:
             address: RUMBLE in parameters_of(claim, allocation).feedback
             for address, allocation in controllers.items()
         }
-        self._begun[claim.uid] = _Begun(world.now, wants_rumble)
+        self._begun[claim.uid] = _Preparation(world.now, wants_rumble)
         if any(wants_rumble.values()):
             self._changed()
         return await self._until(

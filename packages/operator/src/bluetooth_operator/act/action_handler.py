@@ -57,9 +57,10 @@ UpdateClaim = Callable[[str, Callable[[Prepared], Prepared]], Awaitable[bool]]
 
 
 class ActionHandler:
-    """Executes single actions of a plan. `update_claim` is `draplugin.Plugin.update_claim`.
+    """Executes single actions of a plan against the API server, bluetoothd or the disk.
 
-    `uninstall` is the result of the last `CheckUninstall`.
+    `update_claim` is `draplugin.Plugin.update_claim`. The attribute `uninstall` contains the result
+    of the last `CheckUninstall` action.
     """
 
     def __init__(
@@ -90,8 +91,13 @@ class ActionHandler:
         self.switch_offs = SwitchOffs(api, bluez)
 
     async def execute(self, action: Action) -> None:
-        """Execute one action; raises what the call raises."""
-        # Before its turn, so that all actions of a plan share one list of the Leases.
+        """Execute one action of a plan, and pass on any error that it raises.
+
+        A write to the API server first waits for a free connection. An `IfAbandoned` action is
+        skipped unless the radio is still without an operator.
+        """
+        # This check comes before the write limiter, so that all actions of a plan share one request
+        # for the list of Leases.
         if isinstance(action, IfAbandoned) and not await self._leadership.is_abandoned(
             action.node, action.adapter
         ):
@@ -124,7 +130,11 @@ class ActionHandler:
         _log.info("done: %s", action.target, extra=log_keys(action))
 
     async def _set_privacy(self, action: SetPrivacy) -> None:
-        """Apply the setting. Raises Conflict if that would overwrite a key that is not saved."""
+        """Restart bluetoothd with a privacy setting and the identity keys from the radios' Secrets.
+
+        Raises Conflict if that would overwrite a different identity key on this node, unless the
+        plan has allowed it for that radio and the node's Lease still lists the receipts.
+        """
         identities = {}
         for radio in sorted(action.privacy.radios):
             own = self._storage.identities.get(radio, b"")
@@ -158,7 +168,11 @@ class ActionHandler:
         await call_bluez(self._bluez, self._storage, action)
 
     async def _change_keys(self, action: LoadBonds | HoldBond | RemoveFiles | Unpair) -> None:
-        """Each of these can destroy a key, so each begins with a fresh read."""
+        """Execute an action that loads, holds or removes a bond.
+
+        Each of these actions can destroy a key. So the objects on which the plan was based are
+        first read again from the API server, and Conflict is raised if they have changed.
+        """
         if isinstance(action, LoadBonds):
             for bond in action.bonds:
                 await self._calls.check(Precondition.secret(bond))
@@ -189,12 +203,17 @@ class ActionHandler:
             self._storage.remove((adapter, device))
 
     async def _is_being_uninstalled(self) -> bool:
-        """Whether a kind that has finalizers, or the namespace, is being deleted or is gone."""
+        """Return whether the operator's namespace or one of its CRDs is being deleted.
+
+        The CRDs of Adapter and Peripheral count, because their objects have finalizers. A CRD that
+        is already gone counts too.
+        """
         crds = [f"{kind.plural}.{kind.group}" for kind in (ADAPTERS, PERIPHERALS)]
         try:
             found = [await self._api.get(CRDS, name) for name in crds]
         except NotFound:
-            return True  # a kind without objects is gone at once, while the other one still waits
+            # A CRD without objects is gone at once, while the other CRD still waits for finalizers.
+            return True
         found.append(await self._api.get(NAMESPACES, self._namespace))
         return any(parse_metadata(cast("RawObject", raw)).deleting for raw in found)
 

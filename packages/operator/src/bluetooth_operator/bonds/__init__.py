@@ -1,1 +1,1 @@
-"""The bonds of this node's radios: their ownership, their files, and their restoration."""
+"""Reads and writes bonds on this node's disk, restores them from Secrets, and encrypts them."""

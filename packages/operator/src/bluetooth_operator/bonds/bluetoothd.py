@@ -1,6 +1,7 @@
 """Stops bluetoothd and lets it start again, because it reads the bonds of a radio only once.
 
-The other side is the script `restartable` in the image of bluetoothd, which explains both files.
+The script `restartable` in bluetoothd's image does the restart. It stops the daemon when a line
+arrives in the pipe `PIPE`, and does not start the daemon while the file `HOLD` exists.
 """
 
 from __future__ import annotations
@@ -18,7 +19,11 @@ _POLL_EVERY = 0.05  # seconds
 
 
 async def stop(root: Path) -> bool:
-    """Stop bluetoothd until `release`. Returns False if it does not run, or is that of a host."""
+    """Stop bluetoothd, wait until it has exited, and keep it stopped until `release` is called.
+
+    Returns whether it was running. The host's own bluetoothd cannot be stopped, and the result is
+    then False. Raises TimeoutError if bluetoothd does not exit in time.
+    """
     if not (root / PIPE).exists():
         return False
     (root / HOLD).touch()
@@ -30,13 +35,13 @@ async def stop(root: Path) -> bool:
 
 
 def release(root: Path) -> None:
-    """Let bluetoothd start."""
+    """Allow bluetoothd to start again after `stop`."""
     if (root / HOLD).exists():
         (root / HOLD).unlink()
 
 
 def _send(pipe: Path, data: bytes) -> bool:
-    """Returns whether the pipe has a reader (fifo(7))."""
+    """Write to a named pipe without blocking, and return whether it has a reader (fifo(7))."""
     try:
         with os.fdopen(os.open(pipe, os.O_WRONLY | os.O_NONBLOCK), "wb", buffering=0) as file:
             file.write(data)

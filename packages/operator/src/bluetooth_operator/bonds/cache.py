@@ -1,7 +1,8 @@
-"""Removes what bluetoothd has noted of devices in range, before that fills the pod's small volume.
+"""Deletes bluetoothd's cache files about nearby devices before they fill the pod's small volume.
 
-It writes a file for each device with a name that a scan hears, and never deletes one (BlueZ
-src/device.c, device_store_cached_name). On the node's bus a program can scan all day.
+bluetoothd writes a file for each named device that a scan finds, and never deletes these files
+(BlueZ src/device.c, device_store_cached_name). If bluetoothd uses the node's system bus, a program
+of the node can scan all day.
 """
 
 from __future__ import annotations
@@ -12,11 +13,16 @@ from pathlib import Path
 
 from .restore import RESTORED
 
-KEPT = 600.0  # seconds; a device that is being paired has no folder yet
+# Seconds for which a cache file is always kept. A device that is being paired has no folder yet.
+KEPT = 600.0
 
 
 def prune(root: Path, now: float) -> None:
-    """Only in the pod's volume, when it is half full, and only for devices without a folder."""
+    """Delete bluetoothd's old cache files of unpaired devices, if the volume is at least half full.
+
+    A file is deleted only if its device has no folder of its own and the file is older than `KEPT`
+    seconds. Nothing is deleted unless `root` is the volume of the operator's pod.
+    """
     with suppress(OSError):
         volume = os.statvfs(root)
         if volume.f_bfree > volume.f_blocks // 2 or not (root / RESTORED).exists():

@@ -1,4 +1,4 @@
-"""Follows the bonds of this node's radios on disk, and keeps the complete ones."""
+"""Watches the bond files of this node's radios, and remembers the bonds that are fully written."""
 
 from __future__ import annotations
 
@@ -23,7 +23,11 @@ Files = Mapping[BondKey, Mapping[str, bytes]]
 
 
 class BondFiles:
-    """The complete bonds on this node's disk; `bluez` returns the present state of bluetoothd."""
+    """Watches bluetoothd's storage directory, and caches the files of each fully written bond.
+
+    `root` is the directory, and `bluez` returns the present state of bluetoothd. `changed` is
+    called whenever a bond has become complete or a complete bond has changed.
+    """
 
     def __init__(self, root: Path, bluez: Callable[[], State], changed: Callable[[], None]) -> None:
         self._root = root
@@ -33,10 +37,14 @@ class BondFiles:
         self._watches: dict[Address, asyncio.Task[None]] = {}
 
     def read(self, recheck: bool = False, known: Iterable[BondKey] = ()) -> tuple[Files, Files]:
-        """The complete files of the devices that are bonded now, and the present files of the rest.
+        """Return two mappings: the files of the complete bonds, and the files of all other bonds.
 
-        Files count as complete only some time after their last change. With `recheck`, those of
-        an earlier pairing are recognised at once. `known` are read also if bluetoothd lacks them.
+        A bond is complete if bluetoothd reports the device as bonded and the files have not changed
+        for some time. The second mapping contains the present files of the other bonded devices,
+        and of the bonds in `known`, which are read even if bluetoothd has not loaded them.
+
+        With `recheck`, complete bonds are read from disk too. A bond whose key a new pairing has
+        replaced then moves to the second mapping at once.
         """
         devices = self._bluez().devices.values()
         bonded = [(d.adapter_address, d.address) for d in devices if d.bonded and d.adapter_address]
@@ -52,7 +60,7 @@ class BondFiles:
         return {key: files for key, files in self._files.items() if key not in changing}, changing
 
     def problem(self) -> str:
-        """Why bluetoothd cannot write its files; empty if it can."""
+        """Return why bluetoothd cannot write to its storage directory; empty if it can."""
         try:
             volume = os.statvfs(self._root)
         except OSError as error:
@@ -67,7 +75,7 @@ class BondFiles:
         return known is not None and known.bonded
 
     def follow(self, adapters: Iterable[Address]) -> None:
-        """Follow the bonds of these radios and of no others."""
+        """Watch the bond files of these radios, and stop the watches of all other radios."""
         wanted = set(adapters)
         for address in self._watches.keys() - wanted:
             self._watches.pop(address).cancel()
@@ -96,7 +104,7 @@ class BondFiles:
             self._changed()
 
     async def stop(self) -> None:
-        """Stop following."""
+        """Stop watching the bond files of all radios, and wait until the watches have ended."""
         tasks = list(self._watches.values())
         self._watches = {}
         for task in tasks:

@@ -1,12 +1,13 @@
-"""Encrypts the Secrets with bonds, with a key that is not stored in the cluster. This is optional.
+"""Optionally encrypts the Secrets that store bonds, with a key that is not stored in the cluster.
 
-Each Secret has a data key of its own, which is stored in it, encrypted with a key of the key file.
-AES-256-GCM authenticates each value together with the name of that key, the addresses of the radio
-and of the device, and the name of the value. So no value is accepted in another place.
+Each Secret is encrypted with its own random data key. The data key is stored in the Secret,
+encrypted with a key from the key file. AES-256-GCM authenticates each value together with the name
+of that key, the addresses of the radio and of the device, and the name of the value. So a value
+that was copied to another entry, or to the Secret of another device, is rejected.
 
-The key file has one key in each line: a name, a space, and 32 bytes in base64. The first key
-encrypts, and all of them decrypt. A first line with the word `plain` ends the encryption. Lines
-that start with `#` are comments, and `# format 2` is the format marker.
+Each line of the key file contains one key: a name, a space, and 32 bytes in base64. The first key
+encrypts, and all keys decrypt. If the first line is the word `plain`, Secrets are written without
+encryption. Lines that start with `#` are comments, and `# format 2` is the format marker.
 """
 
 from __future__ import annotations
@@ -48,18 +49,18 @@ class KeyFileError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Keyring:
-    """The keys of a key file by their names; `current` encrypts, and "" encrypts nothing.
+    """The keys from a key file, with which the Secrets of bonds are encrypted and decrypted."""
 
-    `namesakes` are further keys with a name that is taken. They only decrypt.
-    """
-
+    # The name of the key that encrypts; empty if Secrets are written without encryption.
     current: str = ""
+    # The keys by their names. Each of them can decrypt.
     keys: Mapping[str, bytes] = field(default_factory=dict, repr=False)
+    # Further keys whose name an earlier key of the file already uses. They only decrypt.
     namesakes: tuple[tuple[str, bytes], ...] = field(default=(), repr=False)
 
     @classmethod
     def read(cls, path: Path | None) -> Self:
-        """Read a key file; without one, nothing is encrypted.
+        """Read the keyring from a key file. If `path` is None, the keyring encrypts nothing.
 
         Raises KeyFileError or OSError.
         """
@@ -81,7 +82,11 @@ class Keyring:
         return cls("" if is_plain else next(iter(keys), ""), keys, tuple(namesakes))
 
     def encrypt(self, bond: StoredBond, manifest: dict[str, Any]) -> dict[str, Any]:
-        """The manifest of a bond's Secret with encrypted data, if a key is set."""
+        """Return the manifest of a bond's Secret with its data encrypted.
+
+        A label names the key that was used. Without a current key, the manifest is returned
+        unchanged.
+        """
         if not self.current:
             return manifest
         metadata = manifest["metadata"]
@@ -96,10 +101,10 @@ class Keyring:
         return {**manifest, "metadata": {**metadata, "labels": labels}, "data": data}
 
     def parse(self, raw: RawObject) -> StoredBond:
-        """The bond in a Secret, encrypted or not.
+        """Return the bond in a Secret, and decrypt it if it is encrypted.
 
-        If it cannot be decrypted, it has no files, and `problem` says why. Raises MalformedObject
-        like `parse_secret`.
+        If the Secret cannot be decrypted, the bond contains no files, and its `problem` says why.
+        Raises MalformedObject in the same cases as `parse_secret`.
         """
         encrypted = parse_secret(raw)
         if not encrypted.key:
@@ -113,7 +118,11 @@ class Keyring:
         return parse_secret(RawObject({**cast("Mapping[str, Any]", raw), "data": data}))
 
     def decrypt(self, bond: StoredBond, data: Mapping[str, str]) -> Mapping[str, str]:
-        """The data of a Secret that was encrypted for this bond. Raises ValueError."""
+        """Return the decrypted entries of a bond's Secret. Values are in base64, before and after.
+
+        Raises ValueError if the keyring lacks the key, or if the data was changed or was not
+        encrypted for this bond.
+        """
         keys = [key for name, key in (*self.keys.items(), *self.namesakes) if name == bond.key]
         if not keys:
             raise ValueError(f"it is encrypted with the key {bond.key}, which this node lacks")
@@ -130,7 +139,8 @@ NO_KEYS = Keyring()
 
 
 def _lines(path: Path) -> list[str]:
-    from draplugin.api import files  # it loads yaml, which costs memory on every node
+    # This module loads yaml, which would cost memory on every node if it were imported at the top.
+    from draplugin.api import files
 
     with path.open("rb") as file:
         try:
@@ -140,6 +150,10 @@ def _lines(path: Path) -> list[str]:
 
 
 def _parse(place: str, entry: list[str]) -> tuple[str, bytes]:
+    """Return the name and the key from the words of one line of the key file.
+
+    Raises KeyFileError, with a message that begins with `place`.
+    """
     try:
         name, text = entry
         key = base64.b64decode(text, validate=True)
@@ -152,6 +166,7 @@ def _parse(place: str, entry: list[str]) -> tuple[str, bytes]:
 
 
 def _place(key: str, bond: StoredBond) -> str:
+    """Return the start of the AES-GCM associated data that ties a value to one key and one bond."""
     return f"{key} {bond.adapter} {bond.device} "
 
 

@@ -1,7 +1,8 @@
-"""Records the bonds that bluetoothd's storage directory had before the operator first started.
+"""Records the bonds that were in bluetoothd's storage directory before the operator first started.
 
-In the operator's pod there are none. On a computer with its own bluetoothd they are its keyboard
-and its headphones. A bond that appears later can be that of a device that nobody has approved.
+In the operator's pod there are none. On a computer with its own bluetoothd, they are that
+computer's keyboard and headphones, which the operator must leave alone. A bond that appears later
+can belong to a device that nobody has approved.
 """
 
 from __future__ import annotations
@@ -23,7 +24,11 @@ _ADDRESS = ":".join(["[0-9A-F][0-9A-F]"] * 6)
 
 
 def found_bonds(root: Path, loaded: Iterable[BondKey] = ()) -> frozenset[BondKey]:
-    """The recorded bonds. The first call records those on the disk, and the `loaded` ones."""
+    """Return the bonds that existed before the operator first started, as recorded in a file.
+
+    If the file does not exist in `root` yet, it is written with the bonds on disk and the bonds in
+    `loaded`. If the file cannot be read, these present bonds are returned instead.
+    """
     path = root / FILE
     try:
         return _parse(path.read_bytes())
@@ -32,13 +37,17 @@ def found_bonds(root: Path, loaded: Iterable[BondKey] = ()) -> frozenset[BondKey
         _write(path, found)
         return found
     except (OSError, ValueError, LookupError, TypeError, RecursionError) as error:
-        # To block the computer's keyboard would be worse, and no pod gets any of these devices.
+        # Blocking the computer's keyboard would be worse than leaving a foreign device unblocked,
+        # and no pod gets any of these devices.
         _log.error("%s cannot be read, so all present bonds count as found: %r", path, error)
         return frozenset((*_on_disk(root), *loaded))
 
 
 def _on_disk(root: Path) -> Iterable[BondKey]:
-    """Also those of unplugged radios, and of radios with a static address."""
+    """Yield the radio and device address of every bond in bluetoothd's storage directory.
+
+    This includes the bonds of unplugged radios, and of radios with a static address.
+    """
     for info in root.glob(f"*{_ADDRESS}/{_ADDRESS}/info"):
         yield Address(info.parts[-3][-17:]), Address(info.parts[-2])
 

@@ -1,7 +1,8 @@
-"""The identity key of a radio, with which LE devices recognise its private addresses.
+"""Stores each radio's identity key, by which LE devices recognise the radio's private addresses.
 
-It is made once and kept in a Secret, because bluetoothd makes a new one whenever its file is
-missing (BlueZ src/adapter.c, load_irk). `plan.keys.identity_keys` decides which copy is valid.
+The operator makes the key once and keeps it in a Secret, because bluetoothd makes a new key
+whenever its file is missing (BlueZ src/adapter.c, load_irk). `plan.keys.identity_keys` decides
+which copy is valid.
 """
 
 from __future__ import annotations
@@ -24,7 +25,8 @@ from ..world import Privacy
 from .encryption import Keyring
 
 PRIVACY = "privacy"
-# A file of its own, because 0.2.0 takes each further word of PRIVACY for an address.
+# The format marker is a separate file, because release 0.2.0 reads each further word in the file
+# PRIVACY as an address.
 _MARKER = "privacy.format"
 
 
@@ -36,10 +38,11 @@ async def stored_identity(
     own: bytes = b"",
     on_new_key: Callable[[Address], Awaitable[None]] | None = None,
 ) -> bytes:
-    """Return the file from the radio's Secret. Raises ValueError if the Secret cannot be read.
+    """Return a radio's identity key file from its Secret, and create the Secret if it is missing.
 
-    A missing Secret is created from `own`, the file that this node has. Only without that file a
-    new key is made, and `on_new_key` is called.
+    A missing Secret is created from `own`, the content of the file on this node. Only if `own` is
+    empty is a new key made, and then `on_new_key` is called. An existing Secret is rewritten if it
+    does not use the current encryption key. Raises ValueError if the Secret cannot be read.
     """
     try:
         secret = await api.get(SECRETS, identity_name(radio), namespace)
@@ -53,9 +56,10 @@ async def stored_identity(
 
 
 async def encrypt_identity(api: Api, namespace: str, keyring: Keyring, radio: Address) -> None:
-    """Give the radio's Secret the current key even while privacy is off, such as after an import.
+    """Rewrite the Secret with a radio's identity key if it does not use the current encryption key.
 
-    `stored_identity` reports what is wrong with it, when it is needed.
+    This also covers the time while privacy is off, such as after an import. Errors are ignored,
+    because `stored_identity` reports them when the identity key is needed.
     """
     if keyring.keys:
         with suppress(ApiError, ValueError):
@@ -66,6 +70,11 @@ async def encrypt_identity(api: Api, namespace: str, keyring: Keyring, radio: Ad
 async def _with_current_key(
     api: Api, namespace: str, keyring: Keyring, radio: Address, secret: Object
 ) -> bytes:
+    """Return the identity key file in a Secret, and update the Secret's encryption if necessary.
+
+    The Secret is rewritten if it does not use the keyring's current key. Raises ValueError if the
+    Secret cannot be read.
+    """
     metadata = secret["metadata"]
     name = metadata["name"]
     key = (metadata.get("labels") or {}).get(names.KEY_LABEL, "")
@@ -87,6 +96,7 @@ async def _with_current_key(
 
 
 def _content(secret: Object, keyring: Keyring, place: StoredBond) -> bytes:
+    """Return the decrypted identity key file in a Secret. Raises ValueError if it is unusable."""
     annotations = secret["metadata"].get("annotations") or {}
     if problem := format_problem(annotations.get(names.FORMAT_ANNOTATION)):
         raise ValueError(problem)
@@ -103,10 +113,11 @@ def _manifest(namespace: str, keyring: Keyring, radio: Address, content: bytes) 
 
 
 def read_identities(root: Path, privacy: Privacy, ledger: Ledger) -> dict[Address, bytes]:
-    """Return the files with the identity keys that the operator has written in this pod.
+    """Return the content of each identity key file that the operator has written in this pod.
 
-    While privacy is on, bluetoothd makes a key of its own for each radio that appears. No device
-    ever learns such a key, because the radio stays off until the operator has replaced it.
+    Other identity keys on disk are ignored. While privacy is on, bluetoothd makes a key of its own
+    for each radio that appears. No device ever learns such a key, because the radio stays off until
+    the operator has replaced the key.
     """
     found = {}
     for radio in privacy.radios | ledger.identities.keys():
@@ -120,7 +131,10 @@ def read_identities(root: Path, privacy: Privacy, ledger: Ledger) -> dict[Addres
 
 
 def write_privacy(root: Path, privacy: Privacy, identities: Mapping[Address, bytes]) -> None:
-    """Write the keys, and then the setting. bluetoothd must be stopped."""
+    """Write the radios' identity keys and then the privacy setting into the storage directory.
+
+    bluetoothd must be stopped.
+    """
     for radio, content in identities.items():
         (root / radio.colons).mkdir(mode=0o700, exist_ok=True)
         (root / radio.colons / FILE).touch(0o600)
@@ -132,7 +146,11 @@ def write_privacy(root: Path, privacy: Privacy, identities: Mapping[Address, byt
 
 
 def read_privacy(root: Path) -> Privacy:
-    """What `write_privacy` has written since the start of the pod, or why it is not read."""
+    """Return the privacy setting that `write_privacy` has stored since the pod started.
+
+    Privacy is off if no valid setting is stored. If the file is in the format of a later release,
+    the result's `problem` says so.
+    """
     with suppress(OSError):  # 0.2.0 writes no marker
         if problem := format_problem((root / _MARKER).read_text(errors="replace").strip()):
             return Privacy(problem=f"the file {root / PRIVACY} cannot be read: {problem}")

@@ -1,4 +1,4 @@
-"""Reads and writes the ledger."""
+"""Reads and writes the file with the ledger, this node's record of where its keys came from."""
 
 from __future__ import annotations
 
@@ -19,14 +19,21 @@ _DAMAGED = (ValueError, KeyError, TypeError, AttributeError, OverflowError, Recu
 
 
 class LedgerFile:
-    """The ledger in bluetoothd's storage directory, which ignores files that it does not know."""
+    """The JSON file that stores the ledger. The attribute `value` is the current ledger.
+
+    The file is in bluetoothd's storage directory `root`; bluetoothd ignores files that it does not
+    know. A missing file gives an empty ledger. So does a damaged file, which is renamed.
+    """
 
     def __init__(self, root: Path) -> None:
         self._path = root / FILE
         self.value = self._written = self._read()
 
     def write(self, ledger: Ledger) -> None:
-        """Set `value`, and write it unless the file has it. Raises OSError."""
+        """Make `ledger` the current value, and replace the file atomically if its content differs.
+
+        Raises OSError. `value` is set even then.
+        """
         self.value = ledger
         if ledger != self._written:
             temporary = self._path.with_suffix(".new")
@@ -40,7 +47,8 @@ class LedgerFile:
         except FileNotFoundError:
             return Ledger()
         except _DAMAGED as error:
-            # Without a ledger no Secret is overwritten, and another key on the disk is held.
+            # An empty ledger is safe: no Secret is overwritten, and a key on disk that differs from
+            # its Secret is held.
             aside = self._path.replace(self._path.with_suffix(".unreadable"))
             _log.error("the ledger cannot be read, and is now in %s: %r", aside, error)
             return Ledger()
@@ -56,6 +64,7 @@ def _to_json(ledger: Ledger) -> dict[str, Any]:
         "identities": {
             str(radio): _pairing_to_json(entry) for radio, entry in ledger.identities.items()
         },
+        # The stored name of the pairing records.
         "tickets": {
             "/".join(map(str, key)): {
                 "request": pairing_record.request,

@@ -1,7 +1,7 @@
-"""Writes the stored bonds to disk, before bluetoothd reads them.
+"""Writes the bonds from the Secrets to disk, before bluetoothd starts and reads them.
 
-A pod gets the bonds of the radios that the node has or had last. `plan.keys` decides about
-those of a radio that appears later.
+A new pod gets the bonds of the radios that are plugged into its node or were last seen there. If
+another radio appears later, `plan.storage` decides when its bonds are loaded.
 """
 
 from __future__ import annotations
@@ -40,19 +40,20 @@ RESTORED = "restored"
 
 
 class UnmigratedError(Exception):
-    """The node has a radio of the Go operator, whose driver has the same name."""
+    """A radio of this node still belongs to liken's Go operator, whose driver has the same name."""
 
 
 async def restore_in_pod(config: Config) -> None:
-    """Write this node's bonds and settings if the pod is new, and then let bluetoothd start.
+    """Write this node's bonds and settings to disk if the pod is new, and let bluetoothd start.
 
-    The storage directory is as old as the pod. If only the operator's container starts again,
-    bluetoothd is running and would not read new files.
+    The storage directory lasts as long as the pod. If only the operator's container has restarted,
+    nothing is written: bluetoothd is already running and would not read new files.
     """
     restored = config.bluetooth / RESTORED
     if not restored.exists():
         bonds = await _read(config, _secrets_of_node, Health(config.health).report)
-        # First, because the bonds can fill the volume, and bluetoothd does not start without these.
+        # The settings are written first, because the bonds can fill the volume, and bluetoothd does
+        # not start without its settings.
         settings.begin(config.bluetooth, config.settings)
         found_bonds(config.bluetooth)
         write_bonds(config.bluetooth, bonds, LedgerFile(config.bluetooth))
@@ -60,7 +61,11 @@ async def restore_in_pod(config: Config) -> None:
 
 
 async def restore_all(config: Config) -> None:
-    """Restore the bonds of all radios, for a bluetoothd that the operator cannot restart."""
+    """Write the bonds of all radios in the cluster from their Secrets to disk.
+
+    This is for a bluetoothd that the operator cannot restart. Bonds that are already on disk stay
+    unchanged.
+    """
     bonds = await _read(config, _all_secrets, lambda _: None)
     found_bonds(config.bluetooth)
     write_bonds(config.bluetooth, bonds, None)
@@ -71,10 +76,10 @@ async def _read(
     secrets: Callable[[Api, Config], Awaitable[list[Object]]],
     report: Callable[[str], None],
 ) -> list[StoredBond]:
-    """Try until the API server answers, and call `report` with each problem.
+    """Return the bonds in the Secrets that `secrets` fetches, retrying until that succeeds.
 
-    bluetoothd must not start before: it reads the bonds when it starts, and without them no
-    controller works.
+    `report` is called with a message after each failed attempt. bluetoothd must not start before
+    this returns: it reads the bonds only when it starts, and without them no controller works.
     """
     _check_network()
     keyring = Keyring.read(config.bond_keys)
@@ -97,6 +102,7 @@ async def _read(
 
 
 def _check_network() -> None:
+    """Log an error if the kernel supports Bluetooth, but this pod cannot open Bluetooth sockets."""
     if not has_bluetooth_sockets() and KERNEL_MODULE.exists():
         _log.error("the kernel has Bluetooth, but not for this pod: set hostNetwork: true in it")
 
@@ -106,7 +112,11 @@ async def _all_secrets(api: Api, config: Config) -> list[Object]:
 
 
 async def _secrets_of_node(api: Api, config: Config) -> list[Object]:
-    """A radio that was last seen here may appear late, because it loads its firmware first."""
+    """Return the bond Secrets of the radios that are plugged into this node or were last seen here.
+
+    A radio that was last seen here may appear late, because it loads its firmware first. Raises
+    UnmigratedError if such a radio belongs to liken's Go operator.
+    """
     try:
         adapters = await api.list(ADAPTERS, field_selector=f"status.node={config.node}")
     except (Invalid, NotFound) as error:
@@ -122,12 +132,15 @@ async def _secrets_of_node(api: Api, config: Config) -> list[Object]:
 
 
 def plugged_in() -> frozenset[Address]:
-    """The radios that the kernel has."""
+    """Return the addresses of the radios that the kernel lists on this node."""
     return frozenset(kernel_radios().values())
 
 
 def kernel_radios() -> dict[str, Address]:
-    """Their addresses by their names, such as hci0."""
+    """Return the address of each radio that the kernel lists, by its kernel name, such as hci0.
+
+    The result is empty if the kernel cannot be asked.
+    """
     try:
         return {f"hci{each.index}": each.address for each in kernel_adapters() if each.address}
     except (PermissionDenied, OSError) as error:
@@ -136,7 +149,7 @@ def kernel_radios() -> dict[str, Address]:
 
 
 def stored_bonds(secrets: Iterable[Object], keyring: Keyring) -> Iterator[StoredBond]:
-    """The bonds in these Secrets; one that is malformed is logged and left out."""
+    """Yield the decrypted bond in each Secret. A malformed Secret is logged and skipped."""
     for secret in secrets:
         try:
             yield keyring.parse(cast("RawObject", secret))
@@ -147,7 +160,11 @@ def stored_bonds(secrets: Iterable[Object], keyring: Keyring) -> Iterator[Stored
 def write_bonds(
     root: Path, bonds: Sequence[StoredBond], ledger: LedgerFile | None, *, keep: bool = True
 ) -> None:
-    """Write bonds and record them. `keep`: those that are already on disk stay as they are."""
+    """Write bonds into bluetoothd's storage directory, and record the written bonds in the ledger.
+
+    With `keep`, a usable bond that is already on disk stays unchanged; otherwise it is overwritten.
+    If `ledger` is None, nothing is recorded.
+    """
     for adapter in sorted({bond.adapter for bond in bonds}):
         of_radio = [bond for bond in bonds if bond.adapter == adapter]
         written = _write_radio(root, adapter, of_radio, keep)
@@ -158,6 +175,7 @@ def write_bonds(
 def _write_radio(
     root: Path, adapter: Address, stored: Iterable[StoredBond], keep: bool
 ) -> frozenset[Address]:
+    """Write the bonds of one radio, log each result, and return the devices that were written."""
     readable = []
     for bond in stored:
         if bond.files or not bond.problem:

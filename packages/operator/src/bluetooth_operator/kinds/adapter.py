@@ -1,4 +1,4 @@
-"""Adapter: one radio, named by its address."""
+"""The custom resource Adapter, which represents one radio and is named by its address."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ _PRIVACY_MODES = (NO_PRIVACY, "network", "device", "limited-network", "limited-d
 
 @dataclass(frozen=True, slots=True)
 class AdapterSpec:
-    """What a user sets. An empty alias or privacy is one that the user has not set."""
+    """The spec of an Adapter: the settings that a user chooses for one radio.
+
+    `alias` and `privacy` are empty if the user has not set them.
+    """
 
     alias: str = ""
     privacy: str = ""
@@ -29,7 +32,10 @@ class AdapterSpec:
 
 @dataclass(frozen=True, slots=True)
 class AdapterStatus:
-    """What the operator reports; `node` is where the radio was last seen."""
+    """The status of an Adapter, which the operator writes.
+
+    `node` is the node on which the radio was last seen.
+    """
 
     address: str = ""
     node: str = ""
@@ -39,30 +45,36 @@ class AdapterStatus:
 
     @property
     def is_free(self) -> bool:
-        """Whether the radio was unplugged from `node`, or the leader has found that node gone."""
+        """Whether another node may take over the radio.
+
+        It may if the status names no node, if the radio was unplugged from that node, or if the
+        leader has found that the operator of that node is gone.
+        """
         reasons = (Reason.ADAPTER_REMOVED, Reason.OPERATOR_GONE)
         return not self.node or any(known.reason in reasons for known in self.conditions)
 
 
 @dataclass(frozen=True, slots=True)
 class Adapter:
-    """One Adapter.
-
-    `problem` names the invalid field of its spec, which then has its default values. `malformed`
-    names the members of its status that have the wrong type. `liken`: see `kinds.liken_status`.
-    """
+    """A parsed Adapter object, which represents one Bluetooth radio."""
 
     address: Address
     metadata: Metadata
     spec: AdapterSpec = AdapterSpec()
     status: AdapterStatus = AdapterStatus()
+    # Which field of the spec is invalid. If one is, `spec` contains only default values.
     problem: str = ""
+    # The names of the members of the status that have the wrong type.
     malformed: tuple[str, ...] = ()
+    # The members of the status that only liken's Go operator defines; see `kinds.liken_status`.
     liken: LikenAdapter | None = None
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
-        """Parse an object. Raises MalformedObject if its name is not an address."""
+        """Parse an Adapter from the API server.
+
+        Raises MalformedObject if its name is not a Bluetooth address.
+        """
         metadata = parse_metadata(raw)
         spec, problem = section(AdapterSpec, raw, "spec")
         status, malformed = status_of(AdapterStatus, raw)
@@ -71,18 +83,21 @@ class Adapter:
 
     @property
     def adapter(self) -> Address:
-        """The radio, under the name that it has in the other kinds."""
+        """The address of the radio, under the attribute name that the other kinds use for it."""
         return self.address
 
     @property
     def followed_privacy(self) -> str:
-        """The mode that this radio has taken from the others of its node; empty if it has none."""
+        """The privacy mode that this radio has adopted from the other radios of its node.
+
+        It is read from an annotation, and is empty if that is missing or is not a valid mode.
+        """
         mode = (self.metadata.annotations or {}).get(names.FOLLOWED_PRIVACY_ANNOTATION, "")
         # The value is written into bluetoothd's main.conf, and no schema checks an annotation.
         return mode if mode in _PRIVACY_MODES else ""
 
     @property
     def also_on(self) -> tuple[str, ...]:
-        """The other nodes that have a radio with this address, as the leader has found."""
+        """The other nodes on which the leader has found a radio with the same address."""
         listed = (self.metadata.annotations or {}).get(names.ALSO_ON_ANNOTATION, "")
         return tuple(filter(None, listed.split(",")))

@@ -1,7 +1,7 @@
-"""The Secret that keeps one bond: bluetoothd's files, and snapshots of the device's input nodes.
+"""Parses and builds the Secret that stores one bond.
 
-The relay creates the mirrors from the snapshots (`nodes.json`), before the device connects again.
-`files` contains keys, so `repr` does not show it.
+The Secret contains bluetoothd's files for the device, and snapshots of the device's input nodes
+(`nodes.json`). The relay creates the mirrors from the snapshots before the device connects again.
 
 The identity key of a radio is read and written in the same way, as a bond with the device address
 zero and one file.
@@ -33,29 +33,37 @@ _IDENTITY_LINE = re.compile(rb"^IdentityResolvingKey=([0-9A-Fa-f]{32})$", re.MUL
 
 @dataclass(frozen=True, slots=True)
 class StoredBond:
-    """One bond Secret.
+    """The content of a Secret that stores the bond of one device, or a radio's identity key."""
 
-    `namespace` and `request` are those of the PairingRequest for which the bond was made, empty if
-    they are not known. `key` is the name of the key with which the Secret is encrypted, empty if it
-    is not. `problem` names a part that cannot be read; the other parts are used, and the Secret is
-    not written. `remedy` says what a user can do about it. `refusal` says why the keys cannot be
-    restored. `pairing` is the number of the pairing's ticket, 0 if it is not known. `is_blocked`
-    repeats `spec.trusted`. `held` is the receipt of a key in doubt, and empty for one that is used.
-    """
-
+    # The address of the radio.
     adapter: Address
+    # The address of the device; zero for the identity key of the radio.
     device: Address
+    # bluetoothd's files, by name. They contain keys, so `repr` does not show them.
     files: Mapping[str, bytes] = field(repr=False, hash=False)
+    # The capabilities of the device's input nodes.
     snapshots: tuple[Snapshot, ...] = ()
+    # The namespace of the PairingRequest for which the bond was made; empty if it is not known.
     namespace: str = ""
+    # The UID of that PairingRequest; empty if it is not known.
     request: str = ""
+    # The name of the key with which the Secret is encrypted; empty if it is not encrypted.
     key: str = ""
+    # Which part of the Secret cannot be read. The operator uses the other parts, and does not
+    # overwrite the Secret.
     problem: str = ""
+    # Why the keys cannot be restored into bluetoothd; empty if they can.
     refusal: str = field(default="", compare=False)
+    # What a user can do about `problem`.
     remedy: str = field(default="", compare=False)
+    # The number of the pairing that made the key; 0 if it is not known. A later pairing has a
+    # higher number; see `kinds.ledger.PairingRecord`.
     pairing: int = 0
+    # The UID and the resource version of the Secret.
     version: Version = field(default=Version(), compare=False)
+    # Whether a user has blocked the device by setting `spec.trusted` of its Peripheral to false.
     is_blocked: bool = False
+    # For a held key, which waits for a user's decision, its receipt. Empty in an ordinary Secret.
     held: str = ""
 
     @property
@@ -65,7 +73,7 @@ class StoredBond:
 
     @property
     def name(self) -> str:
-        """The name of the Secret."""
+        """The name of the Secret that stores this bond or identity key."""
         name = identity_name(self.adapter) if self.is_identity else secret_name(self.device)
         return name + (self.held and names.HELD_INFIX + self.held)
 
@@ -76,21 +84,25 @@ def identity_name(radio: Address) -> str:
 
 
 def identity_key(content: bytes) -> bytes:
-    """Return the key in bluetoothd's file `identity` as hexadecimal digits; empty without one."""
+    """Return the key in the content of bluetoothd's file `identity`, as upper-case hex digits.
+
+    The result is empty if the content contains no key.
+    """
     found = _IDENTITY_LINE.search(content)
     return found[1].upper() if found else b""
 
 
 def secret_name(device: Address) -> str:
-    """The name of the Secret that keeps a device's bond."""
+    """Return the name of the Secret that stores a device's bond."""
     return f"{names.SECRET_PREFIX}{device.dashes}"
 
 
 def parse_secret(raw: RawObject) -> StoredBond:
-    """The bond in a Secret.
+    """Return the bond or identity key that a Secret stores. Encrypted data is not decrypted.
 
-    Raises MalformedObject if the Secret has another type or is deleted, the name has no device
-    address, or the label has no adapter address.
+    Raises MalformedObject if the Secret is of another type or is being deleted, if its name
+    contains no device address, or if its label contains no radio address. Unreadable data raises
+    nothing; the result's `problem` reports it.
     """
     if not isinstance(raw, Mapping):
         raise MalformedObject("it is not an object")
@@ -100,7 +112,8 @@ def parse_secret(raw: RawObject) -> StoredBond:
             f"Secret {metadata.key}: its type is {raw.get('type')!r}, not {names.SECRET_TYPE!r}."
             " It may have the only copy of a key of the Go operator; see docs/start/migrating.md"
         )
-    if metadata.deleting:  # its key may be that of an unpaired device
+    # The key in a Secret that is being deleted may belong to a device that a user has unpaired.
+    if metadata.deleting:
         raise MalformedObject(f"Secret {metadata.key}: it is deleted, and waits for its finalizers")
     name, _, held = metadata.name.partition(names.HELD_INFIX)
     label = names.HELD_LABEL if held else names.ADAPTER_LABEL
@@ -124,13 +137,17 @@ def parse_secret(raw: RawObject) -> StoredBond:
     if problem := format_problem(annotations.get(names.FORMAT_ANNOTATION)):
         return replace(bond, problem=problem, refusal=problem, remedy="Update the operator.")
     bond = _with_data(replace(bond, key=metadata.label(names.KEY_LABEL)), raw.get("data"))
-    # Up to 0.2.0 only bluetoothd's own file says it.
+    # Releases up to 0.2.0 write no annotation, so only bluetoothd's own file shows the block.
     is_blocked = marker is None and b"\nBlocked=true" in bond.files.get("info", b"")
     return replace(bond, is_blocked=True) if is_blocked else bond
 
 
 def _pairing(metadata: Metadata) -> int:
-    """A number above the Secret's own version is from a backup of another cluster, and older."""
+    """Return the pairing number in a Secret's annotation, or 0 if it is missing or invalid.
+
+    A number above the Secret's own resource version comes from a backup of another cluster. It
+    gives 0, so that the key counts as older than any pairing in this cluster.
+    """
     texts = (
         (metadata.annotations or {}).get(names.PAIRING_ANNOTATION, ""),
         metadata.resource_version,
@@ -140,6 +157,10 @@ def _pairing(metadata: Metadata) -> int:
 
 
 def _with_data(bond: StoredBond, data: object) -> StoredBond:
+    """Return the bond with the files and snapshots from a Secret's `data` filled in.
+
+    If a part cannot be read, the bond's `problem` and `remedy` are set.
+    """
     files, problem = _decode_data(data)
     remedy = "Restore the Secret from a backup."
     if bond.is_identity:
@@ -170,7 +191,10 @@ def _decode_data(data: object) -> tuple[dict[str, bytes], str]:
 
 
 def read_snapshots(text: bytes) -> tuple[Snapshot, ...]:
-    """The snapshots of `nodes.json`. Raises InvalidValueError, naming what is wrong."""
+    """Parse the content of `nodes.json` into snapshots of a device's input nodes.
+
+    Raises InvalidValueError with a message that says what is wrong.
+    """
     try:
         forms = json.loads(text)
     except (ValueError, RecursionError) as error:
@@ -185,13 +209,13 @@ def read_snapshots(text: bytes) -> tuple[Snapshot, ...]:
 
 
 def write_snapshots(snapshots: Sequence[Snapshot]) -> bytes:
-    """The bytes of `nodes.json`: the same snapshots always give the same bytes."""
+    """Return the content of `nodes.json` for these snapshots. Equal snapshots give equal bytes."""
     forms = [json.loads(snapshot.to_json()) for snapshot in snapshots]
     return json.dumps(forms, separators=(",", ":"), sort_keys=True).encode()
 
 
 def secret_manifest(bond: StoredBond, namespace: str) -> dict[str, Any]:
-    """The Secret to apply for a bond."""
+    """Return the unencrypted manifest of the Secret that stores a bond or an identity key."""
     data = dict(bond.files)
     if bond.snapshots:
         data[names.NODES_KEY] = write_snapshots(bond.snapshots)

@@ -1,4 +1,4 @@
-"""Conditions and times in the form of the Kubernetes API conventions."""
+"""Builds conditions and timestamps in the form that the Kubernetes API conventions prescribe."""
 
 from __future__ import annotations
 
@@ -8,16 +8,18 @@ from datetime import UTC, datetime
 
 from .form import renamed, required_text
 
-# meta/v1 Condition allows 32768 bytes; people read one line.
+# The length at which a message is cut. meta/v1 Condition allows 32768 bytes, but people read only
+# one line.
 MAX_MESSAGE = 1024
 _LAST_SECOND = 253_402_300_799
 
 
 @dataclass(frozen=True, slots=True)
 class Condition:
-    """One condition of an object. `status` is the string True, False or Unknown.
+    """One entry in `status.conditions` of a Kubernetes object.
 
-    `reason` is a CamelCase word that programs compare, `message` says what happened and what to do.
+    `status` is the string True, False or Unknown. `reason` is a CamelCase word that programs
+    compare, and `message` tells a user what happened and what to do.
     """
 
     type: str = ""
@@ -29,12 +31,15 @@ class Condition:
 
     @property
     def holds(self) -> bool:
-        """Whether the status is True."""
+        """Whether the status of this condition is True."""
         return self.status == "True"
 
 
 def condition(type_: str, holds: bool | None, reason: str, message: str = "") -> Condition:
-    """A condition without its times; `holds` None gives the status Unknown."""
+    """Return a condition that has no transition time and no observed generation yet.
+
+    Its status is True or False according to `holds`, and Unknown if `holds` is None.
+    """
     status = {True: "True", False: "False", None: "Unknown"}[holds]
     return Condition(type_, status, reason, message)
 
@@ -42,10 +47,11 @@ def condition(type_: str, holds: bool | None, reason: str, message: str = "") ->
 def settle(
     conditions: Iterable[Condition], known: Iterable[Condition], generation: int, now: float
 ) -> tuple[Condition, ...]:
-    """Add the generation and the times to the conditions of a status.
+    """Return the conditions with the observed generation and their transition times filled in.
 
-    `lastTransitionTime` is copied from the object's known conditions if the status is the same. A
-    restarted operator thus writes exactly the same conditions again.
+    `known` are the conditions that the object has now. A condition keeps its `lastTransitionTime`
+    from there if its status is unchanged, and otherwise gets `now`. A restarted operator thus
+    writes exactly the same conditions again. Long messages are cut.
     """
     since = {(old.type, old.status): old.last_transition_time for old in known}
     return tuple(
@@ -60,12 +66,15 @@ def settle(
 
 
 def rfc3339(seconds: float) -> str:
-    """Convert seconds since the epoch to a time of the API, at most the end of the year 9999."""
+    """Convert seconds since the epoch to an RFC 3339 time in UTC.
+
+    A time after the year 9999 becomes the last second of that year.
+    """
     return datetime.fromtimestamp(min(seconds, _LAST_SECOND), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def seconds(text: str) -> float | None:
-    """Convert a time of the API to seconds since the epoch; None if the text is not a time."""
+    """Convert an RFC 3339 time to seconds since the epoch; None if the text is not a time."""
     try:
         return datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
     except (ValueError, OverflowError):

@@ -15,13 +15,15 @@ Section = TypeVar("Section")
 
 
 class MalformedObject(ValueError):  # noqa: N818 - named like the errors of Kubernetes' clients
-    """The name of the object is missing or invalid, so the operator ignores the object."""
+    """Raised for an API object that the operator must ignore, such as one with an invalid name."""
 
 
 def section(kind: type[Section], raw: RawObject, name: str) -> tuple[Section, str]:
-    """Parse one top-level member of an object; returns it and its problem, which can be "".
+    """Parse one top-level member of an object, such as `spec`, into the dataclass `kind`.
 
-    A malformed member gets its default values, and the problem names the field and what it must be.
+    Returns the dataclass and an error text, which is empty if the member is valid. For a malformed
+    member, the dataclass contains only default values, and the text names the invalid field and
+    says what it must be.
     """
     value = cast("Mapping[str, Any]", raw).get(name) if isinstance(raw, Mapping) else None
     try:
@@ -31,9 +33,9 @@ def section(kind: type[Section], raw: RawObject, name: str) -> tuple[Section, st
 
 
 def status_of(kind: type[Section], raw: RawObject) -> tuple[Section, tuple[str, ...]]:
-    """Parse the status of an object; returns it and the names of its malformed members.
+    """Parse the status of an object, and return it with the names of its malformed members.
 
-    Each of these has its default value, and all others are kept.
+    Each malformed member gets its default value. All valid members are kept.
     """
     status, problem = section(kind, raw, "status")
     members = raw.get("status") if problem and isinstance(raw, Mapping) else None
@@ -46,17 +48,20 @@ def status_of(kind: type[Section], raw: RawObject) -> tuple[Section, tuple[str, 
 
 
 def renamed(json_name: str, default: Any) -> Any:
-    """A dataclass field that has another name in JSON."""
+    """Return a dataclass field with this default that is called `json_name` in JSON."""
     return dataclasses.field(default=default, metadata={"json": json_name})
 
 
 def required_text() -> Any:
-    """A string field that the API requires, so that it is rendered even if it is empty."""
+    """Return a dataclass field for a required string, which is rendered even if it is empty."""
     return dataclasses.field(default="", metadata={"required": True})
 
 
 def render(value: Any) -> Any:
-    """The JSON form of a dataclass. None, empty strings and empty lists are left out."""
+    """Convert a dataclass, recursively, into the dicts and lists of its JSON form.
+
+    Fields that are None, an empty string or an empty tuple are left out, unless they are required.
+    """
     if dataclasses.is_dataclass(value):
         members = (
             (item.metadata, item.name, getattr(value, item.name))

@@ -1,6 +1,7 @@
-"""Lease: each operator renews one, named like its node, and lists the radios of the node in it.
+"""Parses and builds the Leases of the operators.
 
-One more Lease names the leader.
+The operator on each node renews a Lease that is named after the node and lists the node's radios.
+One further Lease names the leader.
 """
 
 from __future__ import annotations
@@ -17,12 +18,13 @@ from .form import RawObject, renamed, section
 from .formats import FORMAT
 from .metadata import Version, parse_address, parse_metadata, version_precondition
 
-GONE_AFTER = 60.0  # seconds without a renewal
+# An operator counts as gone when its Lease has not been renewed for this many seconds.
+GONE_AFTER = 60.0
 
 
 @dataclass(frozen=True, slots=True)
 class _Spec:
-    """The part of the spec (coordination.k8s.io/v1) that the operator reads."""
+    """The fields of a Lease's spec (coordination.k8s.io/v1) that the operator reads."""
 
     holder: str = renamed("holderIdentity", "")
     renew_time: str = renamed("renewTime", "")
@@ -30,22 +32,24 @@ class _Spec:
 
 @dataclass(frozen=True, slots=True)
 class OperatorLease:
-    """One Lease. `renewed` is a text that each renewal changes.
-
-    `elects` is false for an operator of 0.1.0, which takes no part in the election.
-    """
+    """A parsed Lease: either the Lease that one node's operator renews, or the leader's Lease."""
 
     name: str
+    # The name of the node whose operator renews the Lease.
     holder: str
+    # The addresses of the radios on that node; empty in the leader's Lease.
     radios: frozenset[Address]
+    # The text of `spec.renewTime`. Each renewal changes it, and it is never compared with a clock.
     renewed: str
+    # Whether the operator takes part in the leader election. Release 0.1.0 does not.
     elects: bool
     version: Version
+    # The hashes of the keys that the node has seen in Secrets; see `kinds.ledger.receipt`.
     receipts: frozenset[str] = frozenset()
 
 
 def parse_lease(raw: RawObject) -> OperatorLease:
-    """Parse a Lease. Raises MalformedObject if it has no name."""
+    """Parse an operator's Lease from the API server. Raises MalformedObject if it has no name."""
     metadata = parse_metadata(raw)
     spec = section(_Spec, raw, "spec")[0]
     annotations = metadata.annotations or {}
@@ -61,9 +65,9 @@ def parse_lease(raw: RawObject) -> OperatorLease:
 def lease_manifest(
     node: Mapping[str, str], radios: Iterable[Address], namespace: str, now: float
 ) -> dict[str, Any]:
-    """The Lease that the operator on this node applies.
+    """Return the manifest with which an operator renews its node's Lease and lists its radios.
 
-    `node` refers to the Node object, with which the Lease is deleted.
+    `node` is an owner reference to the Node object, so that the Lease is deleted with the Node.
     """
     time = datetime.fromtimestamp(now, UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
     listed = ",".join(address.dashes for address in sorted(radios))
@@ -86,7 +90,11 @@ def lease_manifest(
 def leader_manifest(
     node: Mapping[str, str], namespace: str, now: float, over: Version | None
 ) -> dict[str, Any]:
-    """The Lease that makes this node the leader, if the present one has the version `over`."""
+    """Return the manifest of the leader's Lease with this node as its holder.
+
+    Applying it succeeds only if the present Lease has the version `over`, or, if `over` is None,
+    does not exist.
+    """
     manifest = lease_manifest(node, (), namespace, now)
     manifest["metadata"] |= {"name": names.LEADER_LEASE, **version_precondition(over)}
     return manifest

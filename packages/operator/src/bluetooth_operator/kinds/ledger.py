@@ -1,6 +1,18 @@
-"""What a node knows about the origin of the keys that its bluetoothd has.
+"""The ledger and the receipts, with which a node remembers where its keys came from.
 
-The ledger is a file beside the keys and lasts as long as they do. It has digests and no key.
+Suppose that a node finds key A for a gamepad on its disk, and key B in the gamepad's Secret. The
+keys do not show which is newer. The ledger records the key that the disk and the Secret last had in
+common. If that is B, the key on disk has changed since, and has to be saved. If it is A, the Secret
+has changed, and the pairing numbers show whether B is from a later pairing or from an old backup.
+The ledger also contains a `PairingRecord` for each pairing whose key is not saved yet.
+
+The ledger is a file beside bluetoothd's keys, and lasts as long as they do: in the operator's pod,
+it survives a restart of the container and ends with the pod. It contains only digests, and never a
+key.
+
+A restore of the datastore does not change the ledger, so the ledger cannot show whether the
+datastore still knows about a key. The receipts in the node's Lease show that; see `receipt`.
+`plan.keys.states` makes its decisions from both.
 """
 
 from __future__ import annotations
@@ -15,12 +27,18 @@ from bluezclient.storage import Bond, key_digests
 
 from .bond_secret import IDENTITY_FILE, StoredBond, identity_key
 
-BondKey = tuple[Address, Address]  # of the radio and of the device
+# Identifies a bond: the address of the radio and the address of the device. A variable `key` of
+# this type is not a cryptographic key.
+BondKey = tuple[Address, Address]
+# A hash of each secret key of a bond, by the name of the key's group in bluetoothd's file `info`.
 Digests = Mapping[str, str]
 
 
 def digests(files: Mapping[str, bytes]) -> Digests:
-    """Return what identifies the pairing of a bond's files, or the identity key of a radio."""
+    """Return hashes of the secret keys in a bond's files, or in a radio's identity key file.
+
+    The hashes identify a pairing without revealing a key. The result is empty if there is no key.
+    """
     if "info" not in files and (key := identity_key(files.get(IDENTITY_FILE, b""))):
         return {IDENTITY_FILE: hashlib.sha256(key).hexdigest()[:32]}
     return _digests(files.get("info", b""))
@@ -32,10 +50,12 @@ def _digests(info: bytes) -> Digests:
 
 
 def receipt(key: BondKey, keys: Digests, *, is_held: bool = False) -> str:
-    """What a node lists in its Lease when it has seen a key in a Secret.
+    """Return the receipt for a key: a short hash that a node lists in its Lease.
 
-    A restore of the datastore takes the Lease back together with the Secrets. So a receipt whose
-    Secret is gone shows that somebody has deleted it.
+    The node lists it after it has seen the key in a Secret. A restore of the datastore rolls back
+    the Lease together with the Secrets. So if the Lease lists a receipt and the Secret is missing,
+    somebody has deleted the Secret. `is_held` gives a different receipt, for the copy of the key in
+    a held Secret.
     """
     words = (*map(str, key), *(digest for _, digest in sorted(keys.items())), str(is_held))
     return hashlib.sha256(" ".join(words).encode()).hexdigest()[:12]
@@ -43,55 +63,69 @@ def receipt(key: BondKey, keys: Digests, *, is_held: bool = False) -> str:
 
 @dataclass(frozen=True, slots=True)
 class StoredPairing:
-    """The keys of a pairing, and the number and the namespace of its ticket, if they are known."""
+    """The ledger's entry for a key that was both on this node's disk and in its Secret."""
 
+    # The digests of the key.
     keys: Digests
+    # The number of the pairing that made the key (see `PairingRecord`); 0 if it is not known.
     number: int = 0
+    # The namespace of the PairingRequest that made the key; empty if it is not known.
     namespace: str = ""
-    # A user has blocked the device. If its key has to be held, the block is held with it.
+    # Whether a user has blocked the device. If the key has to be held, the held Secret keeps this.
     is_blocked: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class PairingRecord:
-    """Taken just before a device is paired for the `request` with this UID.
+    """The record that the operator writes into its ledger just before it pairs a device.
 
-    `number` orders all pairings of the cluster without a clock: it is the API server's resource
-    version at that instant. `had_secret`: the device had a Secret then, with the number `over`.
-    `before` are the bonds that the radio had then, so any other is new.
+    It later shows that a key is new, for which PairingRequest the key was made, and whether that
+    pairing was earlier or later than another pairing of the device.
     """
 
+    # The UID of the PairingRequest.
     request: str
+    # The namespace of the PairingRequest.
     namespace: str
+    # The API server's resource version just before the pairing. It orders all pairings of the
+    # cluster without a clock.
     number: int
+    # Whether the device had a Secret just before the pairing.
     had_secret: bool = False
+    # The key digests of the radio's bonds just before the pairing, by device. Any other key is new.
     before: Mapping[Address, Digests] = field(default_factory=dict)
+    # The pairing number in the device's Secret just before the pairing; 0 without a Secret.
     over: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class Ledger:
-    """`stored` is the last pairing of each bond that bluetoothd and the Secret both had.
+    """A node's record of where its keys came from: the saved keys and the pairings in progress.
 
-    `pairing_records` has the last attempt to pair each device, until its bond is stored.
-    `identities` has an entry for each radio whose identity key the operator has written.
+    It contains digests of the keys, and never a key itself.
     """
 
+    # For each bond, the last key that both bluetoothd and the Secret contained.
     stored: Mapping[BondKey, StoredPairing] = field(default_factory=dict)
+    # The last attempt to pair each device. A record stays at most until the new bond is saved.
     pairing_records: Mapping[BondKey, PairingRecord] = field(default_factory=dict)
+    # An entry for each radio whose identity key the operator has written on this node.
     identities: Mapping[Address, StoredPairing] = field(default_factory=dict)
 
     def pairing_of(self, key: BondKey) -> StoredPairing | None:
-        """Return the entry of a bond, or of an identity key if the device address is zero."""
+        """Return the entry for the key that this node last shared with a bond's Secret, or None.
+
+        If the device address is zero, the entry for the radio's identity key is returned.
+        """
         return self.identities.get(key[0]) if key[1] == Address.ZERO else self.stored.get(key)
 
     @property
     def bonds(self) -> frozenset[BondKey]:
-        """All that have an entry."""
+        """The radio and device address of each bond with a stored entry or a pairing record."""
         return frozenset((*self.stored, *self.pairing_records))
 
     def without(self, bond: BondKey) -> Ledger:
-        """The ledger after the files of a bond were removed."""
+        """Return a copy of the ledger without the stored entry and the pairing record of a bond."""
         stored = {key: pairing for key, pairing in self.stored.items() if key != bond}
         pairing_records = {
             key: pairing_record
@@ -101,7 +135,10 @@ class Ledger:
         return replace(self, stored=stored, pairing_records=pairing_records)
 
     def with_restored(self, bonds: Iterable[StoredBond]) -> Ledger:
-        """The ledger after these bonds were written to the disk."""
+        """Return a copy of the ledger that records these bonds as both on disk and in Secrets.
+
+        The pairing records of these bonds are dropped.
+        """
         restored = {
             (bond.adapter, bond.device): StoredPairing(
                 digests(bond.files), bond.pairing, bond.namespace, bond.is_blocked
@@ -116,5 +153,5 @@ class Ledger:
         return replace(self, stored={**self.stored, **restored}, pairing_records=pairing_records)
 
     def with_pairing_record(self, key: BondKey, pairing_record: PairingRecord) -> Ledger:
-        """The ledger with this ticket instead of an earlier one for the same bond."""
+        """Return a copy of the ledger in which this is the pairing record of the bond `key`."""
         return replace(self, pairing_records={**self.pairing_records, key: pairing_record})

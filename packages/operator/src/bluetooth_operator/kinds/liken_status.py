@@ -1,7 +1,9 @@
-"""The status of liken's Go operator, which has the same kinds: docs/start/migrating.md.
+"""Converts between this operator's status and the status that liken's Go operator writes.
 
-Each status is read into this operator's shape, whichever it has. The members that only the Go
-operator has are a value of their own beside it, which `status` decides.
+Both operators use the same kinds, with different members in the status; see
+docs/start/migrating.md. A status in either form is parsed into this operator's form. The members
+that only the Go operator defines are kept in a separate value, and `plan.liken_status` decides
+whether they are written.
 """
 
 from __future__ import annotations
@@ -15,7 +17,7 @@ from bluezclient import Reason
 from .form import RawObject, renamed, render, section
 from .metadata import parse_address
 
-# This operator's reason of the condition Connected -> the Go operator's (connected.go).
+# Maps this operator's reasons for the condition Connected to the Go operator's (connected.go).
 _REASONS: Mapping[str, str] = {
     Reason.CONNECTED: "LinkUp",
     Reason.ASLEEP: "Asleep",
@@ -32,7 +34,10 @@ _OWN_REASONS = {theirs: str(ours) for ours, theirs in _REASONS.items()}
 
 @dataclass(frozen=True, slots=True)
 class LikenBond:
-    """`status.bond`. `secret` is namespace/name."""
+    """The member `status.bond` of a Peripheral, as liken's Go operator defines it.
+
+    `secret` names the bond's Secret as namespace/name.
+    """
 
     held: bool = False
     paired: bool = False
@@ -46,7 +51,10 @@ class LikenBond:
 
 @dataclass(frozen=True, slots=True)
 class LikenBattery:
-    """`status.battery`, where this operator has a number."""
+    """The member `status.battery` of a Peripheral, as liken's Go operator defines it.
+
+    The Go operator writes an object there, and this operator writes only a percentage.
+    """
 
     percentage: int = 0
     source: str = ""
@@ -55,18 +63,20 @@ class LikenBattery:
 
 @dataclass(frozen=True, slots=True)
 class LikenPeripheral:
-    """`link_reason` is this operator's reason, because the Go operator has fewer."""
+    """The members of a Peripheral's status that are written in the form of liken's Go operator."""
 
     name: str = ""
     icon: str = ""
     bond: LikenBond | None = None
     battery: LikenBattery | None = None
+    # This operator's reason for the condition Connected. It is kept here because the Go operator
+    # distinguishes fewer reasons.
     link_reason: str = renamed("linkReason", "")
 
 
 @dataclass(frozen=True, slots=True)
 class LikenAdapter:
-    """The members of an Adapter's status."""
+    """The members of an Adapter's status that only liken's Go operator defines."""
 
     privacy: str = ""
     btmon: bool | None = None
@@ -74,18 +84,22 @@ class LikenAdapter:
 
 
 def liken_reason(reason: str) -> str:
-    """The Go operator's reason for one of the condition Connected."""
+    """Translate a reason of the condition Connected into the reason of liken's Go operator."""
     return _REASONS.get(reason, "NotConnected")
 
 
 def split_adapter(raw: RawObject) -> LikenAdapter | None:
-    """The Go operator's members of an Adapter's status; None if it has none."""
+    """Return the members of an Adapter's status that only liken's Go operator defines, or None."""
     liken, _ = section(LikenAdapter, raw, "status")
     return None if liken == LikenAdapter() else liken
 
 
 def split_peripheral(raw: RawObject) -> tuple[RawObject, LikenPeripheral | None]:
-    """A Peripheral with this operator's status, and the Go operator's members if it has any."""
+    """Separate the status members of liken's Go operator from a raw Peripheral.
+
+    Returns the raw object with its status converted to this operator's form, and the Go operator's
+    members. If the status contains none of them, the result is the unchanged object and None.
+    """
     status = raw.get("status") if isinstance(raw, Mapping) else None
     if not isinstance(status, Mapping):
         return raw, None
@@ -99,6 +113,8 @@ def split_peripheral(raw: RawObject) -> tuple[RawObject, LikenPeripheral | None]
 
 
 def _own(status: Mapping[str, Any], liken: LikenPeripheral) -> dict[str, Any]:
+    """Convert a Peripheral's status from the Go operator's form into this operator's form."""
+
     def own_reason(reason: str) -> str:
         is_current = liken.link_reason and liken_reason(liken.link_reason) == reason
         return liken.link_reason if is_current else _OWN_REASONS.get(reason, reason)
@@ -120,7 +136,12 @@ def _own(status: Mapping[str, Any], liken: LikenPeripheral) -> dict[str, Any]:
 def joined(
     status: Mapping[str, Any], liken: LikenAdapter | LikenPeripheral | None
 ) -> dict[str, Any]:
-    """A rendered status with the Go operator's members, which win where both have one."""
+    """Return the JSON of a status with the members of liken's Go operator added.
+
+    Where both define a member, the value from `liken` is used. For a Peripheral, the radio's
+    address and the reason of the condition Connected are also converted to the Go operator's form.
+    If `liken` is None, the result equals `status`.
+    """
     result = {**status, **(render(liken) or {})}
     if not isinstance(liken, LikenPeripheral):
         return result
@@ -129,6 +150,8 @@ def joined(
 
 
 def _with_reason(status: dict[str, Any], translate: Callable[[str], str]) -> dict[str, Any]:
+    """Return the status with `translate` applied to the reason of its condition Connected."""
+
     def translated(condition: object) -> object:
         if not isinstance(condition, Mapping) or condition.get("type") != "Connected":
             return condition

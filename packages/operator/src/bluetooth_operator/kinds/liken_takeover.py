@@ -1,4 +1,7 @@
-"""What this operator leaves alone until `kubectl bluetooth migrate` has run, and what it says."""
+"""Recognises the radios that still belong to liken's Go operator, and tells the user what to do.
+
+This operator leaves such a radio alone until `kubectl bluetooth migrate` has run.
+"""
 
 from __future__ import annotations
 
@@ -9,13 +12,17 @@ from .adapter import Adapter
 
 
 def is_unmigrated(adapter: Adapter) -> bool:
-    """Whether it belongs to the Go operator. One that 0.1.0 has adopted has both finalizers."""
+    """Return whether an Adapter still belongs to liken's Go operator, judging by its finalizers.
+
+    An Adapter that release 0.1.0 has adopted carries the finalizers of both operators, and belongs
+    to this operator.
+    """
     has = adapter.metadata.has_finalizer
     return has(names.GO_ADAPTER_FINALIZER) and not has(names.ADAPTER_FINALIZER)
 
 
 def unmigrated_message(radio: Address) -> str:
-    """What a user has to do about a radio of the Go operator."""
+    """Return the message that tells a user how to take over a radio from liken's Go operator."""
     return (
         f"Radio {radio.dashes} belongs to liken's Go operator, so this operator leaves it alone."
         ' Run "kubectl bluetooth migrate" to take its pairings over.'

@@ -1,4 +1,4 @@
-"""The part of an object's metadata that the operator uses."""
+"""Parses the fields of a Kubernetes object's metadata that the operator uses."""
 
 from __future__ import annotations
 
@@ -13,17 +13,18 @@ from .form import MalformedObject, RawObject, renamed, section
 
 @dataclass(frozen=True, slots=True)
 class Version:
-    """One state of one object."""
+    """The UID and the resource version that identify one version of one Kubernetes object."""
 
     uid: str = ""
     resource_version: str = ""
 
 
 def version_precondition(over: Version | None) -> dict[str, str]:
-    """The metadata with which an apply only changes this version or, with None, only creates.
+    """Return the metadata that makes a server-side apply fail unless the object has version `over`.
 
-    The server compares the resource version only if the object exists, and none has the version 1.
-    With a UID it creates nothing (k8s.io/apiserver pkg/endpoints/handlers/patch.go).
+    If `over` is None, the apply can only create the object. The API server compares the resource
+    version only if the object exists, and no object has the version 1. An apply with a UID never
+    creates an object (k8s.io/apiserver pkg/endpoints/handlers/patch.go).
     """
     if over is None:
         return {"resourceVersion": "1"}
@@ -32,7 +33,10 @@ def version_precondition(over: Version | None) -> dict[str, str]:
 
 @dataclass(frozen=True, slots=True)
 class Metadata:
-    """Kubernetes' ObjectMeta. Times are RFC 3339 strings, empty if they are not set."""
+    """The fields of Kubernetes' ObjectMeta that the operator uses.
+
+    Times are RFC 3339 strings, and are empty if they are not set.
+    """
 
     name: str = ""
     namespace: str = ""
@@ -47,45 +51,48 @@ class Metadata:
 
     @property
     def key(self) -> str:
-        """`namespace/name`, or `name` for a cluster-wide object."""
+        """The object's name as `namespace/name`, or only `name` for a cluster-scoped object."""
         return f"{self.namespace}/{self.name}" if self.namespace else self.name
 
     @property
     def version(self) -> Version:
-        """The UID and the resource version."""
+        """The UID and the resource version, which identify this version of the object."""
         return Version(self.uid, self.resource_version)
 
     @property
     def deleting(self) -> bool:
-        """Whether the object was deleted; it exists until its last finalizer is removed."""
+        """Whether the object is being deleted. It exists until its last finalizer is removed."""
         return bool(self.deleted_at)
 
     @property
     def is_synced(self) -> bool:
-        """Whether a GitOps tool would create the object again after its deletion."""
+        """Whether a GitOps tool manages the object, and would recreate it after its deletion."""
         marks = {*(self.labels or ()), *(self.annotations or ())}
         return not marks.isdisjoint(names.SYNC_MARKS)
 
     def label(self, name: str) -> str:
-        """The value of a label, empty if the object does not have it."""
+        """Return the value of the object's label with this name; empty if the label is missing."""
         return (self.labels or {}).get(name, "")
 
     def has_finalizer(self, finalizer: str) -> bool:
-        """Whether the object has this finalizer."""
+        """Return whether the object's metadata lists this finalizer."""
         return finalizer in (self.finalizers or ())
 
     def is_adopted(self, finalizer: str) -> bool:
-        """Whether it has this finalizer, and the annotations against pruning with any value."""
+        """Return whether the object carries this finalizer and the annotations against pruning.
+
+        These annotations keep GitOps tools from deleting the object. Their values are not checked.
+        """
         is_kept = all(name in (self.annotations or {}) for name in names.KEEP_ANNOTATIONS)
         return is_kept and self.has_finalizer(finalizer)
 
     def finalizers_without(self, finalizer: str) -> tuple[str, ...]:
-        """The finalizers without this one."""
+        """Return the object's finalizers, except for the given finalizer."""
         return tuple(name for name in self.finalizers or () if name != finalizer)
 
 
 def parse_metadata(raw: RawObject) -> Metadata:
-    """The metadata of an object. Raises MalformedObject if it has no name."""
+    """Return the metadata of an object. Raises MalformedObject if it is invalid or lacks a name."""
     metadata, problem = section(Metadata, raw, "metadata")
     if problem or not metadata.name:
         raise MalformedObject(problem or "metadata.name: is required")
@@ -93,7 +100,10 @@ def parse_metadata(raw: RawObject) -> Metadata:
 
 
 def address_named(metadata: Metadata) -> Address:
-    """The address that is the name of the object. Raises MalformedObject for any other name."""
+    """Return the name of an object as a Bluetooth address.
+
+    Raises MalformedObject if the name is not an address.
+    """
     address = parse_address(metadata.name)
     if address is None:
         raise MalformedObject(f"metadata.name: {metadata.name!r} is not a Bluetooth address")
@@ -101,7 +111,7 @@ def address_named(metadata: Metadata) -> Address:
 
 
 def parse_address(text: str) -> Address | None:
-    """An address in any spelling; None for anything else."""
+    """Parse a Bluetooth address in any notation. Returns None if the text is not an address."""
     try:
         return Address(text)
     except AddressError:

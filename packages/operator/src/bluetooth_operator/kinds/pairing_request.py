@@ -1,4 +1,4 @@
-"""PairingRequest: one pairing window, and the approval of one device in it."""
+"""The custom resource PairingRequest, which opens a pairing window and approves one device."""
 
 from __future__ import annotations
 
@@ -18,9 +18,10 @@ FINISHED: tuple[Phase, ...] = ("Paired", "Expired", "Failed")
 
 @dataclass(frozen=True, slots=True)
 class PairingRequestSpec:
-    """What a user sets; `adapter` and `device` are addresses in any spelling.
+    """The spec of a PairingRequest: the radio to pair on, the approved device, and time limits.
 
-    `confirm` is the answer to a number that has to be compared or entered.
+    `adapter` and `device` are Bluetooth addresses in any notation. `confirm` is the user's answer
+    when the pairing needs a number to be compared or entered.
     """
 
     adapter: str = ""
@@ -38,17 +39,16 @@ class PairingRequestSpec:
 
 @dataclass(frozen=True, slots=True)
 class ListedDevice:
-    """One device in `status.seen`; `name` is the name that the device reports.
-
-    `signal` is the strongest so far: strong, medium, weak, or empty if it is not known.
-    `used_on` is the node on whose other radio a pod uses the device now.
-    """
+    """A device that was discovered in a pairing window, as `status.seen` of a request lists it."""
 
     address: str = ""
+    # The name that the device reports.
     name: str = ""
     first_seen: str = renamed("firstSeen", "")
     kind: str = ""
+    # The strongest signal so far: strong, medium, weak, or empty if it is not known.
     signal: str = ""
+    # If the device is connected to another radio and a pod uses it now, the node of that radio.
     used_on: str = renamed("usedOn", "")
 
 
@@ -62,7 +62,7 @@ class Passkey:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PairingRequestStatus:
-    """What the operator reports; times are RFC 3339 strings."""
+    """The status of a PairingRequest, which the operator writes. Times are RFC 3339 strings."""
 
     phase: Phase = "Pending"
     window_closes_at: str = renamed("windowClosesAt", "")
@@ -77,11 +77,17 @@ class PairingRequestStatus:
 
     @property
     def closes_at(self) -> float | None:
-        """When the window closes, in seconds since the epoch; None before it was opened."""
+        """The time at which the pairing window closes, in seconds since the epoch.
+
+        It is None until the window has been opened.
+        """
         return seconds(self.window_closes_at)
 
     def since(self, type_: str) -> str:
-        """The time at which the condition of this type became True; empty if it is not True."""
+        """Return when the condition of this type became True, as an RFC 3339 time.
+
+        The result is empty if the condition is missing or is not True.
+        """
         times = (
             condition.last_transition_time
             for condition in self.conditions
@@ -90,29 +96,29 @@ class PairingRequestStatus:
         return next(times, "")
 
     def holds(self, type_: str) -> bool:
-        """Whether the condition of this type is True."""
+        """Return whether the status contains a condition of this type that is True."""
         return any(known.type == type_ and known.holds for known in self.conditions)
 
 
 @dataclass(frozen=True, slots=True)
 class PairingRequest:
-    """One PairingRequest. `adapter` and `device` are None if the spec has no valid address.
-
-    `problem` names the invalid field of its spec, which then has its default values. `malformed`
-    names the members of its status that have the wrong type.
-    """
+    """A parsed PairingRequest object, with which a user asks to pair a device on a radio."""
 
     metadata: Metadata
+    # The address in `spec.adapter`; None if that is not a valid address.
     adapter: Address | None = None
+    # The address in `spec.device`; None if that is not a valid address.
     device: Address | None = None
     spec: PairingRequestSpec = PairingRequestSpec()
     status: PairingRequestStatus = PairingRequestStatus()
+    # Which field of the spec is invalid. If one is, `spec` contains only default values.
     problem: str = ""
+    # The names of the members of the status that have the wrong type.
     malformed: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
-        """Parse an object. Raises MalformedObject if it has no name."""
+        """Parse a PairingRequest from the API server. Raises MalformedObject if it has no name."""
         metadata = parse_metadata(raw)
         spec, problem = section(PairingRequestSpec, raw, "spec")
         status, malformed = status_of(PairingRequestStatus, raw)
@@ -130,9 +136,14 @@ class PairingRequest:
 def _recovered(
     status: PairingRequestStatus, malformed: tuple[str, ...], raw: RawObject
 ) -> PairingRequestStatus:
-    """The status with what its malformed members still show."""
+    """Return a request's status with a malformed `passkey` or `phase` recovered where possible.
+
+    A passkey that is a plain string is converted. A finished request with a malformed phase becomes
+    Paired or Failed.
+    """
     if "passkey" in malformed and isinstance(text := cast("Any", raw)["status"]["passkey"], str):
-        status = replace(status, passkey=Passkey(text))  # format 1
+        # In format 1, the passkey is a plain string.
+        status = replace(status, passkey=Passkey(text))
     if "phase" in malformed and status.finished_at:
         # The default, Pending, would open the window again.
         status = replace(status, phase="Paired" if status.peripheral else "Failed")

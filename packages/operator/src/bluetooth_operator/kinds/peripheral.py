@@ -1,4 +1,4 @@
-"""Peripheral: one bonded device, named by its address."""
+"""The custom resource Peripheral, which represents a bonded device and is named by its address."""
 
 from __future__ import annotations
 
@@ -16,31 +16,35 @@ from .metadata import Metadata, address_named, parse_address, parse_metadata
 
 @dataclass(frozen=True, slots=True)
 class PeripheralSpec:
-    """What a user sets. An empty alias leaves the name to the device.
+    """The spec of a Peripheral: the settings that a user chooses for one device."""
 
-    `idle_timeout_seconds` None is the default of the installation. An empty `input_kind` leaves
-    the kind to the operator.
-    """
-
+    # The user's name for the device. If it is empty, the device's own name is used.
     alias: str = ""
     trusted: bool = True
     shared_with_node: bool = renamed("sharedWithNode", False)
+    # After how many seconds without use the device is disconnected; 0 for never. None selects the
+    # default of the installation.
     idle_timeout_seconds: int | None = renamed("idleTimeoutSeconds", None)
+    # If this is empty, the operator determines the kind of the device.
     input_kind: str = renamed("inputKind", "")
 
 
 @dataclass(frozen=True, slots=True)
 class LastBattery:
-    """The last known charge. `time` is when the device last had it; empty while it reports it."""
+    """The last known battery charge of a device, as in `status.lastBattery` of its Peripheral."""
 
     percentage: int = 0
     low: bool = False
+    # When the device last had this charge; empty while the device is still reporting its charge.
     time: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PeripheralStatus:
-    """What the operator reports. `battery` is a percentage; times are RFC 3339 strings."""
+    """The status of a Peripheral, which the operator writes.
+
+    `battery` is a percentage, and times are RFC 3339 strings.
+    """
 
     address: str = ""
     device_name: str = renamed("deviceName", "")
@@ -65,24 +69,27 @@ class PeripheralStatus:
 
 @dataclass(frozen=True, slots=True)
 class Peripheral:
-    """One Peripheral. `adapter` is the radio in its label, None without a valid label.
-
-    `problem` names the invalid field of its spec, which then has its default values. `malformed`
-    names the members of its status that have the wrong type. `liken`: see `kinds.liken_status`.
-    """
+    """A parsed Peripheral object, which represents one bonded Bluetooth device."""
 
     address: Address
+    # The radio that the object's label names; None without a valid label.
     adapter: Address | None
     metadata: Metadata
     spec: PeripheralSpec = PeripheralSpec()
     status: PeripheralStatus = PeripheralStatus()
+    # Which field of the spec is invalid. If one is, `spec` contains only default values.
     problem: str = ""
+    # The names of the members of the status that have the wrong type.
     malformed: tuple[str, ...] = ()
+    # The members of the status that only liken's Go operator defines; see `kinds.liken_status`.
     liken: LikenPeripheral | None = None
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
-        """Parse an object. Raises MalformedObject if its name is not an address."""
+        """Parse a Peripheral from the API server.
+
+        Raises MalformedObject if its name is not a Bluetooth address.
+        """
         metadata = parse_metadata(raw)
         adapter = parse_address(metadata.label(names.ADAPTER_LABEL))
         spec, problem = section(PeripheralSpec, raw, "spec")

@@ -1,6 +1,6 @@
-"""The reasons of the conditions of the operator's objects. Scripts of users can depend on them.
+"""The reasons in the conditions of the operator's objects. Users' scripts can depend on them.
 
-The condition Connected of a Peripheral has the reasons of `bluezclient.Reason` instead.
+The condition Connected of a Peripheral uses the values of `bluezclient.Reason` instead.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from enum import StrEnum
 
 
 class Reason(StrEnum):
-    """A condition's `reason`."""
+    """The values of `reason` in the conditions of Adapters, Peripherals and PairingRequests."""
 
     # Adapter, and objects that depend on one
     POWERED = "Powered"
@@ -62,7 +62,7 @@ class Reason(StrEnum):
     NOT_TRUSTED = "NotTrusted"
     UNPAIRING = "Unpairing"
 
-    # PairingRequest that waits or listens
+    # PairingRequest that is pending or open
     ADAPTER_UNKNOWN = "AdapterUnknown"
     TOO_MANY_REQUESTS = "TooManyRequests"
     WINDOW_OPEN = "WindowOpen"

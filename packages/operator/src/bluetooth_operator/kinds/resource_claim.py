@@ -1,4 +1,4 @@
-"""ResourceClaim: what the operator needs of one that has devices of its node."""
+"""Parses the ResourceClaims that use devices of this node, and marks their devices as evicting."""
 
 from __future__ import annotations
 
@@ -17,16 +17,21 @@ _MESSAGE = "The pods of this claim are evicted. A new pod has to wait for a new 
 
 @dataclass(frozen=True, slots=True)
 class AllocatedClaim:
-    """`pods` are those that use it, as namespace/name. `marked` are devices with `EVICTING`."""
+    """A ResourceClaim to which devices of this driver on this node are allocated."""
 
     ref: ClaimRef
     allocations: tuple[Allocation, ...]
+    # The pods that use the claim, as namespace/name.
     pods: tuple[str, ...] = ()
+    # The names of the devices that have the condition Evicting in the claim's status.
     marked: frozenset[str] = frozenset()
 
 
 def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
-    """Parse a claim. Returns None unless it has a device of this driver on this node."""
+    """Parse a ResourceClaim, keeping only the devices of this driver on `node`.
+
+    Returns None if no such device is allocated to the claim.
+    """
     metadata = raw["metadata"]
     status = raw.get("status", {})
 
@@ -51,9 +56,10 @@ def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
 
 
 def marks_manifest(claim: AllocatedClaim, devices: Iterable[str], now: float) -> Object:
-    """The status to apply, so that exactly these devices are marked.
+    """Return the claim status to apply so that exactly these devices have the condition Evicting.
 
-    It has no resource version: while pods come and go, each write with one would conflict.
+    The manifest contains no resource version, because a write with that precondition would keep
+    conflicting while pods come and go.
     """
     mark = {
         "type": names.EVICTING,

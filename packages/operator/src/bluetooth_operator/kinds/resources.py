@@ -1,4 +1,4 @@
-"""The operator's own kinds, as the Kubernetes client addresses them."""
+"""The API group, version and names of the operator's three custom resources, for the client."""
 
 from __future__ import annotations
 

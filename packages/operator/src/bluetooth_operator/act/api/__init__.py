@@ -1,1 +1,1 @@
-"""Writes to the API server: objects, events, the ResourceSlice and the Leases."""
+"""Performs the operator's writes to the API server: objects, events, ResourceSlices and Leases."""

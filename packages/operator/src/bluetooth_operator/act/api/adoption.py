@@ -1,4 +1,4 @@
-"""Creates an Adapter or a Peripheral, or gives one the operator's metadata."""
+"""Creates an Adapter or a Peripheral, or adds the operator's metadata to an existing object."""
 
 from __future__ import annotations
 
@@ -19,7 +19,12 @@ _log = logging.getLogger(__name__)
 
 
 async def adopt(api: Api, namespace: str, action: Adopt) -> None:
-    """Execute the action; raises what the calls raise. `namespace` is that of the Secrets."""
+    """Create an Adapter or a Peripheral, or add the operator's metadata to the existing object.
+
+    A new object gets the settings that `kubectl bluetooth restore` has left for it in a Secret in
+    `namespace`, if there is such a Secret. That Secret is then deleted. Errors of the API calls are
+    passed on.
+    """
     metadata = {
         "name": action.name,
         "labels": dict(action.labels),
@@ -31,7 +36,8 @@ async def adopt(api: Api, namespace: str, action: Adopt) -> None:
         body = {"metadata": metadata | version_precondition(action.over), "spec": {}}
         await api.apply(action.resource, body)
         return
-    # Not with an apply, because the next one would remove the spec.
+    # The object is created without a server-side apply, because the operator's next apply would
+    # remove the spec.
     kind = {"apiVersion": action.resource.api_version, "kind": action.resource.kind}
     bare: Object = {
         **kind,
@@ -43,13 +49,17 @@ async def adopt(api: Api, namespace: str, action: Adopt) -> None:
     except (Invalid, ValueError, LookupError, TypeError) as error:
         _log.error("the restored settings of %s are not used: %r", action.target, error)
         await api.create(action.resource, bare)
-        return  # the Secret may be their only copy
+        # The Secret is kept, because it may be the only copy of these settings.
+        return
     if saved is not None:
         await api.delete(SECRETS, saved["metadata"]["name"], namespace)
 
 
 async def _saved(api: Api, namespace: str, action: Adopt) -> Object | None:
-    """The Secret in which `kubectl bluetooth restore` has left the object before the install."""
+    """Return the Secret with the backed-up settings of the object to create, or None.
+
+    `kubectl bluetooth restore` leaves such a Secret if it runs before the operator is installed.
+    """
     prefix = names.IDENTITY_PREFIX if action.resource is ADAPTERS else names.SECRET_PREFIX
     try:
         return await api.get(SECRETS, f"{prefix}{action.name}{names.SPEC_SUFFIX}", namespace)
@@ -58,6 +68,10 @@ async def _saved(api: Api, namespace: str, action: Adopt) -> Object | None:
 
 
 def _with(secret: Object, bare: Object) -> Object:
+    """Return the manifest `bare` with the spec, labels and annotations that `secret` has saved.
+
+    Where both set a value, the value in `bare` is used.
+    """
     marker = (secret["metadata"].get("annotations") or {}).get(names.FORMAT_ANNOTATION)
     if problem := format_problem(marker):
         raise ValueError(problem)

@@ -1,8 +1,8 @@
-"""Executes actions against the API server.
+"""Executes the actions that write to the API server.
 
-A plan is made from copies, which can be outdated at any time. So each write has the version of the
-object as a precondition, and what depends on a second object reads that one first. Either raises
-Conflict if the copy was outdated.
+A plan is made from cached copies of objects, which can be outdated at any time. So a write normally
+has the object's version as a precondition, and a write that depends on a second object reads that
+object first. Both raise Conflict if the cached copy was outdated.
 """
 
 from __future__ import annotations
@@ -58,7 +58,10 @@ _OPTIONAL_ANNOTATIONS = (names.REQUEST_ANNOTATION, names.PAIRING_ANNOTATION)
 
 
 class ApiCalls:
-    """`namespace` is that of the Secrets."""
+    """Executes the actions that write to the API server, and checks their preconditions.
+
+    `namespace` is the operator's namespace, which contains the Secrets and the Leases.
+    """
 
     def __init__(self, api: Api, namespace: str, keyring: Keyring, events: EventRecorder) -> None:
         self._api = api
@@ -67,7 +70,7 @@ class ApiCalls:
         self._events = events
 
     async def execute(self, action: ApiCall) -> None:
-        """Execute one action; raises what the call raises."""
+        """Execute one action against the API server, and pass on any error that it raises."""
         api = self._api
         match action:
             case Adopt():
@@ -95,7 +98,12 @@ class ApiCalls:
                 assert_never(action)
 
     async def check(self, precondition: Precondition | None) -> None:
-        """Raise Conflict unless the object is still as the plan needs it."""
+        """Read the object that a precondition names, and raise Conflict if it does not meet it.
+
+        The object must exist with the same UID, and must not be marked for deletion. It must have
+        the required resource version, if there is one, and a PairingRequest must be open. None
+        checks nothing.
+        """
         if precondition is None:
             return
         namespace = (
@@ -112,15 +120,18 @@ class ApiCalls:
             raise Conflict(f"{precondition.resource.kind} {precondition.name} has changed")
 
     async def confirm(self, observed_versions: ObservedVersions | None) -> None:
-        """Raise Conflict unless the server has what the plan has read.
+        """Read a device's objects again, and raise Conflict if they differ from what the plan saw.
 
-        The Lease is last, so that it shows a restore that has changed one of the others.
+        The Secret must be unchanged, the Peripheral must have the same UID and deletion state, and
+        the node's Lease must still list all receipts. The Lease is read last, so that it reveals a
+        restore of the datastore that has affected one of the other two reads. None checks nothing.
         """
         if observed_versions is None:
             return
         raw = await self._get(SECRETS, secret_name(observed_versions.device), self._namespace)
         secret = Version()
-        with suppress(MalformedObject):  # plans ignore it too
+        # A malformed Secret counts as missing, as it does in a plan.
+        with suppress(MalformedObject):
             secret = parse_secret(cast("RawObject", raw)).version
         peripheral = _metadata(await self._get(PERIPHERALS, observed_versions.device.dashes))
         lease = await self._get(LEASES, observed_versions.node, self._namespace)
@@ -133,7 +144,12 @@ class ApiCalls:
             raise Conflict(f"the objects of {observed_versions.device} have changed")
 
     async def _save(self, bond: StoredBond, over: Version | None) -> None:
-        """An apply removes nothing that a restore has written, such as the name of an old key."""
+        """Write the Secret of a bond if it has the version `over`, or create it if `over` is None.
+
+        A server-side apply does not remove what a restore from a backup has written, such as the
+        label with the name of an old encryption key. If the Secret contains such leftovers, it is
+        written with a merge patch that removes them.
+        """
         manifest = self._keyring.encrypt(bond, secret_manifest(bond, self._namespace))
         metadata = manifest["metadata"] = manifest["metadata"] | version_precondition(over)
         found = await self._get(SECRETS, bond.name, self._namespace) if over else {}
@@ -154,13 +170,20 @@ class ApiCalls:
         await self._api.patch(SECRETS, bond.name, manifest, self._namespace)
 
     async def hold(self, bond: StoredBond) -> None:
-        """Create the Secret for a key in doubt. One that has its name has the same key."""
+        """Create the separate Secret in which a possibly valid key waits for a user's decision.
+
+        If the Secret already exists, nothing is written. Its name contains a hash of the key, so it
+        stores the same key.
+        """
         manifest = self._keyring.encrypt(bond, secret_manifest(bond, self._namespace))
         with suppress(AlreadyExists):
             await self._api.create(SECRETS, manifest)
 
     async def check_node(self, action: IfAbandoned) -> None:
-        """Raise Conflict unless the Adapter still names the node, or is still absent."""
+        """Raise Conflict if the Adapter's `status.node` has changed since the plan was made.
+
+        Conflict is also raised if the Adapter has been created or deleted since.
+        """
         found = await self._get(ADAPTERS, action.adapter.dashes)
         node = Adapter.parse(cast("RawObject", found)).status.node if found else None
         if node != (action.node if action.has_object else None):
@@ -184,14 +207,16 @@ class ApiCalls:
         if known.namespace:
             place["namespace"] = known.namespace
         written = await self._api.apply_status(resource, {"metadata": place, "status": status})
-        # An apply removes nothing that another program has written, such as the Go operator.
+        # An apply does not remove members that another program has written, such as the Go
+        # operator. A merge patch does.
         if leftovers := _leftovers(written.get("status") or {}, status):
             await self._patch(resource, _metadata(written), {"status": leftovers}, "status")
         about = regarding(resource, known.name, known.namespace, known.uid)
         await self._events.record(about, action.events)
 
     async def _finish_unpairing(self, known: Metadata) -> None:
-        # The Secret is read first. If the Peripheral exists after that, it is not of a new pairing.
+        # The Secret is read first. If the same Peripheral still exists after that, the Secret that
+        # was read cannot belong to a new pairing.
         name = secret_name(Address(known.name))
         secret = await self._get(SECRETS, name, self._namespace)
         peripheral = _metadata(await self._get(PERIPHERALS, known.name))
@@ -214,13 +239,14 @@ class ApiCalls:
         patch: Mapping[str, Any],
         subresource: str | None = None,
     ) -> Object:
+        """Merge-patch an object, provided that it still has the resource version in `known`."""
         metadata = {**patch.get("metadata", {}), "resourceVersion": known.resource_version}
         body = {**patch, "metadata": metadata}
         namespace = known.namespace or None
         return await self._api.patch(resource, known.name, body, namespace, subresource=subresource)
 
     async def _get(self, resource: Resource, name: str, namespace: str | None = None) -> Object:
-        """An object; an empty one if it does not exist."""
+        """Fetch an object from the API server. Returns an empty dict if it does not exist."""
         try:
             return await self._api.get(resource, name, namespace)
         except NotFound:
@@ -228,7 +254,7 @@ class ApiCalls:
 
 
 def _leftovers(stored: Mapping[str, Any], desired: Mapping[str, Any]) -> dict[str, Any]:
-    """The merge patch that removes the members of `stored` which are not desired."""
+    """Return the merge patch that removes, at any depth, what `stored` has and `desired` lacks."""
     inner = {
         name: _leftovers(value, desired[name])
         for name, value in stored.items()

@@ -1,7 +1,7 @@
-"""Creates events for the objects that changed, at a limited rate.
+"""Creates Kubernetes events about objects, at a limited rate.
 
-Anyone in range can make a radio report new devices all the time. Each reason has its own limit, so
-that these events do not displace those that matter.
+Anyone in range can make a radio report new devices all the time. Each reason has its own rate
+limit, so that these events do not displace more important events.
 """
 
 from __future__ import annotations
@@ -15,13 +15,14 @@ from draplugin.kube import RESOURCECLAIMS, Api, Resource
 from ...plan.events import Event
 from ..rate_limiter import RateLimiter
 
-# As client-go allows for one object (tools/record/events_cache.go), here for one of its reasons.
+# The rate that client-go allows for one object (tools/record/events_cache.go). Here it applies to
+# each reason of an object.
 INTERVAL = 300.0  # seconds
 MAX_KNOWN = 1024
 
 
 def regarding(resource: Resource, name: str, namespace: str, uid: str) -> Mapping[str, str]:
-    """The reference to an object in its events."""
+    """Return the reference with which a Kubernetes event names the object that it is about."""
     place = {"namespace": namespace} if namespace else {}
     return {
         "apiVersion": resource.api_version,
@@ -33,21 +34,27 @@ def regarding(resource: Resource, name: str, namespace: str, uid: str) -> Mappin
 
 
 class EventRecorder:
-    """Creates events. The API server counts equal ones in one object (`draplugin.kube.Api`)."""
+    """Creates Kubernetes events, with a rate limit for each combination of object and reason.
+
+    Equal events are counted in one Event object; see `draplugin.kube.Api.event`.
+    """
 
     def __init__(self, api: Api) -> None:
         self._api = api
         self._limiters: dict[tuple[str, str], RateLimiter] = {}
 
     async def record(self, about: Mapping[str, str], events: Iterable[Event]) -> None:
-        """Create the events about one object; errors are logged and not raised."""
+        """Create events about one object, and drop each event that exceeds the rate limit.
+
+        Errors are logged and not raised.
+        """
         for event in events:
             if self._may_record(about["uid"], event.reason):
                 kind = "Warning" if event.warning else "Normal"
                 await self._api.event(about, reason=event.reason, note=event.note, type=kind)
 
     async def warn(self, claim: ClaimRef, reason: str, note: str) -> None:
-        """Create a warning about a claim."""
+        """Create an event of type Warning about a ResourceClaim, subject to the rate limit."""
         about = regarding(RESOURCECLAIMS, claim.name, claim.namespace, claim.uid)
         await self.record(about, [Event(reason, note, warning=True)])
 

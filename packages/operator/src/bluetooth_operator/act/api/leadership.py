@@ -1,7 +1,8 @@
-"""Elects the leader, which alone reads the Leases of all nodes.
+"""Elects one of the operators as the leader. Only the leader reads the Leases of all nodes.
 
-A Lease that stays the same for GONE_AFTER seconds is no longer renewed. Its time is not compared
-with a clock, because those of nodes differ, and a Raspberry Pi has no real-time clock.
+A Lease counts as expired when it has been seen unchanged for `GONE_AFTER` seconds. The time in a
+Lease is never compared with a clock, because the clocks of nodes differ, and a Raspberry Pi has no
+real-time clock.
 """
 
 from __future__ import annotations
@@ -17,21 +18,28 @@ from ... import names
 from ...kinds.form import RawObject
 from ...kinds.lease import GONE_AFTER, OperatorLease, leader_manifest, parse_lease
 
-# Seconds from a renewal until the leader stops, well before another one takes over.
+# Seconds after its last renewal at which the leader stops leading. That is well before another
+# operator takes over.
 LEAD_FOR = 45.0
 
 
 class Leadership:
-    """This operator's part in the election. Calls `changed` when `operators` has changed."""
+    """Takes part in the leader election, and as the leader tracks which nodes run an operator.
+
+    `changed` is called when the value of `operators` has changed.
+    """
 
     def __init__(self, api: Api, namespace: str, node: str, changed: Callable[[], None]) -> None:
         self._api = api
         self._namespace = namespace
         self._node = node
         self._changed = changed
+        # The leader's Lease while another node holds it, and when this version was first read.
         self._watched: tuple[OperatorLease, float] | None = None
         self._may_skip = False
-        self._held: tuple[float, float] | None = None  # since and until
+        # Since when and until when this operator is the leader; None if it is not.
+        self._held: tuple[float, float] | None = None
+        # When each renewal was first read, by the name of the Lease and its renewal time.
         self._read_first: dict[tuple[str, str], float] = {}
         self._operators: Mapping[str, frozenset[Address]] | None = None
         self._listing = asyncio.Lock()
@@ -40,11 +48,18 @@ class Leadership:
 
     @property
     def operators(self) -> Mapping[str, frozenset[Address]] | None:
-        """The nodes with a running operator, and the radios of each; None unless this one leads."""
+        """The addresses of the radios of each node that runs an operator, by node name.
+
+        The value is None unless this operator is the leader.
+        """
         return self._operators if self._held and _now() < self._held[1] else None
 
     async def step(self, owner: Mapping[str, str], time_of_day: float) -> None:
-        """Renew the leader's Lease, or take it if it is free. Raises ApiError."""
+        """Run one round of the election: renew the leader's Lease, or take it if it is free.
+
+        The leader then lists the Leases of all nodes. `owner` is the owner reference to this Node,
+        and `time_of_day` is the renewal time in seconds since the epoch. Raises ApiError.
+        """
         if self._may_skip:
             self._may_skip = False
             return
@@ -63,21 +78,27 @@ class Leadership:
         if lease is None or lease.holder != self._node or not self._held:
             self._held = began, began
         if lease is not None and lease.holder != self._node:
-            # The last leader wrote the same time into its own Lease, which thus has expired too.
+            # The previous leader wrote the same renewal time into its node's Lease. If that Lease
+            # still contains this time, it has expired too.
             self._read_first = {(lease.holder, lease.renewed): began - GONE_AFTER}
         self._held = self._held[0], began + LEAD_FOR
         await self._list()
 
     def give_up(self) -> None:
-        """Forget all times after a failure: the other operators may not have got through either."""
+        """Stop leading after a failed request, and forget how long each Lease has been unchanged.
+
+        The other operators may have been unable to reach the API server too, so their Leases must
+        not count as expired.
+        """
         self._watched = None
         self._resign()
 
     async def is_abandoned(self, node: str, radio: Address) -> bool:
-        """Whether a node has no operator, by a list that begins after this call.
+        """Return whether no operator runs on `node`, according to a fresh list of the Leases.
 
-        A node that joins or returns renews its Lease before it writes anything else. If the radio
-        has no `node`, this says whether no node has it.
+        The list begins after this call, and a node that joins or returns renews its Lease before it
+        writes anything else. If `node` is empty, the result is whether no running operator lists
+        `radio`. The result is always False unless this operator is the leader.
         """
         await self._list()
         operators = self.operators
@@ -95,7 +116,8 @@ class Leadership:
     def _has_expired(self, lease: OperatorLease) -> bool:
         if self._watched is None or self._watched[0] != lease:
             self._watched = lease, _now()
-            # This read is a third of an idle node's traffic, and the leader was alive just now.
+            # The leader was alive just now, so the next round is skipped. Reading the leader's
+            # Lease is a third of an idle node's traffic.
             self._may_skip = True
         return _now() - self._watched[1] >= GONE_AFTER
 
@@ -105,7 +127,10 @@ class Leadership:
         self._set(None)
 
     async def _list(self) -> None:
-        """Calls that wait at the same time share one list."""
+        """List the Leases of all nodes and update `operators`, if this operator is the leader.
+
+        Calls that wait at the same time share one request.
+        """
         asked = self._lists_begun
         async with self._listing:
             if self._last_list <= asked and self._held:
@@ -121,7 +146,9 @@ class Leadership:
         by_renewal = {(e.name, e.renewed): e for e in leases if e.name != names.LEADER_LEASE}
         self._read_first = {renewal: known.get(renewal, now) for renewal in by_renewal}
         live = [by_renewal[r] for r, since in self._read_first.items() if now - since < GONE_AFTER]
-        # An operator of 0.1.0 leads until it has read the leader's Lease; see names.LEADER_LEASE.
+        # An operator of release 0.1.0 can act as the leader until it has read the leader's Lease,
+        # so a new leader waits up to `GONE_AFTER` seconds while such an operator runs; see
+        # `names.LEADER_LEASE`.
         is_new = self._held is None or now - self._held[0] < GONE_AFTER
         has_to_wait = is_new and not all(lease.elects for lease in live)
         self._set(None if has_to_wait else {lease.name: lease.radios for lease in live})

@@ -1,4 +1,7 @@
-"""Reports the problem of a node in the log and as an event, for users who find no Adapter."""
+"""Reports why a node has no usable radio, in the log and as an event about the Node.
+
+A user finds the event even if no Adapter exists.
+"""
 
 from __future__ import annotations
 
@@ -11,24 +14,30 @@ from ...kinds.reasons import Reason
 
 _log = logging.getLogger(__name__)
 
-# Seconds. A radio needs some time after a start of the node, until it has loaded its firmware.
+# Seconds for which a problem must last before it is reported. After the node has started, a radio
+# needs some time to load its firmware.
 REPORT_AFTER = 30.0
-# The API server deletes events after an hour.
+# Seconds between repetitions of the event. The API server deletes events after an hour.
 REPEAT = 1800.0
 
 
 class NodeEvents:
-    """Reports a problem that lasts: once in the log, and repeatedly as an event of the Node."""
+    """Reports a lasting problem of this node: once in the log, and repeatedly as a Node event."""
 
     def __init__(self, api: Api, node: str) -> None:
-        # The kubelet uses the name as the UID too, and `kubectl describe node` finds these events.
+        # The kubelet also uses the node's name as the UID, and `kubectl describe node` finds events
+        # with that UID.
         self._regarding = {"kind": NODES.kind, "apiVersion": "v1", "name": node, "uid": node}
         self._api = api
         self._problem: tuple[Reason, str] | None = None
         self._reporting: asyncio.Task[None] | None = None
 
     def set_problem(self, problem: tuple[Reason, str] | None) -> None:
-        """Report this problem if it lasts. One with the same reason counts as the same."""
+        """Set the node's present problem, which is reported if it lasts. None ends the reports.
+
+        A problem with the same reason as before only updates the message, and does not restart the
+        delay.
+        """
         before = self._problem
         self._problem = problem
         if (before and before[0]) == (problem and problem[0]):
@@ -38,7 +47,7 @@ class NodeEvents:
             self._reporting = asyncio.create_task(self._report(), name="event of the node")
 
     def stop(self) -> None:
-        """Stop reporting."""
+        """Cancel the task that reports the node's problem."""
         if self._reporting is not None:
             self._reporting.cancel()
             self._reporting = None

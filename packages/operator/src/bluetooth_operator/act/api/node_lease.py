@@ -1,10 +1,20 @@
-"""Renews the node's Lease, which shows the leader that this operator runs.
+"""Renews this node's Lease, and notices from that when the cached objects cannot be trusted.
 
-A renewal also shows the operator that it can reach the API server. After one has failed, the leader
-may have acted for this node, and its watches may be dead without an error.
+The operator renews the Lease every 15 seconds. That shows the leader that this operator runs, and
+publishes the node's radios and receipts (see `kinds.ledger.receipt`). Each renewal also checks two
+things for the operator itself.
 
-Only this node writes its Lease. So an older version of it shows that the datastore was restored,
-also if the restore has raised the server's own version (etcdutl snapshot restore --bump-revision).
+The first is whether the API server is reachable. While it is not, the leader may act for this node,
+and this operator's watches may die without an error. So all objects are listed again when a renewal
+succeeds after an outage.
+
+The second is whether the datastore was restored from a snapshot. For example, the operator last
+wrote the Lease with resource version 900. The next renewal requires that version and fails with a
+conflict, and the Lease turns out to have version 700. Only this node writes its Lease, so the
+datastore must have gone back to an earlier state. This works even if the restore has raised the
+server's own version (etcdutl snapshot restore --bump-revision). The operator then keeps only the
+receipts in the restored Lease, because its other receipts are for keys that the datastore may no
+longer contain.
 """
 
 from __future__ import annotations
@@ -38,17 +48,24 @@ from .leadership import Leadership
 _log = logging.getLogger(__name__)
 
 RENEW_EVERY = 15.0  # seconds
-# A server without power does not refuse a request. Together these are the longest time for which
-# its return is not noticed.
+# A server without power does not refuse a request, so a renewal needs a timeout. The sum of these
+# two times, in seconds, is the longest time for which the server's return goes unnoticed.
 TIMEOUT = 15.0
 RETRY_AFTER = 5.0
 
 
 class NodeLease:
-    """`radios` returns the radios of this node. `changed` is called after each attempt to renew
-    that changes something, and `returned` when the objects may be outdated: after the first renewal
-    that follows a failed one, or when the Lease is not as it was written. `receipts` are its own.
-    `renewed` is told after each read or write of the Lease whether the server has gone back.
+    """Keeps this node's Lease renewed, and detects outages and restores of the API server.
+
+    The Lease lists the node's radios, which `radios` returns, and its receipts. The attribute
+    `receipts` contains the receipts that the Lease on the server is known to list. Each renewal
+    also runs one round of the leader election. There are three callbacks:
+
+    * `changed` is called when `receipts`, `api_reachable` or the result of the election changes.
+    * `returned` is called when the cached objects may be outdated: when the API server answers
+      again after an outage, or when the Lease is not as this operator last wrote it.
+    * `renewed` is called with False after each successful write of the Lease. After a write that
+      conflicted, it is called with whether the datastore has gone back to an earlier state.
     """
 
     def __init__(
@@ -79,19 +96,25 @@ class NodeLease:
         self.receipts: frozenset[str] = frozenset()
 
     def set_receipts(self, receipts: frozenset[str] | None) -> None:
-        """List these in the Lease at once; None changes nothing."""
+        """Set the receipts (hashes of keys) that the Lease should list. None changes nothing.
+
+        If they differ from the listed receipts, the Lease is renewed immediately.
+        """
         if receipts not in (None, self._desired):
             self._desired = receipts
             if receipts != self.receipts:
                 self._due.set()
 
     def follow(self, *_: object) -> None:
-        """Renew the Lease immediately if the radios have changed; a subscriber of bluetoothd."""
+        """Renew the Lease immediately if the node's radios have changed since the last renewal.
+
+        This is a callback for changes of bluetoothd's state, and ignores its arguments.
+        """
         if frozenset(self._radios()) != self._renewed:
             self._due.set()
 
     async def run(self) -> None:
-        """Renew until cancelled."""
+        """Renew the node's Lease periodically, with retries, until the task is cancelled."""
         while True:
             self._due.clear()
             try:
@@ -115,7 +138,11 @@ class NodeLease:
             await self.leadership.step(self._owner, now)
 
     async def _write(self, lease: Object, over: Version | None) -> bool:
-        """Returns whether the Lease had this version."""
+        """Write the Lease with the desired receipts, provided that it still has the version `over`.
+
+        If `over` is None, the Lease is created. Returns whether the write succeeded, and False
+        after a conflict.
+        """
         receipts = self.receipts if self._desired is None else self._desired
         listed = {names.RECEIPTS_ANNOTATION: " ".join(sorted(receipts))}
         metadata = lease["metadata"] | version_precondition(over)
@@ -132,7 +159,12 @@ class NodeLease:
         return True
 
     async def _write_over_another(self, lease: Object) -> None:
-        """Keep only the receipts that the server has, until the objects are listed again."""
+        """Read the Lease from the server and write over it, at the start or after a conflict.
+
+        A resource version below the last written version is reported as a restore of the datastore.
+        Only the receipts in the server's Lease are kept, until a plan sets new receipts from
+        freshly listed objects. Raises Conflict if this write conflicts too.
+        """
         try:
             found = parse_lease(
                 cast("RawObject", await self._api.get(LEASES, self._node, self._namespace))
@@ -149,12 +181,15 @@ class NodeLease:
             raise Conflict(f"another program writes the Lease {self._node}")
 
     def _failed(self, error: ApiError | TimeoutError) -> float:
-        """Returns the seconds until the next attempt."""
+        """Handle a failed renewal of the Lease, and return the seconds until the next attempt.
+
+        The operator stops being the leader, and records whether the API server is reachable.
+        """
         is_away = isinstance(error, Unavailable | TimeoutError)
         _log.log(logging.DEBUG if is_away else logging.WARNING, "leases: %r", error)
         self._owner = None  # the Node may have been replaced
         self.leadership.give_up()
-        # A refusal is an answer, and must not stop the operator.
+        # A server that refuses the request is still reachable. That must not stop the operator.
         self._set_reachable(not is_away)
         self._was_away = is_away
         asked = error.retry_after if isinstance(error, ApiError) else None

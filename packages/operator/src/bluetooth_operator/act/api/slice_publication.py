@@ -1,8 +1,9 @@
-"""Decides when a changed slice is published.
+"""Decides when a change of the node's ResourceSlice is published.
 
-Changed taints, such as those of a lost or restored connection, are published immediately, because
-pods wait for them, unless they change all the time. Other changes wait until nothing has changed
-for a while, so that a controller whose properties arrive one by one does not flood the API server.
+Changed taints, such as after a lost or restored connection, are published immediately, because pods
+wait for them. Only taints that change all the time are rate-limited. Other changes wait until
+nothing has changed for a while, so that a controller whose properties arrive one by one does not
+flood the API server.
 """
 
 from __future__ import annotations
@@ -18,13 +19,16 @@ LONGEST_DELAY = 10.0
 
 
 def is_urgent(published: Sequence[Device], desired: Sequence[Device]) -> bool:
-    """Whether a device that is in both has other taints now."""
+    """Return whether any device that is both published and desired has different taints now."""
     before = {device.name: device.taints for device in published}
     return any(before[dev.name] != dev.taints for dev in desired if dev.name in before)
 
 
 class Publication:
-    """Decides when devices are published; times are seconds of one monotonic clock."""
+    """Debounces changes of the devices in the node's ResourceSlice, and says when to publish them.
+
+    All times are seconds of one monotonic clock.
+    """
 
     def __init__(self) -> None:
         self._published: tuple[Device, ...] | None = None
@@ -34,7 +38,10 @@ class Publication:
         self._limiter = RateLimiter()
 
     def offer(self, devices: Sequence[Device], now: float) -> tuple[Device, ...] | None:
-        """Take the desired devices; returns them when they have to be published now."""
+        """Record the desired devices, and return them if the caller has to publish them now.
+
+        Returns None if they are already published, or if their publication is not due yet.
+        """
         devices = tuple(devices)
         if devices != self._desired:
             self._desired = devices
@@ -52,7 +59,7 @@ class Publication:
         return devices
 
     def due(self, now: float) -> float:
-        """When the changed devices have to be published; `now` when there are none."""
+        """Return when the pending changes have to be published; `now` if there are none."""
         if self._first_change is None:
             return now
         if is_urgent(self._published or (), self._desired):

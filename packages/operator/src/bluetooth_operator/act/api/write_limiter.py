@@ -1,7 +1,8 @@
-"""Lets the writes of a plan take turns, so that they leave one connection to the API server free.
+"""Limits the concurrent writes of a plan, so that one connection to the API server stays free.
 
-A plan can have several writes for each device. In the client's own queue, the Lease, the slice and
-the claim of a starting pod would wait for all of them, and the Lease would time out on a slow node.
+A plan can contain several writes for each device. In the client's own queue, the requests for the
+Lease, the ResourceSlice and the claim of a starting pod would wait for all of these writes, and the
+renewal of the Lease would time out on a slow node.
 """
 
 from __future__ import annotations
@@ -15,24 +16,33 @@ from draplugin.kube.transport import MAX_CONNECTIONS
 
 from ...plan.actions import Action, ApiCall, IfAbandoned, MarkClaim
 
-# As long as a request may take. After that a newer plan decides whether the write is still needed.
+# A write waits at most as long as a request may take. After that, a newer plan decides whether the
+# write is still needed.
 LONGEST_WAIT = 30.0  # seconds
 
 
 def _is_limited(action: Action) -> bool:
-    # The slice must not overtake a mark, because its taints begin the eviction.
+    # `MarkClaim` does not wait. It must not be written later than the ResourceSlice, whose taints
+    # begin the eviction.
     return isinstance(action, ApiCall | IfAbandoned) and not isinstance(action, MarkClaim)
 
 
 class WriteLimiter:
-    """Writes begin in the order of their arrival; other actions do not wait."""
+    """Limits how many actions write to the API server at once, so that one connection stays free.
+
+    Writes begin in the order of their arrival. Other actions do not wait.
+    """
 
     def __init__(self) -> None:
         self._free = asyncio.Semaphore(MAX_CONNECTIONS - 1)
 
     @asynccontextmanager
     async def of(self, action: Action) -> AsyncIterator[None]:
-        """Wait until the action may run. Raises Unavailable if that takes too long."""
+        """Wait until the action may write to the API server, and count it while the block runs.
+
+        An action that is not limited enters at once. Raises Unavailable if the wait takes longer
+        than `LONGEST_WAIT`.
+        """
         if not _is_limited(action):
             yield
             return

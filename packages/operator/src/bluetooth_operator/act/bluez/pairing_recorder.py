@@ -1,4 +1,7 @@
-"""Takes the ticket for each attempt to pair; see `plan.keys.states` for its use."""
+"""Writes a pairing record into the ledger for each attempt to pair a device.
+
+`plan.keys.pairing_records` explains what the records are for.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,11 @@ from ...world import World
 
 
 class PairingRecorder:
-    """`observe` returns the World at this instant. `relist` is called if its Secret is outdated."""
+    """Records each attempt to pair in the ledger, so that the new key is later recognised as new.
+
+    `observe` returns the current World. `relist` makes the watches list all objects again, and is
+    called if the cached copy of the device's Secret is outdated.
+    """
 
     def __init__(
         self,
@@ -36,10 +43,15 @@ class PairingRecorder:
         self._relist = relist
 
     async def begin(self, request: DesiredWindow, device: Address) -> None:
-        """Raises ApiError or OSError, and then no pairing may begin: its keys would be lost."""
+        """Write the pairing record for a device into the ledger, just before the device is paired.
+
+        Raises ApiError or OSError. The caller must not pair the device then, because the new keys
+        would be lost. One such error is Conflict, if the device's Secret differs from the cached
+        copy in its UID or its namespace label.
+        """
         query = [("fieldSelector", f"metadata.name={secret_name(device)}")]
         namespace = self._observe().namespace
-        # Unlike an object, a list has the present resource version of the whole server.
+        # Unlike a single object, a list carries the present resource version of the whole server.
         found, version = await self._api.list_with_version(SECRETS, namespace, query)
         world = self._observe()
         known = world.objects.bonds.get(device)
@@ -62,9 +74,11 @@ class PairingRecorder:
         )
 
     def paired(self, request: DesiredWindow, identity: Address) -> None:
-        """Record that the bond is new, whatever its key is. Raises OSError.
+        """Update the pairing record after a successful pairing, so that the bond counts as new.
 
-        `identity` differs from the approved address if the device has advertised a private one.
+        The bond counts as new even if its key is the same as before. The record is stored under
+        `identity`, which differs from the approved address if the device advertised a private
+        address. Raises OSError.
         """
         ledger = self._ledger.value
         pairing_record = ledger.pairing_records.get((request.adapter, request.device or identity))

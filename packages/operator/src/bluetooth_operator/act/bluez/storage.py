@@ -1,4 +1,4 @@
-"""Changes bluetoothd's storage directory: loads and removes bonds, and keeps the ledger."""
+"""Changes bluetoothd's storage directory: loads and removes bonds, and writes the ledger."""
 
 from __future__ import annotations
 
@@ -32,7 +32,11 @@ Call = Callable[[], Awaitable[None]]
 
 
 class BondStorage:
-    """`root` is the directory. While `is_loading`, bluetoothd is away on purpose."""
+    """Writes bonds, the ledger and settings into bluetoothd's storage directory `root`.
+
+    It restarts bluetoothd when the daemon has to read new files. While `is_loading` is true, such a
+    restart is in progress, so bluetoothd is expected to be unavailable.
+    """
 
     def __init__(self, root: Path, bluez: Client) -> None:
         self._root = root
@@ -46,12 +50,18 @@ class BondStorage:
         self._loading = asyncio.Lock()
         self.settings = settings.read(root)
         if (root / bluetoothd.HOLD).exists() and not self.privacy.problem:
-            with suppress(OSError):  # the last process was killed, perhaps during `set_privacy`
+            # The operator's previous process was killed while bluetoothd was stopped, perhaps
+            # during `set_privacy`. So the settings are written again for the stored privacy mode.
+            with suppress(OSError):
                 settings.write(root, self.privacy.mode)
         bluetoothd.release(root)
 
     def apply(self, storage: Storage) -> None:
-        """A failure is logged once. The next plan has the same."""
+        """Prune the cache, delete the leftover files of removed bonds, and write the ledger.
+
+        An OSError is not raised, and is logged only once while it repeats. The next plan contains
+        the same desired state, so the write is tried again.
+        """
         cache.prune(self._root, time.time())
         try:
             for key in sorted(storage.removed):
@@ -64,7 +74,7 @@ class BondStorage:
             self._problem = str(error)
 
     def remove(self, key: BondKey) -> None:
-        """Remove the files of a bond, and its entries in the ledger. Raises OSError."""
+        """Remove the files of a bond from disk, and its entries from the ledger. Raises OSError."""
         adapter, device = key
         if restore(self._root, adapter, (), unpaired=[device]).removed:
             keys = {"adapter": str(adapter), "peripheral": str(device)}
@@ -72,13 +82,15 @@ class BondStorage:
         self.ledger.write(self.ledger.value.without(key))
 
     async def load(self, bonds: Sequence[StoredBond], first: Call | None = None) -> None:
-        """Write bonds while bluetoothd is stopped, and wait until it shows its radios again.
+        """Stop bluetoothd, write these bonds to disk, and start it again so that it loads them.
 
-        `first` is a call to bluetoothd whose effect no plan may see before the restart.
+        Bonds that are already on disk are overwritten. The method then waits, for a limited time,
+        until bluetoothd shows its radios again. `first` is an optional call to bluetoothd that is
+        made just before the stop; no plan sees its effect until after the restart.
         """
         write = partial(write_bonds, self._root, bonds, self.ledger, keep=False)
         async with self._loading:
-            # Before the restart, so that one that fails counts for the back-off too.
+            # The loads are counted first, so that a failed restart also counts for the back-off.
             self._count_loads(bonds)
             await self._restart(write, f"{len(bonds)} new bonds", first)
 
@@ -92,7 +104,11 @@ class BondStorage:
         self.loads = loads
 
     async def set_privacy(self, privacy: Privacy, identities: Mapping[Address, bytes]) -> None:
-        """Like `load`, for the setting and the identity keys of the radios."""
+        """Restart bluetoothd, and write the privacy setting and identity keys while it is stopped.
+
+        Raises OSError if bluetoothd is not the daemon in the operator's pod, which alone can be
+        restarted.
+        """
         if not (self._root / bluetoothd.PIPE).exists():
             raise OSError("spec.privacy needs the bluetoothd of the operator's pod")
 
@@ -129,5 +145,6 @@ class BondStorage:
             self.is_loading = False
 
     async def _until(self, holds: Callable[[State], bool]) -> None:
+        """Wait until `holds` is true of bluetoothd's state, or `BLUETOOTHD_START` has passed."""
         with suppress(DeadlineExceeded):
             await self._bluez.until(holds, BLUETOOTHD_START, allow_unavailable=True)

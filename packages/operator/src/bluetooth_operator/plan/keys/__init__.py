@@ -1,1 +1,4 @@
-"""All decisions about keys. `states` has the table, and docs/how-it-works/keys.md explains it."""
+"""Decides which copy of a key is valid, and which bonds belong to the operator.
+
+The module `states` contains the decision table, and docs/how-it-works/keys.md explains it.
+"""

@@ -1,4 +1,7 @@
-"""The bonds of a computer's own bluetoothd, which an operator outside its pod leaves alone."""
+"""Finds the bonds that a computer's own bluetoothd had before the operator first started.
+
+An operator that runs outside its pod leaves these bonds alone, such as the computer's keyboard.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,11 @@ from ...world import World, derived
 
 @derived
 def host_bonds(world: World) -> Mapping[BondKey, Device]:
-    """Those that it has found at its first start, without a Secret, Peripheral or ledger entry."""
+    """Return the bonded devices that belong to the host computer and not to the operator.
+
+    Such a device was already bonded when the operator first started, and no Secret, Peripheral or
+    ledger entry names it.
+    """
     named = world.objects.bonds.keys() | world.objects.peripherals.keys()
     return {
         (radio, address): device

@@ -1,9 +1,10 @@
-"""Protects the identity key of each radio with the rules that `states` has for bonds.
+"""Protects the identity key of each radio with the rules that `plan.keys.states` applies to bonds.
 
 With `spec.privacy`, LE devices recognise the radio only by this key, so losing it means pairing
-them all again. It is handled as a bond of the radio with the device address zero, and the Adapter
-takes the place of the Peripheral. For example, if a restored snapshot lacks the key's Secret, the
-node saves the key again. If the snapshot contains another key, the node holds its own for a user.
+them all again. The key is handled as a bond of the radio with the device address zero, and the
+Adapter takes the place of the Peripheral. For example, if a restored datastore snapshot lacks the
+key's Secret, the node saves the key again. If the snapshot contains another key, the node saves its
+own key in a separate Secret (it "holds" the key) until a user decides.
 """
 
 from __future__ import annotations
@@ -45,7 +46,10 @@ def _state(world: World, radio: Address) -> BondState:
 
 
 def to_replace(world: World) -> frozenset[Address]:
-    """Return the radios whose key on this node has lost against a readable key in their Secret."""
+    """Return the radios whose identity key on this node may be replaced by the key in their Secret.
+
+    A radio is left out if its Secret is missing or cannot be read.
+    """
     secrets = world.objects.identities
     return frozenset(
         radio
@@ -55,7 +59,12 @@ def to_replace(world: World) -> frozenset[Address]:
 
 
 def identity_steps(world: World) -> Iterator[SaveBond | HoldBond]:
-    """Save each identity key that its Secret lacks, and hold each one that is in doubt."""
+    """Yield the actions that save this node's identity keys in Secrets.
+
+    A key that is newer than the radio's Secret is saved in that Secret, unless the Secret cannot be
+    read. A key that may or may not be valid is held: it gets a separate Secret until a user
+    decides.
+    """
     for radio, state in identity_states(world).items():
         files = {IDENTITY_FILE: world.identities[radio]}
         stored = world.objects.identities.get(radio)
@@ -72,7 +81,11 @@ def identity_steps(world: World) -> Iterator[SaveBond | HoldBond]:
 
 
 def ledger_entries(world: World) -> dict[Address, StoredPairing]:
-    """Return the ledger's entry for each identity key, with the number that its Secret last had."""
+    """Return the desired ledger entry for the identity key of each radio.
+
+    An entry contains the digest of the key on this node, and the pairing number that the Secret had
+    when it last contained that key.
+    """
     entries = {}
     for radio, state in identity_states(world).items():
         number = world.ledger.identities.get(radio, StoredPairing({})).number
@@ -83,7 +96,10 @@ def ledger_entries(world: World) -> dict[Address, StoredPairing]:
 
 
 def identity_receipts(world: World) -> frozenset[str]:
-    """Return the receipts for the identity keys that this node has seen in a Secret."""
+    """Return the receipts (hashes) of the identity keys that this node has seen in a Secret.
+
+    The node lists them in its Lease, as proof that the datastore once contained these keys.
+    """
     seen = set()
     for radio, state in identity_states(world).items():
         key = radio, Address.ZERO

@@ -1,9 +1,9 @@
 """Decides which bonds belong to the operator, and which controllers it therefore serves.
 
-A bond belongs to the operator if a Secret or a Peripheral names it, or if it was just made.
-bluetoothd can have other, foreign bonds: those that another client has made, and those of devices
-that paired without approval. Kernels older than autumn 2024 accept a Just Works pairing without
-asking the agent.
+A bond belongs to the operator if a Secret or a Peripheral names it, or if the operator has just
+made it. bluetoothd can also contain foreign bonds: another client has made them, or a device has
+paired without approval. Kernels older than autumn 2024 accept a Just Works pairing without asking
+the agent.
 """
 
 from __future__ import annotations
@@ -22,14 +22,16 @@ from .states import BondState, bond_states
 
 @derived
 def owned_bonds(world: World) -> Mapping[Address, Address | None]:
-    """The bonds that belong to the operator: the radio of each device, None for any radio.
+    """Return the address of each device whose bond belongs to the operator, with its radio.
 
-    A device has one bond. If it is paired again on another radio, the newest pairing counts.
+    The radio is None if only a Peripheral without a valid radio label names the device. A bond on
+    any radio then counts. The operator owns one bond for each device: if the device is paired again
+    on another radio, the newest pairing counts.
     """
     states = _loaded(world)
     newer = (key for key, state in states.items() if state is BondState.NEWER)
     return {
-        # A late watch must not take a controller away.
+        # A controller must keep working while the watches have not yet delivered its objects.
         **{key[1]: key[0] for key, state in states.items() if state is BondState.UNREAD},
         **{address: known.adapter for address, known in world.objects.peripherals.items()},
         **{address: bond.adapter for address, bond in world.objects.bonds.items()},
@@ -39,19 +41,23 @@ def owned_bonds(world: World) -> Mapping[Address, Address | None]:
 
 @derived
 def _loaded(world: World) -> Mapping[BondKey, BondState]:
+    """Return the state of each bond that bluetoothd has loaded."""
     return {key: state for key, state in bond_states(world).items() if key in loaded_keys(world)}
 
 
 def _number(world: World, key: BondKey) -> int:
+    """Return the number of the recorded pairing that made a bond, or 0 if there is no record."""
     pairing_record = pairing_record_of(world, key)
     return pairing_record.number if pairing_record else 0
 
 
 def paired_device(world: World, request: PairingRequest) -> Address | None:
-    """The device whose bond was made for an open request; None while there is no such bond.
+    """Return the address of the device that an open PairingRequest has paired, or None.
 
-    The ticket shows that, and later the Secret. An older bond of the device does not count, also
-    if the request had paired it and the new keys were lost with the pod.
+    The pairing record shows for which request a bond was made, and once the bond is saved its
+    Secret shows that. An older bond of the device does not count, even if the request had paired
+    the device and the new keys were lost with the pod. The result is also None if another namespace
+    owns the device.
     """
     adapter = request.adapter
     address = candidate(world, request)
@@ -61,7 +67,8 @@ def paired_device(world: World, request: PairingRequest) -> Address | None:
     stored = world.objects.bonds.get(address)
     state = _loaded(world).get((adapter, address))
     if stored is not None and stored.namespace not in ("", metadata.namespace):
-        # The device advertised a private address, so only the pairing has shown whose it is.
+        # Another namespace owns the device. The device advertised a private address, so its owner
+        # became known only through the pairing.
         return None
     if state is BondState.STORED:
         return address if stored is not None and stored.request == metadata.uid else None
@@ -74,9 +81,10 @@ def paired_device(world: World, request: PairingRequest) -> Address | None:
 
 
 def is_first_to_approve(world: World, request: PairingRequest) -> bool:
-    """Whether no other open request for the same radio approved the same device earlier.
+    """Return whether a PairingRequest approved its device before any other open request did.
 
-    Only the first one can pair the device. So it is known for which request a bond was made.
+    Only requests for the same radio and device with the condition Pairing are compared. The first
+    of them alone may pair the device, so that it is known for which request a bond was made.
     """
 
     def approval(other: PairingRequest) -> tuple[str, str]:
@@ -93,7 +101,11 @@ def is_first_to_approve(world: World, request: PairingRequest) -> bool:
 
 
 def foreign_bonds(world: World, adapter: Address) -> tuple[Device, ...]:
-    """The devices on a radio whose bonds are neither the operator's nor the host's, by address."""
+    """Return the devices on a radio whose bonds belong to neither the operator nor the host.
+
+    This includes a device whose bond the operator owns on another radio. The devices are sorted by
+    address. The result is empty until the Kubernetes objects have been listed.
+    """
     if world.cluster is None:
         return ()
     owned = owned_bonds(world)

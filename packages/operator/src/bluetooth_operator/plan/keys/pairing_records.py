@@ -1,4 +1,14 @@
-"""Which bonds this node has, and which PairingRequest each new one was made for."""
+"""Lists the keys on this node, and finds the PairingRequest for which each new key was made.
+
+bluetoothd stores a key without saying when or for whom it was made. Suppose that the operator's
+container restarts just after a user has paired a gamepad again. The disk then contains one key for
+the gamepad and its Secret contains another, and the keys do not show which is newer.
+
+So just before each pairing, the operator writes a `PairingRecord` into its ledger. The record names
+the request and the device, and lists digests of the keys that the radio had at that moment. If the
+gamepad now has a key that is not in that list, the recorded pairing has made it. `plan.keys.states`
+then decides whether that key replaces the key in the Secret.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +25,10 @@ from ...world import World, derived
 
 @derived
 def loaded_keys(world: World) -> Mapping[BondKey, Digests]:
-    """The pairing of each device that bluetoothd shows as bonded; empty without a key on disk."""
+    """Return the key digests of each bond that bluetoothd has loaded, by radio and device.
+
+    The digests are computed from the bond's files, so they are empty if no key is on disk.
+    """
     bonded = (
         (device.adapter_address, device.address)
         for device in world.bluez.devices.values()
@@ -26,13 +39,21 @@ def loaded_keys(world: World) -> Mapping[BondKey, Digests]:
 
 @derived
 def local_keys(world: World) -> Mapping[BondKey, Digests]:
-    """Those, and the ones that are only on the disk, such as those of an unplugged radio."""
+    """Return the key digests of the bonds on this node, by radio and device.
+
+    The result includes every bond that bluetoothd has loaded, and each bond in the ledger whose key
+    is only on disk, such as a bond of an unplugged radio.
+    """
     on_disk = {key: digests(files) for key, files in world.changing_files.items()}
     return {key: keys for key, keys in on_disk.items() if keys} | dict(loaded_keys(world))
 
 
 def pairing_record_of(world: World, key: BondKey) -> PairingRecord | None:
-    """The ticket with which the present bond was made; None if it is older than all tickets."""
+    """Return the record of the pairing that made the present key of a bond on this node.
+
+    Returns None if this node has no such bond, if no pairing of the device is recorded, or if the
+    key already existed before the recorded pairing. If several records match, the latest counts.
+    """
     adapter, device = key
     keys = local_keys(world).get(key)
     requests = open_requests(world)
@@ -51,24 +72,29 @@ def pairing_record_of(world: World, key: BondKey) -> PairingRecord | None:
 
 @derived
 def open_requests(world: World) -> Mapping[str, PairingRequest]:
-    """The requests with the phase Open, by UID."""
+    """Return the PairingRequests whose phase is Open, by their UID."""
     return {r.metadata.uid: r for r in world.objects.requests if r.status.phase == "Open"}
 
 
 def is_pairing(world: World) -> bool:
-    """Whether a pairing runs, which a restart of bluetoothd would end."""
+    """Return whether this node is pairing a device now, which restarting bluetoothd would abort."""
     return any(window.approved for window in world.windows.values())
 
 
 def candidate(world: World, request: PairingRequest) -> Address | None:
-    """The address under which the device of a request is bonded, if it is."""
+    """Return the address under which to look for the bond of a PairingRequest's device.
+
+    That is the identity address that the pairing has revealed, or else the address that the user
+    approved. Returns None if neither is known. The bond need not exist.
+    """
     return _identity(world, request) or request.device
 
 
 def _identity(world: World, request: PairingRequest | None) -> Address | None:
-    """The address that the pairing has shown, which differs from an advertised private one.
+    """Return the identity address that a request's pairing has revealed, or None if it is unknown.
 
-    `status.peripheral` has it too, because the window is lost when the operator restarts.
+    It differs from the approved address if the device advertised a private address. The state of
+    the pairing window is lost when the operator restarts, so `status.peripheral` is read as well.
     """
     if request is None:
         return None

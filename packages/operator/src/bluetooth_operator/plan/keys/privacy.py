@@ -1,11 +1,13 @@
-"""Whether the radios of this node use private addresses for LE: `Adapter.spec.privacy`.
+"""Decides whether the radios of this node use private addresses for LE (`Adapter.spec.privacy`).
 
-bluetoothd has one setting for all radios, and reads it and their identity keys when it starts. A
-change makes the LE bonds of a radio useless, so the radios of a node have to agree.
+bluetoothd has one privacy setting for all radios, and reads the setting and the radios' identity
+keys only when it starts. A change makes the LE bonds of a radio useless, so the radios of a node
+have to agree.
 
-A radio without `spec.privacy` and without bonds has nothing to lose, and follows the other radios.
-An annotation of its Adapter records the mode that it has followed. That tells it apart, after its
-first pairing, from a radio whose devices were paired while privacy was off.
+A radio without `spec.privacy` and without bonds has nothing to lose, so it follows the mode of the
+other radios. An annotation of its Adapter records the mode that it has followed. After the radio's
+first pairing, that annotation distinguishes it from a radio whose devices were paired while privacy
+was off.
 """
 
 from __future__ import annotations
@@ -25,6 +27,10 @@ from .identity_keys import to_replace
 
 
 def _is_follower(world: World, radio: Address) -> bool:
+    """Return whether a radio adopts the privacy mode of the other radios on its node.
+
+    It does if it has no `spec.privacy`, and has either followed a mode before or no stored bonds.
+    """
     adapter = world.objects.adapters.get(radio)
     if adapter is not None and (adapter.spec.privacy or adapter.followed_privacy):
         return not adapter.spec.privacy
@@ -33,7 +39,7 @@ def _is_follower(world: World, radio: Address) -> bool:
 
 @derived
 def _modes(world: World) -> frozenset[str]:
-    """Return the modes that the radios of this node need; empty if any mode suits them."""
+    """Return the privacy modes that the radios of this node need; empty if any mode suits them."""
     adapters = [world.objects.adapters[r] for r in world.radios() if r in world.objects.adapters]
     chosen = {adapter.spec.privacy for adapter in adapters} - {""}
     followed = {adapter.followed_privacy for adapter in adapters} - {""}
@@ -43,7 +49,11 @@ def _modes(world: World) -> frozenset[str]:
 
 
 def desired(world: World) -> Privacy:
-    """Return the mode that all radios need. If they differ, privacy is off."""
+    """Return the privacy setting with which bluetoothd should run on this node.
+
+    If the radios need different modes, privacy is off. The present setting is kept while the node
+    serves no radio, or while the objects of a radio have not been listed.
+    """
     if not world.radios() or world.unread_radios():
         return world.privacy
     mode, *others = _modes(world) or {NO_PRIVACY}
@@ -51,7 +61,11 @@ def desired(world: World) -> Privacy:
 
 
 def records(world: World) -> Iterator[Annotate]:
-    """Record the mode that each following radio has, and forget it when a user sets a mode."""
+    """Yield the actions that annotate each Adapter with the privacy mode that its radio follows.
+
+    A radio without `spec.privacy` can follow the mode of the node's other radios. The annotation is
+    removed when a user sets `spec.privacy`.
+    """
     if world.unread_radios() or len(_modes(world)) > 1:
         return
     mode = desired(world).mode
@@ -66,12 +80,19 @@ def records(world: World) -> Iterator[Annotate]:
 
 
 def replaced_keys(world: World) -> frozenset[Address]:
-    """Return the radios that have to get the identity key of their Secret instead of their own."""
+    """Return the radios that use privacy and must get the identity key from their Secret.
+
+    The key from the Secret overwrites the different key that this node has.
+    """
     return to_replace(world) & desired(world).radios
 
 
 def awaits_privacy(world: World) -> bool:
-    """Whether bluetoothd has another setting or an unknown one, or lacks the key of a radio."""
+    """Return whether bluetoothd has yet to be restarted with the desired privacy setting.
+
+    That is the case if its present setting differs or cannot be read, or if it lacks the right
+    identity key of a radio.
+    """
     if world.privacy.problem or replaced_keys(world):
         return True
     wanted = desired(world)
@@ -79,14 +100,14 @@ def awaits_privacy(world: World) -> bool:
 
 
 def privacy_problem(world: World) -> str:
-    """Why the setting cannot be applied; empty unless that is known."""
+    """Return why the desired privacy setting cannot be applied; empty if no problem is known."""
     if world.privacy.problem:
         return world.privacy.problem
     return world.failures.get(SetPrivacy(Privacy()).target, "") if awaits_privacy(world) else ""
 
 
 def conflict(world: World) -> Iterator[Condition]:
-    """The condition for each radio of a node whose radios ask for different modes."""
+    """Yield the condition PrivacyConflict if this node's radios need different privacy modes."""
     if len(_modes(world)) > 1:
         radios = ", ".join(radio.dashes for radio in sorted(world.radios()))
         message = (

@@ -1,10 +1,25 @@
-"""Which key wins: one state for each bond of this node. docs/how-it-works/keys.md explains them.
+"""Decides whether each key on this node is to be kept, saved, replaced or removed.
 
-A device has one valid key, that of its last pairing. Numbers order the pairings: see
-`PairingRecord`. But
-a restored datastore hands its numbers out again, and lacks Secrets that nobody has deleted. So a
-key loses only in a history of the server that provably had it: one with its receipt, or, if it was
-never stored, with its request.
+A device has one valid key, the key of its last pairing. One copy is in bluetoothd's storage
+directory on the node, and one is in a Secret. When the two differ, the node must not destroy the
+only copy of the valid key.
+
+For example, a node has the key of a gamepad, but the gamepad's Secret and Peripheral are missing.
+Perhaps a user has unpaired the gamepad, and the node must remove the key. Or the datastore was
+restored from a snapshot that is older than the pairing, and the node has the last copy. The missing
+objects look the same in both cases.
+
+Each pairing has a number, and the higher number is the later pairing (see
+`kinds.ledger.PairingRecord`). That is not enough, because a restored datastore issues the same
+numbers again. So the node gives up a key only if it can prove that the present datastore knew about
+that key. There are two proofs:
+
+* The node's Lease lists the key's receipt, a hash that the node adds when it has seen the key in a
+  Secret. A restore to an earlier time removes the receipt together with the Secret.
+* For a key that was never saved, the PairingRequest that made the key still exists.
+
+Without proof, the node holds the key: it saves the key in a separate Secret, and a user decides.
+`judge` contains the decision table, and docs/how-it-works/keys.md explains it for users.
 """
 
 from __future__ import annotations
@@ -22,21 +37,45 @@ from .pairing_records import local_keys, open_requests, pairing_record_of
 
 
 class BondState(Enum):
-    """How a bond of this node relates to the objects of its device."""
+    """The result of comparing a key on this node with its Secret and its Peripheral or Adapter.
 
-    UNREAD = auto()  # they are being read afresh
-    STORED = auto()  # the Secret has the same pairing
-    NEWER = auto()  # it has to be saved
-    SUPERSEDED = auto()  # the device was paired again since
-    REVOKED = auto()  # a user has unpaired the device, or discarded the held key
-    DOUBTFUL = auto()  # it may be the only copy of the valid key, and has to be held
-    HELD = auto()  # a Secret holds it until a user decides
-    FOREIGN = auto()  # the operator has neither made nor restored it
+    The state decides whether the node keeps, saves, replaces or removes its copy of the key.
+    """
+
+    # The watches do not show yet whether the Secret and the Peripheral exist. The node changes
+    # nothing until it has read them.
+    UNREAD = auto()
+    # The Secret contains the same key. The node removes its copy only if the radio has moved to
+    # another node.
+    STORED = auto()
+    # The key on this node is the valid key, and the Secret is missing or contains an earlier key.
+    # The node saves its key in the Secret.
+    NEWER = auto()
+    # The device was paired again later, and the Secret contains that later key. The node loads that
+    # key if it is for the same radio, and otherwise removes its own key.
+    SUPERSEDED = auto()
+    # A user has unpaired the device, or has discarded the held copy of this key. The node removes
+    # the key, or replaces it if the device has a Secret for the same radio.
+    REVOKED = auto()
+    # The node cannot prove whether the key is valid, and it may have the only copy. The node saves
+    # the key in a separate Secret, after which the state is HELD.
+    DOUBTFUL = auto()
+    # A separate Secret contains this key until a user adopts or discards it. The node blocks the
+    # device, or loads the key from the device's ordinary Secret if that is for the same radio.
+    HELD = auto()
+    # The operator has neither made nor restored this key; for example, another client of bluetoothd
+    # has paired the device. The key is not saved, and the device is blocked unless the bond belongs
+    # to the host (see `host_bonds`). A bond in doubt that has no key on disk also gets this state.
+    FOREIGN = auto()
 
 
 @derived
 def bond_states(world: World) -> Mapping[BondKey, BondState]:
-    """The state of each bond in the ledger, and of each one on a radio that is served here."""
+    """Return the `BondState` of each bond on this node, by radio and device.
+
+    A bond is included if the ledger lists it or this operator serves its radio. The bonds of a
+    radio whose Kubernetes objects have not been listed yet are left out.
+    """
     recorded = {key for key in world.ledger.bonds if key[0] not in world.unread_radios()}
     keys = (key for key in local_keys(world) if key in recorded or key[0] in world.radios())
     return {key: _state(world, key) for key in keys}
@@ -44,21 +83,25 @@ def bond_states(world: World) -> Mapping[BondKey, BondState]:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Copies:
-    """What this node and the cluster have of one key."""
+    """The facts from which `judge` derives the state of one key: the node's copy and the Secret."""
 
-    # The digests of the key on this node, and the Secret of its device or radio.
+    # The digests of the key on this node.
     keys: Digests
+    # The Secret of the device, or for an identity key the Secret of the radio; None if missing.
     stored: StoredBond | None
+    # The record of the pairing that made the key on this node; None if the ledger contains none.
     pairing_record: PairingRecord | None = None
-    # The operator has made or restored the key on this node.
+    # Whether the operator has made or restored the key on this node.
     is_known: bool
-    # The watches do not show yet whether the Secret and its owner exist.
+    # Whether the watches have yet to show if the Secret and the Peripheral or Adapter exist.
     is_unread: bool
-    # The Peripheral of the device exists, or for an identity key the Adapter.
+    # Whether the device has a Peripheral that does not name another radio. For an identity key,
+    # whether the Adapter exists or the radio is plugged in here.
     has_owner: bool
 
 
 def _state(world: World, key: BondKey) -> BondState:
+    """Return the state of a device's bond: the result of `judge`, corrected for special cases."""
     adapter, device = key
     peripheral = world.objects.peripherals.get(device)
     pairing_record = pairing_record_of(world, key)
@@ -72,29 +115,39 @@ def _state(world: World, key: BondKey) -> BondState:
     )
     state = judge(world, key, copies)
     if state is BondState.NEWER and adapter not in world.owned_adapters():
-        state = BondState.DOUBTFUL  # only the operator of its radio writes a Secret
+        # Only the operator that serves a radio may write the ordinary Secrets of its bonds.
+        state = BondState.DOUBTFUL
     is_deleted = peripheral is not None and peripheral.metadata.deleting
     if state is BondState.NEWER and is_deleted and not _is_of_this_history(world, key, copies):
-        # A restored snapshot contains an unpairing, and the device was paired again after it.
+        # A restored datastore snapshot contains an unfinished unpairing, and the device was paired
+        # again after that snapshot. The user did not mean to delete this later key.
         state = BondState.DOUBTFUL
     if state is BondState.DOUBTFUL and not copies.keys:
-        return BondState.FOREIGN  # the disk has nothing that could be held
+        # The disk contains no key that could be held.
+        return BondState.FOREIGN
     return state
 
 
 def judge(world: World, key: BondKey, copies: Copies) -> BondState:
-    """Return the state of a bond's key or of an identity key: the first row that applies."""
+    """Return the state of a device's key or a radio's identity key by comparing it with its Secret.
+
+    The first row of the decision table that applies gives the state. If no row applies, the state
+    is DOUBTFUL.
+    """
     keys = copies.keys
     pairing_record = copies.pairing_record
     stored = copies.stored
+    # The Secret, if it is for the same radio as the key on this node.
     here = stored if stored is not None and stored.adapter == key[0] else None
     rows = (
+        # A request has just made the key, and nothing has invalidated the key since.
         (pairing_record is not None and _is_valid(world, key, pairing_record), BondState.NEWER),
         (here is not None and same_digests(keys, digests(here.files)), BondState.STORED),
         (copies.is_known and copies.is_unread, BondState.UNREAD),
         (receipt(key, keys, is_held=True) in held_receipts(world), BondState.HELD),
+        # The Lease shows that a held Secret contained the key, and a user has deleted that Secret.
         (receipt(key, keys, is_held=True) in world.receipts, BondState.REVOKED),
-        # Only a deleted Peripheral unpairs, and not a deleted Secret.
+        # Deleting only the Secret does not unpair a device. The user has to delete the Peripheral.
         (stored is None and copies.has_owner, BondState.NEWER),
         (not copies.is_known and here is None, BondState.FOREIGN),
         (stored is None and _was_unpaired(world, key, pairing_record), BondState.REVOKED),
@@ -108,31 +161,50 @@ def judge(world: World, key: BondKey, copies: Copies) -> BondState:
 
 
 def _is_of_this_history(world: World, key: BondKey, copies: Copies) -> bool:
-    """Whether the server's present history contains this key, or the request that has made it."""
+    """Return whether the present datastore provably knows about a key on this node.
+
+    For a key with a pairing record, the proof is that its PairingRequest exists. For any other key,
+    the proof is its receipt in the node's Lease.
+    """
     if copies.pairing_record is not None:
         return _has_request(world, copies.pairing_record)
     return receipt(key, copies.keys) in world.receipts
 
 
 def _is_valid(world: World, key: BondKey, pairing_record: PairingRecord) -> bool:
-    """Whether no later pairing and no decision of a user has overtaken the ticket."""
+    """Return whether the key that a recorded pairing has made is still to be saved in the Secret.
+
+    That is not the case if the Secret already contains this or a later pairing, or if another
+    namespace owns the device on another radio. If the device has neither a Secret nor a Peripheral,
+    the key is saved only for a first pairing whose request is still open; otherwise a user may have
+    unpaired the device. The result is also False if a restore of the datastore may have made the
+    pairing numbers incomparable.
+    """
     adapter, device = key
     stored = world.objects.bonds.get(device)
     if stored is not None:
-        # The device advertised a private address, so only the pairing has shown whose it is.
+        # Another namespace can own the device: if the device advertised a private address, its
+        # owner became known only through the pairing.
         is_taken = stored.adapter != adapter and stored.namespace not in (
             "",
             pairing_record.namespace,
         )
+        # The two numbers can be compared if the Secret's number has not risen since the record was
+        # written, or if the request exists, so that no restore has gone back to before the request.
         is_comparable = stored.pairing <= pairing_record.over or _has_request(world, pairing_record)
         return pairing_record.number > stored.pairing and is_comparable and not is_taken
     if device in world.objects.peripherals or device in world.objects.unread:
         return True
+    # Neither object exists. That is expected only for a first pairing whose request is still open.
     return not pairing_record.had_secret and pairing_record.request in open_requests(world)
 
 
 def _was_unpaired(world: World, key: BondKey, pairing_record: PairingRecord | None) -> bool:
-    """Whether the missing Secret was deleted, and not lost with a part of the server's history."""
+    """Return whether a bond's Secret is missing because it was deleted, and not lost in a restore.
+
+    That requires proof that the present datastore once contained the Secret: a receipt in the
+    node's Lease, or the PairingRequest of a pairing that began while the Secret existed.
+    """
     if pairing_record is None:
         return has_receipt(world, key)
     return pairing_record.had_secret and (
@@ -141,15 +213,23 @@ def _was_unpaired(world: World, key: BondKey, pairing_record: PairingRecord | No
 
 
 def _is_behind(world: World, stored: StoredBond) -> bool:
-    """Whether the Secret of a bond has an earlier key than the disk."""
+    """Return whether the Secret of a bond contains an earlier key than this node's disk.
+
+    The caller has already found that the two keys differ, and that no recorded pairing has made the
+    key on disk.
+    """
     key = (stored.adapter, stored.device)
     keys = digests(stored.files)
     shared = world.ledger.pairing_of(key)
     if shared is None:
         return False
     if same_digests(shared.keys, keys):
-        return True  # an administrator has paired the device with bluetoothctl
-    # A backup has replaced the Secret, or the datastore is from the time when this node had it.
+        # Only the key on disk has changed: an administrator has paired the device with
+        # bluetoothctl.
+        return True
+    # The numbers can be compared in two cases. The Lease lists this node's key, so the Secret was
+    # replaced from a backup. Or the Lease lists the Secret's key, so the datastore was restored to
+    # a time when this node had that key.
     is_comparable = has_receipt(world, key) or receipt(key, keys) in world.receipts
     return shared.number > stored.pairing and is_comparable
 
@@ -157,7 +237,11 @@ def _is_behind(world: World, stored: StoredBond) -> bool:
 def _is_ahead(
     world: World, key: BondKey, pairing_record: PairingRecord | None, stored: StoredBond
 ) -> bool:
-    """Whether the Secret has the key of a later pairing."""
+    """Return whether the Secret provably contains the key of a later pairing than this node's key.
+
+    The pairing numbers count only if the datastore knows about this node's key, through the
+    PairingRequest that made it or through its receipt in the Lease.
+    """
     if pairing_record is not None:
         return stored.pairing >= pairing_record.number and _has_request(world, pairing_record)
     shared = world.ledger.pairing_of(key)
@@ -165,16 +249,21 @@ def _is_ahead(
 
 
 def has_receipt(world: World, key: BondKey) -> bool:
-    """Whether the server's history has the last pairing that this node has seen in the Secret."""
+    """Return whether the Lease lists the key that this node last shared with a bond's Secret.
+
+    If it does, the present datastore once contained that key. So the datastore was not restored to
+    a time before the key was saved.
+    """
     shared = world.ledger.pairing_of(key)
     return shared is not None and receipt(key, shared.keys) in world.receipts
 
 
 def _has_request(world: World, pairing_record: PairingRecord) -> bool:
+    """Return whether the PairingRequest of a pairing record still exists, in any phase."""
     return any(request.metadata.uid == pairing_record.request for request in world.objects.requests)
 
 
 @derived
 def held_receipts(world: World) -> frozenset[str]:
-    """The receipts that the held Secrets stand for."""
+    """Return the receipts (hashes) of the keys that wait in held Secrets for a user's decision."""
     return frozenset(bond.held for bond in world.objects.held)

@@ -1,4 +1,7 @@
-"""The conditions of an Adapter about keys that need a user: foreign, held and revived ones."""
+"""Builds the conditions of an Adapter that ask a user to decide about keys.
+
+They report foreign bonds, held keys, and changes that a restore of the datastore has undone.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,11 @@ MAX_LISTED = 8  # devices in one message
 
 
 def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
-    """Those that a radio has now."""
+    """Yield the Adapter conditions about keys that currently apply to a radio.
+
+    ForeignBonds lists devices that were paired without a PairingRequest. HeldKeys lists keys that
+    wait for a user's decision. DatastoreRestored says what a restore of the datastore has undone.
+    """
     states = bond_states(world)
     unowned = foreign_bonds(world, radio)
     if foreign := [it for it in unowned if states.get(it.key) is BondState.FOREIGN]:
@@ -49,7 +56,10 @@ def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
 
 
 def _held_keys(world: World, radio: Address) -> Iterator[str]:
-    """Yield sentences about the held keys of a radio's devices, and about its held identity key."""
+    """Yield the sentences that tell a user which keys of a radio are held, and how to decide.
+
+    One text covers the keys of the radio's devices, and another covers its identity key.
+    """
     held = [bond for bond in world.objects.held if bond.adapter == radio]
     if devices := sorted({bond.device.dashes for bond in held if not bond.is_identity}):
         yield (
@@ -66,7 +76,10 @@ def _held_keys(world: World, radio: Address) -> Iterator[str]:
 
 
 def left_alone(world: World, radio: Address) -> str:
-    """A sentence about the bonds of the host on a radio, or nothing."""
+    """Return a text that lists the devices which were paired with a radio before the operator ran.
+
+    The text begins with a space, to be appended to a message. It is empty without such devices.
+    """
     found = [_label(it) for key, it in host_bonds(world).items() if key[0] == radio]
     if not found:
         return ""

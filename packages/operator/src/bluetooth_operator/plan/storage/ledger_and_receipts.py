@@ -1,4 +1,7 @@
-"""What this node records about its keys: the ledger on its disk, and the receipts in its Lease."""
+"""Derives what this node records about its keys: its ledger file and the receipts in its Lease.
+
+`kinds.ledger` explains both.
+"""
 
 from __future__ import annotations
 
@@ -15,14 +18,20 @@ from ..keys.states import BondState, bond_states, held_receipts
 
 @dataclass(frozen=True, slots=True)
 class Storage:
-    """The desired ledger, and the bonds of which only files without a key are left to remove."""
+    """The desired state of bluetoothd's storage directory: the ledger, and leftovers to delete."""
 
+    # The ledger to write.
     ledger: Ledger
+    # The bonds whose remaining files are to be deleted. These files contain no key.
     removed: frozenset[BondKey] = frozenset()
 
 
 def storage(world: World) -> Storage:
-    """Record the bonds that are stored, and forget those that this node no longer needs."""
+    """Return the desired ledger, and the bonds whose leftover files are to be deleted.
+
+    The ledger records each bond whose key is also in its Secret. It drops finished pairing records,
+    and the bonds that this node no longer needs.
+    """
     ledger = world.ledger
     pairing_records = {
         key: pairing_record
@@ -32,11 +41,12 @@ def storage(world: World) -> Storage:
     removed = frozenset(
         k for k in ledger.bonds if k not in pairing_records and not _is_needed(world, k)
     )
-    # A pairing begins by removing the old bond. If it has made no new one, that is loaded again.
+    # A pairing begins by removing the old bond. If it has made no new bond, the entry of the old
+    # bond is dropped, which makes the operator load that bond from its Secret again.
     failed = ledger.pairing_records.keys() - pairing_records.keys() - loaded_keys(world).keys()
     stored = {key: keys for key, keys in ledger.stored.items() if key not in removed | failed}
     secrets = (world.objects.bonds[key[1]] for key in _in_state(world, BondState.STORED))
-    # A block counts before it has reached the Secret.
+    # The ledger records that a user has blocked a device even before the Secret says so.
     shared = (
         replace(bond, is_blocked=bond.is_blocked or is_untrusted(world, bond.device))
         for bond in secrets
@@ -46,7 +56,11 @@ def storage(world: World) -> Storage:
 
 
 def receipts(world: World) -> frozenset[str]:
-    """Those of the keys that are in a Secret now, and the listed ones that still decide a state."""
+    """Return the receipts (hashes of keys) that this node should list in its Lease.
+
+    A receipt is added when an ordinary or a held Secret contains a key of this node. A receipt that
+    is already listed stays for as long as the state of a key on this node can depend on it.
+    """
     bonds = world.objects.bonds
     keys = local_keys(world)
     in_secrets = {
@@ -66,6 +80,11 @@ def _in_state(world: World, wanted: BondState) -> list[BondKey]:
 
 
 def _is_needed(world: World, key: BondKey) -> bool:
+    """Return whether the ledger must keep its entries for a bond.
+
+    It must while the key is on this node, while the bond is loaded on or belongs to a radio that
+    this operator serves, and while the objects that would show this have not been read.
+    """
     adapter, device = key
     if local_keys(world).get(key) or adapter in world.unread_radios():
         return True
@@ -74,14 +93,17 @@ def _is_needed(world: World, key: BondKey) -> bool:
 
 
 def _is_running(world: World, key: BondKey) -> bool:
-    """Whether the request of a ticket is open, and no Secret has a bond for it yet."""
+    """Return whether a pairing record's request is open, and its bond is not yet in a Secret."""
     request = world.ledger.pairing_records[key].request
     stored = world.objects.bonds.get(key[1])
     return request in open_requests(world) and not (stored and stored.request == request)
 
 
 def _is_used_up(world: World, key: BondKey) -> bool:
-    """Whether a ticket has made no bond, or one that is stored. Only a running radio shows it."""
+    """Return whether a pairing record is obsolete: it has led to no bond, or the bond is saved.
+
+    Only a radio that is switched on shows this, so the result is False for any other radio.
+    """
     radio = world.radios().get(key[0])
     if radio is None or not radio.powered:
         return False

@@ -1,4 +1,8 @@
-"""What is done with the keys that this node has: one step for each state. `saving` stores them."""
+"""Plans when keys are loaded into bluetoothd, removed from this node, or held for a user.
+
+The action for each key follows from its `BondState`. The module `saving_to_secrets` plans the
+writes of the ordinary bond Secrets.
+"""
 
 from __future__ import annotations
 
@@ -32,10 +36,16 @@ from .radio_readiness import to_load
 
 
 def local_bonds(world: World) -> Iterator[Action]:
-    """Give bluetoothd the bonds that it lacks, and take those from it that it must not have."""
+    """Yield the actions that load, remove or hold keys, so that bluetoothd has the right bonds.
+
+    The actions also save identity keys, apply the privacy setting, and maintain the held Secrets.
+    Actions that restart bluetoothd wait until no pod uses a connected device. During a pairing,
+    only identity keys are handled.
+    """
     yield from identity_steps(world)
     if is_pairing(world):
-        return  # a restart would end it, and its bond is not yet what it will be
+        # A restart would abort the pairing, and the bond of its device is not final yet.
+        return
     if to_load(world) and not (world.storage_problem or devices_in_use(world)):
         replaced = (
             b.device for b in to_load(world) if local_keys(world).get((b.adapter, b.device))
@@ -55,6 +65,7 @@ def local_bonds(world: World) -> Iterator[Action]:
 
 
 def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
+    """Yield the action that removes or holds one key on this node, if its state calls for one."""
     has_left = key[0] not in world.owned_adapters()
     stored = world.objects.bonds.get(key[1])
     match state:
@@ -64,7 +75,8 @@ def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
             if has_left:
                 yield from _remove(world, key)
         case BondState.SUPERSEDED | BondState.REVOKED:
-            # Otherwise `to_load` replaces it.
+            # If the Secret is for this radio and the radio is still here, `to_load` replaces the
+            # key instead.
             if has_left or stored is None or stored.adapter != key[0]:
                 yield from _remove(world, key)
         case BondState.DOUBTFUL:
@@ -76,15 +88,18 @@ def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
 
 
 def _remove(world: World, key: BondKey) -> Iterator[Unpair | RemoveFiles]:
+    """Yield the action that removes a bond: through bluetoothd if it is loaded, else from disk."""
     radio = world.radios().get(key[0])
     observed_versions = ObservedVersions.of(world, key[1])
     if key not in loaded_keys(world):
         yield RemoveFiles(*key, observed_versions)
-    elif radio is not None and radio.powered:  # bluetoothd refuses it while the radio is off
+    # bluetoothd refuses to remove a device while the radio is off.
+    elif radio is not None and radio.powered:
         yield Unpair(*key, observed_versions)
 
 
 def _held(world: World, key: BondKey) -> StoredBond:
+    """Return the content of the separate Secret that is to hold a doubtful key of this node."""
     last = world.ledger.stored.get(key, StoredPairing({}))
     origin = pairing_record_of(world, key) or last
     name = receipt(key, local_keys(world)[key], is_held=True)
@@ -95,9 +110,11 @@ def _held(world: World, key: BondKey) -> StoredBond:
 
 
 def _keep(world: World, held: StoredBond) -> Iterator[Delete | SaveBond]:
-    """A held key is useless when a request has paired the device since.
+    """Yield the action that deletes an obsolete held Secret, or updates its encryption key.
 
-    The number alone does not show that, because a backup can bring one from another history.
+    A held key is obsolete if a PairingRequest has paired the device since. The pairing number alone
+    does not prove that, because a Secret from a backup can carry a number from another history of
+    the datastore. So the request must also still exist.
     """
     stored = world.objects.bonds.get(held.device)
     version = held.version

@@ -1,4 +1,4 @@
-"""One state for each radio of this node, and the keys that bluetoothd has yet to load for it."""
+"""Derives how ready each radio of this node is, and which bonds bluetoothd has yet to load."""
 
 from __future__ import annotations
 
@@ -20,22 +20,32 @@ from .removed_bonds import to_reload
 
 
 class RadioState(Enum):
-    """How far a radio is from being usable."""
+    """The readiness of a radio: either it is usable, or the state says what prevents that."""
 
+    # The operator cannot reach bluetoothd.
     NO_BLUETOOTHD = auto()
+    # bluetoothd runs, but does not show the radio.
     UNPLUGGED = auto()
+    # rfkill blocks the radio.
     RFKILLED = auto()
-    UNLOADABLE = auto()  # keys have to be loaded, and that fails
-    WAITING = auto()  # keys have to be loaded, after a game or a pairing
+    # Keys or the privacy setting have to be loaded, and loading fails.
+    UNLOADABLE = auto()
+    # Keys or the privacy setting have to be loaded. The restart of bluetoothd for that waits until
+    # no pod uses a connected device and no pairing runs.
+    WAITING = auto()
+    # bluetoothd is being restarted to load keys or the privacy setting.
     LOADING = auto()
-    STARTING = auto()  # it is being switched on
-    OFF = auto()  # that fails, or takes longer
+    # The radio is being switched on.
+    STARTING = auto()
+    # The radio is off and will not be on in a moment: switching it on fails, or a pairing runs.
+    OFF = auto()
+    # The radio is on, and bluetoothd has loaded its keys.
     READY = auto()
 
 
 @derived
 def radio_states(world: World) -> Mapping[Address, RadioState]:
-    """The state of each radio that this operator serves."""
+    """Return the readiness of each radio that this operator serves, by the radio's address."""
     return {address: _state(world, address) for address in world.owned_adapters()}
 
 
@@ -57,22 +67,27 @@ def _state(world: World, address: Address) -> RadioState:
 
 
 def is_starting(world: World, adapter: Address | None) -> bool:
-    """Whether a radio is about to be usable. Its objects then keep their status for that moment."""
+    """Return whether a radio is about to be usable.
+
+    That is the case while its keys are being loaded or it is being switched on. For that short
+    time, the callers leave the status of the radio's objects unchanged.
+    """
     state = None if adapter is None else radio_states(world).get(adapter)
     return state in (RadioState.LOADING, RadioState.STARTING)
 
 
 def loading_problem(world: World) -> str:
-    """Why bonds cannot be loaded; empty unless that is known."""
+    """Return why bonds or the privacy setting cannot be loaded; empty if no problem is known."""
     failure = world.failures.get(LoadBonds(()).target, "")
     return world.storage_problem or failure or privacy_problem(world)
 
 
 @derived
 def to_load(world: World) -> tuple[StoredBond, ...]:
-    """Return the stored bonds of the present radios for which bluetoothd has to be restarted.
+    """Return the bonds in Secrets that bluetoothd has to be restarted for, so that it loads them.
 
-    These are the bonds that it has never loaded, and the removed bonds whose time has come.
+    These are the bonds of plugged-in radios whose key bluetoothd has not loaded yet, and the bonds
+    that another client has removed and whose back-off has expired.
     """
     return to_reload(world) + tuple(
         bond
@@ -85,6 +100,11 @@ def to_load(world: World) -> tuple[StoredBond, ...]:
 
 
 def _is_lacking(world: World, bond: StoredBond) -> bool:
+    """Return whether the key in a Secret has to be written to this node's disk.
+
+    It has to if it replaces the node's own key, or if the node has no key and its ledger does not
+    list this key. The result is False while the Peripheral is being deleted.
+    """
     key = bond.adapter, bond.device
     peripheral = world.objects.peripherals.get(bond.device)
     shared = world.ledger.stored.get(key)

@@ -50,14 +50,21 @@ def _is_removed(world: World, bond: StoredBond) -> bool:
 
 
 def _is_input_device(bond: StoredBond) -> bool:
-    """Return whether the bond is ours to restore. The program that uses a sensor may remove it."""
+    """Return whether a stored bond belongs to an input device.
+
+    The operator loads only these bonds again, because a program that uses a sensor may remove it.
+    """
     device = DeviceDescription.from_bond(bond.files.get("info", b""))
     is_announced = classify.is_input_device(device.class_of_device, device.appearance, device.uuids)
     return bool(bond.files) and (is_announced or bool(bond.snapshots))
 
 
 def reload_at(world: World, bond: StoredBond) -> float | None:
-    """Return when a removed bond may be loaded, in seconds since the epoch; None for never."""
+    """Return when a bond that another client has removed may be loaded again.
+
+    The time is in seconds since the epoch, and the wait grows with each attempt. Returns None if
+    the operator has given up.
+    """
     key = bond.adapter, bond.device
     link = world.bluez.links.get(key)
     # Without a link, the bond was removed before this process started.
@@ -71,7 +78,11 @@ def reload_at(world: World, bond: StoredBond) -> float | None:
 
 
 def to_reload(world: World) -> tuple[StoredBond, ...]:
-    """Return the removed bonds for which bluetoothd is restarted now."""
+    """Return the bonds that another client has removed and that are to be loaded again now.
+
+    Loading restarts bluetoothd. So the result is empty while a pairing window is open, or while a
+    pod or a program of the node would lose a connected device.
+    """
     if not removed_bonds(world) or world.windows or _is_in_use(world):
         return ()
     times = ((bond, reload_at(world, bond)) for bond in removed_bonds(world))
@@ -79,7 +90,10 @@ def to_reload(world: World) -> tuple[StoredBond, ...]:
 
 
 def _is_in_use(world: World) -> bool:
-    """Return whether a pod or a program of the node would lose a connected device."""
+    """Return whether a restart of bluetoothd would disconnect a device that is in use.
+
+    A device can be in use by a pod or by a program of the node.
+    """
     connected = (device for device in world.bluez.devices.values() if device.connected)
     return bool(devices_in_use(world)) or any(
         _serves_the_node(world, device) for device in connected
@@ -87,7 +101,10 @@ def _is_in_use(world: World) -> bool:
 
 
 def _serves_the_node(world: World, device: Device) -> bool:
-    """Return whether the device is anything but an input device that only pods can use."""
+    """Return whether programs of the node may be using a device.
+
+    That is assumed for every device except the operator's input devices that only pods can use.
+    """
     own: dict[Address, StoredBond | None] = {
         controller.address: controller.stored for controller in controllers(world)
     }
@@ -98,7 +115,10 @@ def _serves_the_node(world: World, device: Device) -> bool:
 
 
 def missing_bond_message(world: World, bond: StoredBond | None) -> str:
-    """Return the message for a device whose stored bond bluetoothd lacks."""
+    """Return the message for a user about a device whose bond is in a Secret but not in bluetoothd.
+
+    The message says whether the operator will load the bond again, and what the user can do.
+    """
     lacks = "bluetoothd has no keys for the device, although its bond is stored."
     restart = "Restart the operator's pod to restore the bond"
     if bond is None or bond not in removed_bonds(world):
@@ -116,6 +136,9 @@ def missing_bond_message(world: World, bond: StoredBond | None) -> str:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """Yield when each removed bond may be loaded, in seconds since the epoch."""
+    """Yield when each bond that another client has removed may be loaded again.
+
+    The times are in seconds since the epoch.
+    """
     times = (reload_at(world, bond) for bond in removed_bonds(world))
     yield from (due for due in times if due is not None)

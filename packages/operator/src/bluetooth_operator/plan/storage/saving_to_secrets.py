@@ -1,4 +1,7 @@
-"""Which bond Secrets to write: the complete bonds on disk, with snapshots of the input nodes."""
+"""Plans the writes of the Secrets that store bonds.
+
+A Secret gets the complete files of a bond from the disk, and snapshots of the device's input nodes.
+"""
 
 from __future__ import annotations
 
@@ -20,10 +23,10 @@ from ..keys.states import BondState, bond_states, has_receipt
 
 
 def secrets(world: World) -> Iterator[SaveBond]:
-    """Write each bond that is new or has changed.
+    """Yield a `SaveBond` action for each bond whose Secret is missing or out of date.
 
-    The files on disk are used only while bluetoothd reports the device as bonded. After a failed
-    restore the files exist without a bond, and they must not replace a complete Secret.
+    The files on disk are normally used only while bluetoothd reports the device as bonded. After a
+    failed restore the files exist without a bond, and they must not replace a complete Secret.
     """
     for controller in controllers(world):
         peripheral = world.objects.peripherals.get(controller.address)
@@ -37,7 +40,8 @@ def secrets(world: World) -> Iterator[SaveBond]:
         if bond == stored or (peripheral is not None and peripheral.metadata.deleting):
             continue
         if stored is not None:
-            # Without a ticket, only the receipts show that the key in the Secret is the older one.
+            # Without a pairing record, only the receipts show that the Secret contains the older
+            # key. So they are read again before that key is replaced.
             is_replaced = not (
                 bond.request or same_digests(digests(bond.files), digests(stored.files))
             )
@@ -46,20 +50,23 @@ def secrets(world: World) -> Iterator[SaveBond]:
             )
             yield SaveBond(bond, stored.version, observed_versions=observed_versions)
         elif peripheral is not None:
-            # Unpairing deletes the Secret first, so only the Peripheral shows that it is wanted.
+            # An unpairing deletes the Secret first. So only the Peripheral shows that a missing
+            # Secret should be created.
             yield SaveBond(bond, precondition=Precondition.of(PERIPHERALS, peripheral.metadata))
 
 
 def _bond(world: World, controller: Controller) -> StoredBond | None:
-    """The bond that the Secret should have; None if there is nothing to write.
+    """Return the bond that a controller's Secret should contain, or None if it must not be written.
 
-    Within one pairing the Secret loses no file and no key. A newer pairing replaces everything.
+    As long as the key is from the same pairing, the Secret keeps every file and key that it already
+    contains. A newer pairing replaces everything.
     """
     adapter = controller.adapter
     address = controller.address
     stored = controller.stored
     if stored is not None and stored.problem:
-        # It may be the only copy, which another key or a later release can read.
+        # The unreadable Secret may be the only copy of the key. Another encryption key or a later
+        # release may be able to read it.
         return None
     key = adapter, address
     files = world.bond_files.get(key)
@@ -69,7 +76,9 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
         and adapter not in world.radios()
         and not pairing_record_of(world, key)
     ):
-        files = world.files_of(key)  # it was stored before, and a new pod would lose it
+        # bluetoothd does not show the radio. The bond was in a Secret before, and would be lost
+        # with this pod, so its files are saved although bluetoothd has not loaded them.
+        files = world.files_of(key)
     here = stored if stored is not None and stored.adapter == adapter else None
     if files is None or state not in (BondState.STORED, BondState.NEWER):
         return here
@@ -90,10 +99,12 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
 
 
 def _number(world: World, key: BondKey) -> int:
-    """That of a key without a ticket.
+    """Return the pairing number with which to save a key that has no pairing record.
 
-    One from a lost history could outrank a pairing after the restore. So the key then counts as
-    made just after the one that it replaces.
+    Normally that is the higher of the numbers in the ledger and in the Secret. But without a
+    receipt, the ledger's number may be from before a restore of the datastore, and could outrank a
+    pairing that was made after the restore. The key then counts as made just after the key that it
+    replaces.
     """
     stored = world.objects.bonds.get(key[1])
     own = world.ledger.stored.get(key, StoredPairing({})).number
@@ -102,7 +113,11 @@ def _number(world: World, key: BondKey) -> int:
 
 
 def _made_with(pairing_record: PairingRecord | None, bond: StoredBond) -> StoredBond:
-    """The bond with its pairing, and with its request unless another namespace owns the device."""
+    """Return the bond with the number, the namespace and the request from its pairing record.
+
+    If another namespace already owns the device, only the number is set. Without a record, the bond
+    is returned unchanged.
+    """
     if pairing_record is None:
         return bond
     if bond.namespace in ("", pairing_record.namespace):
@@ -111,7 +126,10 @@ def _made_with(pairing_record: PairingRecord | None, bond: StoredBond) -> Stored
 
 
 def saving_problem(world: World, adapter: Address, device: Address) -> str:
-    """Why a new bond is not saved, without a full stop; empty if that may only take a moment."""
+    """Return why a new bond cannot be saved in its Secret, as a text without a full stop.
+
+    The text is empty if there is nothing to save, or if saving may only need another moment.
+    """
     key = (adapter, device)
     stored = world.objects.bonds.get(device)
     if bond_states(world).get(key) is not BondState.NEWER:

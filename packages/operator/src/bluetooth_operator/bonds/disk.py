@@ -47,7 +47,11 @@ class BondFiles:
         replaced then moves to the second mapping at once.
         """
         devices = self._bluez().devices.values()
-        bonded = [(d.adapter_address, d.address) for d in devices if d.bonded and d.adapter_address]
+        bonded = [
+            (device.adapter_address, device.address)
+            for device in devices
+            if device.bonded and device.adapter_address
+        ]
         self._files = {key: self._files[key] for key in bonded if key in self._files}
         changing = {}
         for key in {*bonded, *known}:

@@ -68,7 +68,11 @@ class Keyring:
         for marker in filter(None, map(_MARKER.fullmatch, lines)):
             if problem := format_problem(marker[1]):
                 raise KeyFileError(f"{path} cannot be read: {problem}")
-        entries = [(n, line) for n, line in enumerate(lines, 1) if line and line[0] != "#"]
+        entries = [
+            (line_number, line)
+            for line_number, line in enumerate(lines, 1)
+            if line and line[0] != "#"
+        ]
         if path and not entries:
             raise KeyFileError(f"{path} has no key")
         is_plain = bool(entries) and entries[0][1] == PLAIN

@@ -142,7 +142,7 @@ def kernel_radios() -> dict[str, Address]:
     The result is empty if the kernel cannot be asked.
     """
     try:
-        return {f"hci{each.index}": each.address for each in kernel_adapters() if each.address}
+        return {f"hci{radio.index}": radio.address for radio in kernel_adapters() if radio.address}
     except (PermissionDenied, OSError) as error:
         _log.debug("the kernel does not list its radios: %s", error)
         return {}
@@ -169,7 +169,9 @@ def write_bonds(
         of_radio = [bond for bond in bonds if bond.adapter == adapter]
         written = _write_radio(root, adapter, of_radio, keep)
         if ledger is not None:
-            ledger.write(ledger.value.with_restored(b for b in of_radio if b.device in written))
+            ledger.write(
+                ledger.value.with_restored(bond for bond in of_radio if bond.device in written)
+            )
 
 
 def _write_radio(

@@ -17,8 +17,8 @@ def is_unmigrated(adapter: Adapter) -> bool:
     An Adapter that release 0.1.0 has adopted carries the finalizers of both operators, and belongs
     to this operator.
     """
-    has = adapter.metadata.has_finalizer
-    return has(names.GO_ADAPTER_FINALIZER) and not has(names.ADAPTER_FINALIZER)
+    has_finalizer = adapter.metadata.has_finalizer
+    return has_finalizer(names.GO_ADAPTER_FINALIZER) and not has_finalizer(names.ADAPTER_FINALIZER)
 
 
 def unmigrated_message(radio: Address) -> str:

@@ -36,7 +36,9 @@ def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
     status = raw.get("status", {})
 
     def own(entries: Iterable[Object]) -> list[Object]:
-        return [it for it in entries if (it["driver"], it["pool"]) == (names.DRIVER, node)]
+        return [
+            entry for entry in entries if (entry["driver"], entry["pool"]) == (names.DRIVER, node)
+        ]
 
     results = own(status.get("allocation", {}).get("devices", {}).get("results", ()))
     if not results:
@@ -50,7 +52,9 @@ def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
         frozenset(
             entry["device"]
             for entry in own(status.get("devices", ()))
-            if any(found["type"] == names.EVICTING for found in entry.get("conditions") or ())
+            if any(
+                condition["type"] == names.EVICTING for condition in entry.get("conditions") or ()
+            )
         ),
     )
 

@@ -260,7 +260,9 @@ def _leftovers(stored: Mapping[str, Any], desired: Mapping[str, Any]) -> dict[st
         for name, value in stored.items()
         if isinstance(value, Mapping) and isinstance(desired.get(name), Mapping)
     }
-    return dict.fromkeys(stored.keys() - desired.keys()) | {k: v for k, v in inner.items() if v}
+    return dict.fromkeys(stored.keys() - desired.keys()) | {
+        name: patch for name, patch in inner.items() if patch
+    }
 
 
 def _metadata(found: Object) -> Metadata:

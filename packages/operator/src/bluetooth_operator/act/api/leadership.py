@@ -104,7 +104,11 @@ class Leadership:
         operators = self.operators
         if operators is None:
             return False
-        return node not in operators if node else all(radio not in r for r in operators.values())
+        return (
+            node not in operators
+            if node
+            else all(radio not in radios for radios in operators.values())
+        )
 
     async def _read(self) -> OperatorLease | None:
         try:
@@ -143,9 +147,17 @@ class Leadership:
     def _update(self, leases: list[OperatorLease]) -> None:
         now = _now()
         known = self._read_first
-        by_renewal = {(e.name, e.renewed): e for e in leases if e.name != names.LEADER_LEASE}
+        by_renewal = {
+            (lease.name, lease.renewed): lease
+            for lease in leases
+            if lease.name != names.LEADER_LEASE
+        }
         self._read_first = {renewal: known.get(renewal, now) for renewal in by_renewal}
-        live = [by_renewal[r] for r, since in self._read_first.items() if now - since < GONE_AFTER]
+        live = [
+            by_renewal[renewal]
+            for renewal, since in self._read_first.items()
+            if now - since < GONE_AFTER
+        ]
         # An operator of release 0.1.0 can act as the leader until it has read the leader's Lease,
         # so a new leader waits up to `GONE_AFTER` seconds while such an operator runs; see
         # `names.LEADER_LEASE`.

@@ -192,8 +192,8 @@ class NodeLease:
         # A server that refuses the request is still reachable. That must not stop the operator.
         self._set_reachable(not is_away)
         self._was_away = is_away
-        asked = error.retry_after if isinstance(error, ApiError) else None
-        return min(max(RETRY_AFTER if is_away else RENEW_EVERY, asked or 0), GONE_AFTER)
+        retry_after = error.retry_after if isinstance(error, ApiError) else None
+        return min(max(RETRY_AFTER if is_away else RENEW_EVERY, retry_after or 0), GONE_AFTER)
 
     def _set_reachable(self, api_reachable: bool) -> None:
         if api_reachable and self._was_away:

@@ -21,7 +21,7 @@ LONGEST_DELAY = 10.0
 def is_urgent(published: Sequence[Device], desired: Sequence[Device]) -> bool:
     """Return whether any device that is both published and desired has different taints now."""
     before = {device.name: device.taints for device in published}
-    return any(before[dev.name] != dev.taints for dev in desired if dev.name in before)
+    return any(before[device.name] != device.taints for device in desired if device.name in before)
 
 
 class Publication:

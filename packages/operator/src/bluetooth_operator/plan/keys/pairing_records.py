@@ -73,7 +73,11 @@ def pairing_record_of(world: World, key: BondKey) -> PairingRecord | None:
 @derived
 def open_requests(world: World) -> Mapping[str, PairingRequest]:
     """Return the PairingRequests whose phase is Open, by their UID."""
-    return {r.metadata.uid: r for r in world.objects.requests if r.status.phase == "Open"}
+    return {
+        request.metadata.uid: request
+        for request in world.objects.requests
+        if request.status.phase == "Open"
+    }
 
 
 def is_pairing(world: World) -> bool:

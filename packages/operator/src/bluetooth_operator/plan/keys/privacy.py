@@ -40,7 +40,9 @@ def _is_follower(world: World, radio: Address) -> bool:
 @derived
 def _modes(world: World) -> frozenset[str]:
     """Return the privacy modes that the radios of this node need; empty if any mode suits them."""
-    adapters = [world.objects.adapters[r] for r in world.radios() if r in world.objects.adapters]
+    adapters = [
+        world.objects.adapters[radio] for radio in world.radios() if radio in world.objects.adapters
+    ]
     chosen = {adapter.spec.privacy for adapter in adapters} - {""}
     followed = {adapter.followed_privacy for adapter in adapters} - {""}
     stated = {adapter.address for adapter in adapters if adapter.spec.privacy}

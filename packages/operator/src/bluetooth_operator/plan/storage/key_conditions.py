@@ -28,17 +28,19 @@ def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
     """
     states = bond_states(world)
     unowned = foreign_bonds(world, radio)
-    if foreign := [it for it in unowned if states.get(it.key) is BondState.FOREIGN]:
+    if foreign := [device for device in unowned if states.get(device.key) is BondState.FOREIGN]:
         message = (
             "The radio has bonds that were not made by a PairingRequest. These devices are blocked:"
-            f" {_listed([_label(it) for it in foreign])}. To use one, pair it"
+            f" {_listed([_label(device) for device in foreign])}. To use one, pair it"
             " with a PairingRequest."
         )
         yield condition("ForeignBonds", True, Reason.DEVICES_BLOCKED, message)
     if message := " ".join(_held_keys(world, radio)):
         yield condition("HeldKeys", True, Reason.KEYS_IN_DOUBT, message)
     if world.restore is not None:
-        revived = sorted(device.dashes for on, device in world.restore.revived if on == radio)
+        revived = sorted(
+            device.dashes for adapter, device in world.restore.revived if adapter == radio
+        )
         message = f"At {rfc3339(world.restore.at)} the API server was back at an earlier state."
         if revived:
             message += (
@@ -80,7 +82,7 @@ def left_alone(world: World, radio: Address) -> str:
 
     The text begins with a space, to be appended to a message. It is empty without such devices.
     """
-    found = [_label(it) for key, it in host_bonds(world).items() if key[0] == radio]
+    found = [_label(device) for key, device in host_bonds(world).items() if key[0] == radio]
     if not found:
         return ""
     return (

@@ -39,7 +39,7 @@ def storage(world: World) -> Storage:
         if _is_running(world, key) or (_is_needed(world, key) and not _is_used_up(world, key))
     }
     removed = frozenset(
-        k for k in ledger.bonds if k not in pairing_records and not _is_needed(world, k)
+        key for key in ledger.bonds if key not in pairing_records and not _is_needed(world, key)
     )
     # A pairing begins by removing the old bond. If it has made no new bond, the entry of the old
     # bond is dropped, which makes the operator load that bond from its Secret again.

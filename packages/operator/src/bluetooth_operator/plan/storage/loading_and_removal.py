@@ -48,7 +48,9 @@ def local_bonds(world: World) -> Iterator[Action]:
         return
     if to_load(world) and not (world.storage_problem or devices_in_use(world)):
         replaced = (
-            b.device for b in to_load(world) if local_keys(world).get((b.adapter, b.device))
+            bond.device
+            for bond in to_load(world)
+            if local_keys(world).get((bond.adapter, bond.device))
         )
         yield LoadBonds(
             to_load(world), tuple(ObservedVersions.of(world, device) for device in replaced)

@@ -1,20 +1,26 @@
-# The components and their settings. A ConfigMap remembers them, so that each server and each clone
-# installs the same, and so that they last as long as the keys in its namespace.
+# The user's choices: which components are on, and their settings.
+#
+# The choices are stored in a ConfigMap, so that every server and every clone installs the same
+# thing. The ConfigMap is in the namespace of the Bluetooth keys, so it lasts as long as they do.
 
-# In the order for kustomize: `namespace` moves what is before it, and the page has its own namespace.
+# kustomize applies the components in this order. The component `namespace` moves the objects of all
+# components before it. `web` comes after it, because the page uses its own namespace.
 COMPONENTS="k0s microk8s selinux labeled-nodes prepare-node encrypted-keys liken-status trusted-sound-server \
 host-bus monitoring namespace web"
-# It is on wherever the server has its kind. It is not among the others, with which the script of 0.2.0 refuses a rollback.
+# This component is on by default wherever the API server supports MutatingAdmissionPolicy. It is
+# not listed in COMPONENTS, because the script of 0.2.0 refuses a rollback if one of those is on.
 BY_ANNOTATION=claim-by-annotation
 CHOICES=bluetooth-installer
 DEFAULT_NAMESPACE=bluetooth-system
 
-# Each setting, an example, and its pattern. No pattern allows a character that ends a string in YAML.
+# Each line of SETTINGS consists of a key, an example value, and the pattern of valid values. No
+# pattern allows a character that ends a string in YAML.
 DNS_LABEL='[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?'
 DNS_NAME="$DNS_LABEL([.]$DNS_LABEL)*"
 ADAPTER='[0-9a-f]{2}(-[0-9a-f]{2}){5}'
 RADIO="(all|[*]|$ADAPTER)"
-# The bytes of UTF-8 for letters, as in an international host name. The line breaks of Unicode begin with \302 or \342.
+# The bytes that UTF-8 uses for letters, as in an international host name. \302 and \342 are left
+# out, because the line breaks of Unicode begin with them.
 LETTERS=$(printf '\200-\277\303-\341\343-\364')
 URL_CHARACTER="[][A-Za-z0-9$LETTERS.:_~%-]"
 SETTINGS="\
@@ -29,13 +35,15 @@ web.ingress.host pads.home.example $DNS_NAME
 web.ingress.className traefik $DNS_NAME
 web.ingress.tlsSecret pads-tls $DNS_NAME"
 
-# $work/choices has lines KEY=VALUE, of which the last one for a key counts. A component is NAME=on.
+# $work/choices consists of lines KEY=VALUE. If a key occurs several times, its last line counts. A
+# component that is on is stored as NAME=on.
 choice() { sed -n "s/^$1=//p" "$work/choices" | tail -n 1; }
 choose() { printf '%s=%s\n' "$1" "$2" >>"$work/choices"; }
 is_on() { [ "$(choice "$1")" = on ]; }
 chosen_components() { for component in $COMPONENTS; do ! is_on "$component" || echo "$component"; done | xargs; }
 
-# Sets $namespace. Any tenant can create a ConfigMap, so the CRD says which namespace has the right one.
+# Sets $namespace to the namespace of the installation. Any tenant can create a ConfigMap with our
+# name, so an annotation of the CRD says which namespace contains the right ConfigMap.
 find_namespace() {
     namespace=$(kubectl get crd adapters.bluetooth.liken.sh --ignore-not-found \
         -o 'jsonpath={.metadata.annotations.bluetooth\.liken\.sh/installer-namespace}')
@@ -55,7 +63,8 @@ read_choices() {
     read_edits_of_the_page
 }
 
-# docs/how-to/web.md also lets an admin edit the page's own ConfigMap.
+# Copies the values of the page's own ConfigMap into the choices, because docs/how-to/web.md also
+# lets an admin edit that ConfigMap directly.
 read_edits_of_the_page() {
     is_on web || $replace || return 0
     kubectl -n bluetooth-web get configmap bluetooth-web --ignore-not-found -o 'jsonpath=web.radios={.data.RADIOS}
@@ -67,7 +76,8 @@ web.expose={.data.EXPOSE}
     default="web.url=$(url_of_ingress)"
     # The page also accepts spaces between the words of a list.
     sed -E 's/[ ,]+/,/g; s/=,/=/; s/,$//' "$work/edits" | sed "s|^$default\$|web.url=|; /^web.expose=\$/d" | while IFS='=' read -r key value; do
-        # They become part of the admission policy, so none is taken without a word.
+        # These values become part of the admission policy, so tell the user about each one that
+        # differs from the stored choice.
         case $key:$value:$(choice "$key") in
             "$key:$value:$value" | web.radios:\*:all | web.household:default:) ;;
             *) say "Keeping $key=$value from the ConfigMap bluetooth-web." ;;
@@ -81,7 +91,8 @@ url_of_ingress() {
     echo "${host:+http${secret:+s}://$host}"
 }
 
-# Prints a list in which each Bluetooth address, in any spelling, is replaced by the name of its Adapter.
+# Prints a list in which each Bluetooth address, in any spelling, is replaced by the name of its
+# Adapter.
 as_adapter_names() {
     byte='([0-9a-f]{2})[:_-]?'
     printf '%s\n' "$1" | tr A-F a-f | sed -E "s/(^|,)dev_/\\1/g; s/$byte$byte$byte$byte$byte([0-9a-f]{2})/\\1-\\2-\\3-\\4-\\5-\\6/g"
@@ -169,13 +180,15 @@ check_encryption() {
     fi
 }
 
-# Keys that only a later release knows are kept for it.
+# Stores the choices in the ConfigMap. Keys that this script does not know are kept, because a later
+# release may have written them.
 save_choices() {
     awk -F= '{ line[$1] = $0 } END { for (key in line) if (line[key] ~ /=./) print line[key] }' \
         "$work/choices" >"$work/saved-choices"
     kubectl -n "$namespace" create configmap $CHOICES --from-env-file="$work/saved-choices" --dry-run=client -o json |
         kubectl apply --server-side --force-conflicts -f - >/dev/null
-    # Server-side apply keeps a key that an admin has edited, because that key has another owner.
+    # Remove the cleared keys with a patch. Server-side apply would keep a key that an admin has
+    # edited, because another field manager owns that key.
     cleared=$(awk -F= '{ line[$1] = $0 } END { for (key in line) if (line[key] !~ /=./) printf "\"%s\":null,", key }' \
         "$work/choices")
     [ -z "$cleared" ] ||

@@ -1,17 +1,22 @@
-# Finding this node's cluster, and checking that the script may install there. Nothing here changes it.
+# Finding this node's cluster, and checking that the script may install there. No function in this
+# file changes the cluster.
 
 LABEL=bluetooth.liken.sh/radio
 OURS=app.kubernetes.io/part-of=bluetooth.liken.sh
-# The DaemonSets have one of these annotations. A later kubectl apply of other manifests removes it. The
-# script of 0.2.0 knows only the first, so it refuses an installation whose components it would remove.
+# The script marks its DaemonSets with one of these two annotations. A later kubectl apply of other
+# manifests removes the annotation. The script of 0.2.0 knows only MARK, so it refuses to update an
+# installation with MARK_WITH_COMPONENTS, whose components it would remove.
 MARK=bluetooth.liken.sh/installer
 MARK_WITH_COMPONENTS=bluetooth.liken.sh/components
 
 kubectl() { command $client "$@"; }
 
-# Sets $client and $node, or the reason $unreachable. A kubectl that is older than k3s does not know its cluster.
+# Sets $client to a kubectl command that reaches this node's cluster, and $node to the node's name.
+# If there is no such command, it fails and sets $unreachable to the reason. Several commands are
+# tried, because a kubectl that was installed before k3s does not know the cluster of k3s.
 find_node() {
-    # Host names differ from node names, and nodes from one disk image share a machine ID.
+    # Identify the node by its boot ID. Host names can differ from node names, and nodes that were
+    # made from one disk image share a machine ID.
     boot=$(cat /proc/sys/kernel/random/boot_id)
     for client in kubectl 'k3s kubectl' 'k0s kubectl' 'microk8s kubectl'; do
         if node=$(kubectl get nodes --request-timeout=20s 2>"$work/error" \
@@ -42,7 +47,8 @@ other_namespaces() {
         -o 'jsonpath={.items[*].metadata.namespace}'
 }
 
-# These fail if the cluster does not answer, because an empty list permits a deletion.
+# installed_images, other_nodes and claims_in_use fail if the cluster does not answer. They must not
+# just print nothing, because their callers take an empty list as permission to delete.
 installed_images() {
     listed=$(daemonsets '{.items[*].spec.template..image}') && echo "$listed" | xargs -n 1 | sort -u | xargs
 }
@@ -78,7 +84,9 @@ check_cluster() {
     done
 }
 
-# Sets $rbac_warning. The account does not exist, so it has only the rights that every pod has.
+# Prints a warning and stores it in $rbac_warning if every pod may read Secrets. The check
+# impersonates a service account that does not exist, and therefore has only the rights that every
+# pod has.
 warn_without_rbac() {
     rbac_warning=''
     kubectl auth can-i get secrets -n "$namespace" --as=system:serviceaccount:bluetooth-check:nobody \
@@ -100,7 +108,8 @@ check_not_helm() {
     [ -z "$release" ] || fail "Helm manages this installation. See docs/start/helm.md."
 }
 
-# The plain manifests would remove what components have added, such as the key that decrypts the bonds.
+# Fails if the operator was not installed by this script. Applying the plain manifests over such an
+# installation would remove what its components have added, such as the key that decrypts the bonds.
 check_own() {
     found=$(kubectl get daemonsets -A --field-selector metadata.name=bluetooth-operator \
         -o 'jsonpath={range .items[*]}{.metadata.namespace} {.spec.selector} {.metadata.annotations}{"\n"}{end}' |
@@ -110,8 +119,10 @@ check_own() {
 update it in that way. Or run ./install --replace, and name each of its components with --with."
 }
 
-# The new pods would not start there, after the old ones have ended. A kubelet lists only its 50
-# largest images, so a full list proves nothing.
+# Usage: check_images_of NODE
+# Fails if another node lacks an image with the new tag. The rollout would end the old pods on that
+# node, and the new pods could not start. A kubelet lists only its 50 largest images, so the check
+# is skipped if the list is full.
 check_images_of() {
     listed=$(kubectl get node "$1" -o 'jsonpath={range .status.images[*]}{.names}{"\n"}{end}')
     [ "$(echo "$listed" | wc -l)" -lt 50 ] || return 0

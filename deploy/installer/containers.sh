@@ -1,9 +1,13 @@
-# Stopping the containers of the operator and the relay. They outlive a stopped k3s and its containerd
-# (KillMode=process), so this asks the kernel.
+# Stopping the containers of the operator and the relay. They keep running after k3s and its
+# containerd have stopped (KillMode=process), so their processes are found through /proc and not
+# through the container runtime.
 
+# Prints the ID of each process in the pods of the operator and the relay.
+#
 # The kubelet mounts .../pods/UID/containers/NAME/ID at /dev/termination-log in each container
-# (pkg/kubelet/kuberuntime, makeMounts). A pod is ours if a container has one of our names and mounts one of our
-# folders. A pod with a claim on the media bus mounts only a subfolder.
+# (pkg/kubelet/kuberuntime, makeMounts), which reveals the pod and the container of a process. A pod
+# is ours if one of its containers uses one of our container names and mounts one of our folders. A
+# pod with a claim on the media bus does not match, because it mounts only a subfolder.
 our_processes() {
     grep -sHE ' (/dev/termination-log|/(run|var/lib)/bluetooth\.liken\.sh) ' /proc/[0-9]*/mountinfo | awk '
         { split($1, file, "/"); process = file[3] }
@@ -27,8 +31,9 @@ containers_see_the_mark() {
     [ -z "$processes" ]
 }
 
-# A running kubelet starts the containers again, and then they obey the mark. So this waits only for the
-# processes that it has found at first.
+# Ends the processes of our pods, first with SIGTERM and then with SIGKILL. A running kubelet starts
+# the containers again, but the new containers obey the file $STATE/disabled. So this function waits
+# only for the processes that it found at the beginning.
 stop_containers() {
     processes=$(our_processes)
     for signal in TERM KILL; do

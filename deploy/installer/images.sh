@@ -6,17 +6,20 @@ builder=''
 
 names_with_tag() { for image in $IMAGES; do echo "$LIBRARY/$image:$1"; done | xargs; }
 
-# Not from components/images: a user sets an earlier tag of this script there, which must keep its image.
+# Prints the image tag in deploy/install.yaml. It is not read from components/images, because a user
+# may have set that to a tag that this script built earlier, and add_second_name must not move such
+# a tag to the new image.
 manifest_tag() { sed -n "s|.*image: $LIBRARY/uinputrelay:||p" deploy/install.yaml; }
 
-# The same on every node with the same source, because a DaemonSet has one tag for all of them.
+# Prints a hash of the sources of the images. Every node with the same source has to get the same
+# hash, because a DaemonSet uses one tag on all nodes.
 source_hash() {
     find deploy/images packages/*/src packages/*/*.toml packages/*/*.py -type f \
         ! -name '*.pyc' ! -name '*.so' ! -name '*.md' ! -name '.*' -exec sha256sum {} + |
         LC_ALL=C sort | sha256sum | cut -c 1-10
 }
 
-# The tags that this node has imported, the last one first.
+# Prints the tags that this node has imported, the most recent first.
 earlier_tags() { grep -sv '^#' "$STATE/tags" || true; }
 
 remember_tag() {
@@ -25,17 +28,19 @@ remember_tag() {
     mv "$STATE/tags.new" "$STATE/tags"
 }
 
-# A tag of --rebuild ends with its time, so that the tag alone tells another node to rebuild too.
+# Prints the latest rebuild time among the given tags. A tag that --rebuild made ends with -r and
+# the time, so that the tag alone tells another node to rebuild too.
 last_rebuild() { echo "$*" | tr ' ' '\n' | sed -n 's/.*-r\([0-9]\{14\}\)$/\1/p' | sort | tail -n 1; }
 
-# Sets $tag and $rebuilt. The argument has the images of the cluster, which another server may have rebuilt.
+# Sets $tag, and $rebuilt to the time of the last --rebuild, if any. The optional argument lists the
+# images that the cluster uses, because another server may have rebuilt them.
 choose_tag() {
     if $rebuild; then rebuilt=$(date -u +%Y%m%d%H%M%S); else rebuilt=$(last_rebuild "$tag"); fi
     rebuilt=${rebuilt:-$(last_rebuild "${1-}" "$(earlier_tags)")}
     tag=${tag:-$(manifest_tag)-$(source_hash)${rebuilt:+-r$rebuilt}}
 }
 
-# Sets $builder. CRI-O takes its images from podman.
+# Sets $builder to docker or podman. CRI-O needs podman, because it reads podman's image store.
 find_builder() {
     [ -z "$builder" ] || return 0
     if [ "$runtime" != crio ] && docker version >/dev/null 2>&1; then builder=docker
@@ -57,7 +62,7 @@ build_and_import() {
     present=$(images | xargs)
     for image in $IMAGES; do
         name=$LIBRARY/$image:$tag
-        # A tag is never built again, so that it stays the image to which a rollback returns.
+        # An existing tag is never built again, so that a rollback returns to the same image.
         if ! is_in "$name" "$present"; then
             find_builder
             say "Building $name"
@@ -73,7 +78,8 @@ build_and_import() {
     remember_tag
 }
 
-# This does not stop the installation, because security updates have to reach the node.
+# Prints a warning if the image contains a BlueZ version that this release was not tested with. The
+# installation continues, because security updates have to reach the node.
 report_untested_bluez() {
     package=$($builder run --rm --network=none --entrypoint cat "$1" /etc/bluetooth/image | sed -n '1s/ .*//p')
     tested=$(grep -v '^#' deploy/images/bluetooth-bluetoothd/bluez/tested | xargs)
@@ -85,21 +91,24 @@ report_untested_bluez() {
 BlueZ $tested. If controllers do not work with it, $way_back"
 }
 
-# Through a pipe, because Docker from a snap can write only into the home folder.
+# Moves an image from the builder to containerd. The image goes through a pipe, because a Docker
+# that was installed as a snap can write files only into the home folder.
 import() {
     { { $builder save "$1" && : >"$work/saved"; } | store import - >/dev/null && rm "$work/saved"; } ||
         fail "$1 was not imported. The node and the cluster are unchanged."
     $builder rmi "$1" >/dev/null || true # a container of the user may use it
 }
 
-# The second name is the one in deploy/ and in the chart, which a user may apply later.
+# Also tags an image with the name that deploy/ and the Helm chart use, because a user may apply
+# these manifests later.
 add_second_name() {
     if [ "$runtime" = crio ]; then podman tag "$1" "$2"
     elif [ "$1" != "$2" ]; then store tag --force "$1" "$2" >/dev/null
     fi
 }
 
-# The builder's cache does not say which project a layer belongs to.
+# Tells the user how to delete the builder's cache. The script does not delete it, because the cache
+# does not record which project a layer belongs to.
 explain_build_cache() {
     case $builder in
         docker) prune="sudo docker builder prune --all; sudo docker image prune" ;;

@@ -1,5 +1,8 @@
-# Importing the pairings of the node's own bluetoothd, which the plugin does: docs/start/import.md.
-# $import is all, choose or empty. Only --import or an answer sets it, so no update brings an unpaired device back.
+# Importing the pairings of the node's own bluetoothd. The kubectl plugin does the work; see
+# docs/start/import.md.
+#
+# $import is `all`, `choose` or empty. Only --import or the user's answer to a question sets it, so
+# that an update never brings back a device that the user has unpaired.
 
 offer_import() {
     if [ "$action" = node ]; then
@@ -7,7 +10,7 @@ offer_import() {
     elif ! find_python; then
         say "With Python 3.11 or newer, this script could import their pairings."
     elif [ -z "$import" ] && may_ask; then
-        # The plugin asks only on a terminal that it can draw on.
+        # The plugin can let the user choose devices only on a terminal that it can draw on.
         choose=', or c to choose after the build'
         [ -t 2 ] && [ "${TERM-}" != dumb ] || choose=''
         case $(answer_to "Import their pairings? [Y/n$choose]") in
@@ -23,7 +26,8 @@ check_import() {
     [ -z "$import" ] || find_python || fail "--import needs Python 3.11 or newer."
 }
 
-# Before the operator switches the radio on: some devices forget a key that it refuses.
+# Runs the import. This has to happen before the operator switches the radio on, because some
+# devices forget their key if the host refuses it.
 import_pairings() {
     [ -n "$import" ] || return 0
     if ! ls -d /var/lib/bluetooth/??:??:??:??:??:?? >/dev/null 2>&1; then
@@ -47,7 +51,8 @@ import_pairings() {
 
 run_import() { PATH=$(path_with_kubectl) "$PLUGIN/kubectl-bluetooth" import --namespace "$namespace" "$@"; }
 
-# Those that the import skips, or of which the cluster has its own settings.
+# Prints the addresses of the paired keyboards that the import will not share with the node: either
+# the import skips them, or the cluster already stores its own settings for them.
 keyboards_left_out() {
     systemctl is-active --quiet bluetooth.service && run_import --dry-run >"$work/plan" 2>/dev/null || return 0
     for address in $(paired_devices | awk '$1 == "KEYBOARD" { print $2 }'); do
@@ -55,7 +60,8 @@ keyboards_left_out() {
     done | xargs
 }
 
-# The plugin calls kubectl, which may not be the program that knows the cluster.
+# Prints a PATH in which `kubectl` runs $client. The plugin calls kubectl, but the command that
+# reaches the cluster may be another one, such as `k3s kubectl`.
 path_with_kubectl() {
     if [ "$client" != kubectl ]; then
         mkdir -p "$work/bin"

@@ -1,8 +1,11 @@
-# Rendering the manifests with kubectl's kustomize, applying them, and deleting what they lack.
+# Rendering the manifests with kubectl's kustomize, applying them, and deleting the objects that
+# they no longer contain.
 
-# A label of each applied object. Its value changes with each run, which shows the objects that are left over.
+# Each object of install.yaml gets this label, with a new value in each run. An object that still
+# carries an old value after the apply is left over from an earlier run.
 APPLIED=bluetooth.liken.sh/applied
-# Permissions are deleted before the policies that limit them. Namespaces have keys and logins, and stay.
+# The kinds of the objects to delete, in order: permissions are deleted before the policies that
+# limit them. Namespaces are never deleted, because they contain the keys and the logins.
 KINDS="daemonsets,deployments,ingresses,services,rolebindings,clusterrolebindings,roles,clusterroles,\
 serviceaccounts,validatingadmissionpolicybindings,validatingadmissionpolicies,configmaps"
 
@@ -15,7 +18,8 @@ render() {
     printf '%s\n' 'resources: [deploy/crds]' 'components: [deploy/components/namespace]' >"$work/kustomization.yaml"
     kubectl kustomize "$work" >"$work/crds.yaml"
     kustomization >"$work/kustomization.yaml"
-    # It warns of the `vars` of the component web.
+    # Hide kustomize's messages unless it fails, because it warns about the `vars` of the component
+    # web.
     kubectl kustomize "$work" >"$work/install.yaml" 2>"$work/warnings" || fail "$(cat "$work/warnings")"
 }
 
@@ -54,7 +58,8 @@ YAML
 apply() {
     kubectl apply --server-side -f "$work/crds.yaml" -f deploy/samples/bluetooth-input >/dev/null
     save_choices
-    # An admin's edits of this ConfigMap are part of the choices.
+    # Overwrite the page's ConfigMap in spite of conflicts. An admin's edits of it are not lost,
+    # because read_edits_of_the_page has copied them into the choices.
     ! is_on web || kubectl apply --server-side --force-conflicts -l "$WEB_SETTINGS" -f "$work/install.yaml" >/dev/null
     kubectl apply --server-side -f "$work/install.yaml" >/dev/null
     delete_labelled "$APPLIED,$APPLIED!=$run"
@@ -67,7 +72,8 @@ delete_labelled() {
     kubectl delete "$kinds" --all-namespaces -l "$1" --wait=false >/dev/null
 }
 
-# An installation of 0.2.0 or of kubectl has no label.
+# Deletes the installed objects by label, and then by manifest, because the objects lack the label
+# if the script of 0.2.0 or a plain kubectl apply installed them.
 delete_installation() {
     delete_labelled $APPLIED && kubectl delete -f deploy/install.yaml --ignore-not-found >/dev/null
 }

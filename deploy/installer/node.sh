@@ -1,4 +1,5 @@
-# What the node has to offer, and what it loses.
+# Checking that this node meets the requirements, telling the user which paired devices will stop
+# working, and preparing the node.
 
 PREPARE=deploy/components/prepare-node/prepare-node.sh
 ANOTHER_KEYBOARD="If you type on such a keyboard, first plug another one in or log in with SSH."
@@ -12,8 +13,9 @@ check_node() {
         fail "this kernel lacks uhid or uinput. On Ubuntu, install linux-modules-extra-$(uname -r)."
 }
 
-# The kernel adds the file `features` to a radio's folder in debugfs when it has set the radio up
-# (net/bluetooth/hci_debugfs.c). If debugfs is not mounted, nothing is known.
+# Reports each radio that the kernel could not set up, and fails if no radio is usable. The kernel
+# adds the file `features` to a radio's folder in debugfs when it has set the radio up
+# (net/bluetooth/hci_debugfs.c). If debugfs is not mounted, every radio counts as usable.
 check_radios() {
     failed='' usable=''
     for radio in /sys/class/bluetooth/hci*; do
@@ -30,8 +32,9 @@ or restart the node. This shows the cause: sudo dmesg | grep -i bluetooth"
     say "The radio $usable works, but the kernel $problem"
 }
 
-# One line for each bond of the node's own bluetoothd, keyboards first (BlueZ, doc/settings-storage.txt).
-# A keyboard has the appearance 0x03c1, or the major class 5 and bit 6 (Assigned Numbers, 2.6 and 2.8).
+# Prints one line for each bond of the node's own bluetoothd, keyboards first. The file format is
+# from BlueZ, doc/settings-storage.txt. A device is a keyboard if its appearance is 0x03c1, or if
+# its class of device is of the major class 5 with bit 6 set (Assigned Numbers, 2.6 and 2.8).
 paired_devices() {
     for info in /var/lib/bluetooth/*/*/info; do
         [ -f "$info" ] || continue

@@ -1,6 +1,7 @@
-# Which of the imported images the kubelet may delete. No registry could bring them back.
+# Pinning the imported images, so that the kubelet's garbage collection does not delete them. They
+# are in no registry, so a deleted image could not be pulled again.
 
-# The kubelet never deletes an image with this label. CRI-O has none.
+# The kubelet never deletes a containerd image with this label. CRI-O does not support such a label.
 PIN=io.cri-containerd.pinned
 OUR_IMAGES="^$LIBRARY/($(echo "$IMAGES" | tr ' ' '|')):"
 
@@ -13,7 +14,8 @@ unpin_except() {
     done
 }
 
-# All names of the images that containers use, because a container has any one of them.
+# Prints every name of each of our images that a container uses. An image can have several names,
+# and a container may refer to it by any of them.
 running_images() {
     [ "$runtime" != crio ] || return 0
     containerd_client containers list >"$work/containers"
@@ -25,7 +27,8 @@ running_images() {
 }
 
 # Usage: unpin_older RUNNING
-# Keeps the new images, the running ones, and the last ones besides these, for a rollback.
+# Unpins all of our images except the new images, the RUNNING images, and the most recent other tag,
+# which stays for a rollback.
 unpin_older() {
     ! is_in "$LIBRARY/uinputrelay:$tag" "$1" || return 0
     kept="$1 $(names_with_tag "$tag")"

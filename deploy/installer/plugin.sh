@@ -1,4 +1,4 @@
-# The kubectl plugin, for all users of the node and for sudo.
+# Installing the kubectl plugin, so that all users of the node can run it, with or without sudo.
 
 PLUGIN=/usr/local/lib/bluetooth.liken.sh
 PLUGIN_REQUIREMENTS=deploy/images/bluetooth-operator/plugin/requirements.txt
@@ -6,7 +6,8 @@ PLUGIN_PROGRAMS="kubectl-bluetooth kubectl_complete-bluetooth"
 
 has_plugin() { [ -e $PLUGIN/kubectl-bluetooth ]; }
 
-# RHEL 9 has a newer Python only under a name with its version.
+# Sets $python to a Python 3.11 or newer, or fails. On RHEL 9, such a Python is only available under
+# a name with its version.
 find_python() {
     for name in python3 python3.14 python3.13 python3.12 python3.11; do
         python=$(command -v $name) && "$python" -Ic 'import sys; sys.exit(sys.version_info < (3, 11))' && return
@@ -14,7 +15,8 @@ find_python() {
     return 1
 }
 
-# The operator works without the plugin, so a missing Python or builder is no failure.
+# Installs or updates the plugin. The operator works without the plugin, so a missing Python or
+# builder does not fail the installation.
 install_plugin() {
     if ! find_python; then
         say "The kubectl plugin needs Python 3.11 or newer. Install that and run this again, or see docs/start/access.md."
@@ -31,7 +33,8 @@ install_plugin() {
         say "The kubectl plugin was not installed. Run this again, or see docs/start/access.md."
         return
     fi
-    # A copy, because root must not run files that the owner of the clone can change later.
+    # Copy the files instead of linking them, because root must not run files that the owner of the
+    # clone can change later.
     cp -RL $PLUGIN_REQUIREMENTS packages/kubectl-bluetooth/src/kubectl_bluetooth $draft
     launcher __main__ >$draft/kubectl-bluetooth
     launcher completion >$draft/kubectl_complete-bluetooth
@@ -41,11 +44,14 @@ install_plugin() {
     rm -rf $PLUGIN
     mv $draft $PLUGIN
     link_plugin
-    # Other users cannot write bytecode here. The plugin does not import the other libraries.
+    # Compile the bytecode in advance, because other users cannot write it here. Only rich and segno
+    # are compiled, because the plugin does not import the other libraries.
     "$python" -Im compileall -q $PLUGIN/kubectl_bluetooth $PLUGIN/libraries/rich $PLUGIN/libraries/segno
 }
 
-# In a container, because Debian's Python comes without pip and venv.
+# Usage: download_libraries FOLDER
+# Downloads the plugin's Python libraries in a container, because Debian's Python comes without pip
+# and venv.
 download_libraries() {
     name=localhost/kubectl-bluetooth-libraries
     find_builder

@@ -1,5 +1,6 @@
-# Letting the API server judge the rendered manifests, before the build and before the choices are saved.
-# Otherwise a value that only the server refuses would be saved, and would make every later run fail.
+# Letting the API server validate the rendered manifests, before the build and before the choices
+# are saved. Otherwise a value that only the server refuses would be saved, and would make every
+# later run fail.
 
 PORT_CHECK=bluetooth-web-port-check
 
@@ -16,8 +17,10 @@ check_manifests() {
     fail "the cluster refuses the manifests, for the reason above. Nothing was changed.$(explain_settings)"
 }
 
-# A dry run creates no namespace, so on a first installation the server cannot judge the objects in it.
-# kubectl also prints warnings and the log of its libraries.
+# Applies manifests as a server-side dry run, and appends the errors to $work/refusals. NotFound
+# errors are ignored: a dry run creates no namespace, so on a first installation the server cannot
+# validate the objects in that namespace. kubectl's warnings and the log lines of its libraries are
+# ignored too.
 dry_run() {
     kubectl apply --server-side --dry-run=server "$@" >/dev/null 2>"$work/answer" ||
         grep -Ev '^(Error from server \(NotFound\)|Warning:|[EIW][0-9]{4} )' "$work/answer" >>"$work/refusals" || true
@@ -30,8 +33,9 @@ explain_settings() {
     done
 }
 
-# The Ingress consists of the user's values, so it is judged in the namespace default until its own exists.
-# The policies of that namespace do not apply to the page, so only an invalid value counts.
+# Validates the page's Ingress while its namespace does not exist yet. The Ingress consists of the
+# user's values, so it gets a dry run in the namespace `default` instead. The policies of that
+# namespace do not apply to the page, so only an "Invalid value" error counts.
 check_ingress() {
     [ -s "$work/web/ingress.yaml" ] || return 0
     existing=$(kubectl get namespace bluetooth-web --ignore-not-found -o name)
@@ -40,8 +44,10 @@ check_ingress() {
         kubectl create --dry-run=server -f - 2>&1 | grep 'Invalid value' >>"$work/refusals" || true
 }
 
-# A dry run accepts a port outside the range of the cluster, and no API tells that range. So this creates
-# a Service without pods for a moment. Its label lets the next run delete it if this run is interrupted.
+# Fails if the cluster refuses web.port as a node port. A dry run accepts a port outside the
+# cluster's range, and no API reports that range. So this function creates a Service without pods
+# and deletes it again. If the script is interrupted in between, the Service's label lets the next
+# run delete it.
 check_port() {
     port=$(choice web.port) expose=$(choice web.expose)
     [ -n "$port" ] && [ -n "${expose#none}" ] || return 0
@@ -58,7 +64,8 @@ YAML
         delete_port_check
         return
     fi
-    # Another refusal, such as by a quota of the namespace default, says nothing about the port.
+    # Any other error, such as an exceeded quota in the namespace `default`, says nothing about the
+    # port.
     reason=$(sed -n 's/.*nodePort: Invalid value: [0-9]*: //p' "$work/answer" | head -n 1)
     [ -z "$reason" ] || fail "the cluster refuses web.port=$port: $reason. Nothing was changed.
 Choose another port, or let Kubernetes choose one with: sudo ./install --set web.port="

@@ -4,7 +4,10 @@ ROLLOUT_SECONDS=600
 only_page_is_left=false
 OUR_PODS='app.kubernetes.io/name in (bluetooth-operator,uinputrelay,bluetooth-web)'
 
-# $STATE/unfinished exists from the start of a rollout until one succeeds. It has the word `first` if none has yet.
+# Prepares the node, applies the manifests, and waits for the pods.
+#
+# The file $STATE/unfinished exists from the start of a rollout until a rollout succeeds. It
+# contains `first` during a first installation, and `update` otherwise.
 roll_out() {
     before=$(installed_images)
     unfinished=$(cat "$STATE/unfinished" 2>/dev/null || true)
@@ -21,7 +24,8 @@ roll_out() {
     wait_for "$namespace" daemonset/bluetooth-operator
     undo_on_failure=false
     rm "$STATE/unfinished"
-    # The images from before stay for a rollback. After a failed update they are not the last ones that worked.
+    # Keep the previous images pinned for a rollback, and unpin older images. Skip this after an
+    # unfinished rollout, because the previous images are then not the last images that worked.
     after=$(installed_images)
     [ "$before" = "$after" ] || [ -n "$unfinished" ] || unpin_except "$before" "$after"
     is_on web || return 0
@@ -29,7 +33,9 @@ roll_out() {
     wait_for bluetooth-web deployment/bluetooth-web
 }
 
-# Without an answer of the cluster this is false, so that an update is never undone.
+# Succeeds if this is a first installation on this node, which is undone if it fails. If the cluster
+# does not answer a query, the run is assumed to be an update, because an update must never be
+# undone.
 is_first_installation() {
     [ -e "$STATE/disabled" ] || [ -z "$before" ] ||
         [ -z "$(node_field '.metadata.labels.bluetooth\.liken\.sh/radio' || echo unknown)" ] ||
@@ -43,9 +49,9 @@ is_ready_here() {
     done
 }
 
-# Prints POD NODE CONTAINER REASON MESSAGE for each container of a namespace that waiting does not cure:
-# it has failed three times, or it has no image or no valid configuration. During its back-off a container is
-# `waiting` or still `terminated`.
+# Prints POD NODE CONTAINER REASON MESSAGE for each container in a namespace that will not recover
+# by itself: it has failed three times, or it lacks its image or a valid configuration. During its
+# back-off, the state of a container is `waiting` or still `terminated`.
 failed_containers() {
     # shellcheck disable=SC2016 # the variables are those of the template
     kubectl -n "$1" get pods -l "$OUR_PODS" -o 'go-template=
@@ -58,11 +64,12 @@ failed_containers() {
         ($1 >= 2 && $5 ~ /Error$|CrashLoopBackOff|OOMKilled/)' | cut -d' ' -f2-
 }
 
-# What containerd, its shim and runc answer to a probe whose container has ended meanwhile, as in each update
-# (internal/cri/server/container_execsync.go).
+# The errors that containerd, its shim and runc return for a probe whose container has just ended,
+# which happens in each update (internal/cri/server/container_execsync.go).
 HAS_ENDED='CONTAINER_EXITED|failed to find container|task [0-9a-f]+ not found|cannot exec in a (stopped|deleted)'
 
-# A repeated event is the same object with a higher count.
+# Prints the Warning events of our workloads in a namespace. Each line begins with UID/COUNT,
+# because Kubernetes records a repeated event in the same object with a higher count.
 warnings() {
     kubectl -n "$1" get events --field-selector type=Warning -o 'go-template={{range .items}}
 {{- .metadata.uid}}/{{or .count 1}} {{.reason}} of {{.involvedObject.name}}: {{printf "%q" .message}}
@@ -70,7 +77,9 @@ warnings() {
         grep -Ev "^[^ ]+ Unhealthy of .* probe errored.*($HAS_ENDED)" || true
 }
 
-# The user may have removed the cause of an earlier failure, while its pod waits in a back-off of minutes.
+# Deletes the pods that have failed earlier, and records the existing warnings so that they are not
+# printed. The user may have removed the cause of the failure, but the pod would still wait for
+# minutes in its back-off.
 forget_failures() {
     for pod in $(failed_containers "$1" | cut -d' ' -f1 | sort -u); do
         kubectl -n "$1" delete pod "$pod" --wait=false --ignore-not-found >/dev/null
@@ -95,15 +104,16 @@ print_new_warnings() {
     warnings "$1" | grep -vxFf "$work/earlier-warnings" | cut -d' ' -f2- | sort -u |
         grep -vxFf "$work/printed" >"$work/new" || return 0
     tee -a "$work/printed" <"$work/new" | sed 's/^/    /' | printable >&2
-    # A missing ServiceAccount has this reason too, for a moment.
+    # A missing ServiceAccount also causes FailedCreate for a moment, so check the message too.
     grep -Eq '^FailedCreate .*(denied|violates|quota to match|exceeded quota)' "$work/new" || return 0
     ! $only_page_is_left || give_up "the cluster refuses the page's pod, for the reason above."
     fail "the cluster refuses the pods, for the reason above."
 }
 
 # Usage: last_output NAMESPACE POD CONTAINER
-# While the kubelet replaces a container, it prints a sentence instead of the log. The status of the pod may
-# still contain the end of that log (terminationMessagePolicy).
+# Prints the end of a container's log. While the kubelet replaces a container, it returns an error
+# sentence instead of the log. The status of the pod may then still contain the end of that log
+# (terminationMessagePolicy).
 last_output() {
     for previous in false true; do
         ! kubectl -n "$1" logs "$2" -c "$3" --tail=15 --previous=$previous |
@@ -131,7 +141,8 @@ time_out() {
     kubectl -n "$1" get pods -l "$OUR_PODS" -o wide >&2
     kubectl -n "$1" logs -l "app.kubernetes.io/name=${2#*/}" --all-containers --prefix --tail=5 --ignore-errors |
         printable >&2
-    # A node that is switched off also keeps a rollout from ending.
+    # Do not undo the installation if this node's pods are ready. Another node that is switched off
+    # also keeps a rollout from ending.
     ! is_ready_here || undo_on_failure=false
     give_up "$2 did not start within $((ROLLOUT_SECONDS / 60)) minutes."
 }

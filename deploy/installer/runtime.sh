@@ -1,9 +1,10 @@
-# The container runtime of the kubelet. A node with Docker has a second containerd, and that one
-# answers a plain ctr.
+# Finding the container runtime that the kubelet uses. A plain `ctr` is not enough: a node with
+# Docker runs a second containerd, and `ctr` would connect to that one.
 
 DEFAULT_SOCKET=/run/containerd/containerd.sock
 
-# The folder in /proc of this node's kubelet. Those of kind or minikube run in containers.
+# Prints the /proc folder of this node's kubelet. Kubelets in another PID namespace are skipped,
+# because they belong to the containers of kind or minikube.
 kubelet_process() {
     grep -lsx kubelet /proc/[0-9]*/comm | while read -r file; do
         [ "$(readlink "${file%/*}/ns/pid")" != "$(readlink /proc/self/ns/pid)" ] || echo "${file%/*}"
@@ -12,11 +13,13 @@ kubelet_process() {
 
 kubelet_flag() { tr '\0' '\n' <"$kubelet/cmdline" | sed -n -e "s/^--$1=//p" -e "/^--$1\$/{n;p;}" | tail -n 1; }
 
-# Prints nothing if it is not known. Flags win over drop-in files, and those over the main file.
+# Prints the kubelet's container runtime endpoint, or nothing if it is not known. A flag overrides
+# the drop-in files, which override the main configuration file.
 kubelet_endpoint() {
     kubelet=$(kubelet_process)
     if [ -z "$kubelet" ]; then
-        # k3s has the kubelet built in, and writes the endpoint for crictl (setupCriCtlConfig in pkg/agent).
+        # The kubelet is built into k3s, which writes the endpoint to a file for crictl
+        # (setupCriCtlConfig in pkg/agent).
         sed -n 's/^runtime-endpoint: *//p' /var/lib/rancher/k3s/agent/etc/crictl.yaml 2>/dev/null || true
         return
     fi
@@ -29,7 +32,8 @@ kubelet_endpoint() {
     } | grep . | tail -n 1
 }
 
-# Sets $socket, and $runtime: crio, or the command that is the client of containerd.
+# Sets $socket to the runtime's socket, and $runtime to `crio` or to the client command for
+# containerd, such as `k3s ctr`.
 find_runtime() {
     socket=$(kubelet_endpoint | sed -e 's|^unix://||' -e 's|^/var/run/|/run/|')
     case $socket in
@@ -43,7 +47,8 @@ find_runtime() {
     images >/dev/null || fail "the container runtime does not answer. Start Kubernetes on this node."
 }
 
-# MicroK8s has the kubelet built in, and with kubeadm it runs only after the node has joined.
+# Sets $runtime from the programs that are installed, for a node without a kubelet process. The
+# kubelet is built into MicroK8s, and with kubeadm it runs only after the node has joined.
 find_runtime_without_kubelet() {
     if has k3s; then runtime="k3s ctr"
     elif has k0s; then runtime="k0s ctr"
@@ -54,7 +59,7 @@ find_runtime_without_kubelet() {
     fi
 }
 
-# MicroK8s sets the namespace itself.
+# Runs ctr in containerd's namespace k8s.io. `microk8s ctr` selects that namespace itself.
 containerd_client() {
     case $runtime in
         microk8s*) $runtime "$@" ;;
@@ -71,7 +76,8 @@ images() {
     esac
 }
 
-# containerd 1.7 has CDI off by default. The program in the path reads only the default configuration.
+# Fails if CDI is off in containerd, which is the default in 1.7. `containerd config dump` reads
+# only the default configuration file, so it is used only if the kubelet uses the default socket.
 check_cdi() {
     if [ -n "$socket" ] && has crictl; then
         crictl --runtime-endpoint "unix://$socket" info | grep -q '"enableCDI": true' && return

@@ -4,11 +4,12 @@ undo() {
     if find_node; then
         find_namespace
         check_not_helm
-        # Without the operator the kubelet cannot end these pods.
+        # Without the operator, the kubelet could not end the pods that use these claims.
         users=$(claims_in_use)
         [ -z "$users" ] || fail "pods still use controllers, with these claims: $users. For each Deployment or \
 StatefulSet, first run: $(kubectl_for_user) bluetooth use WORKLOAD -n NAMESPACE --undo. Delete other pods."
-        # The page's ConfigMap is about to be deleted, and may have edits.
+        # Save the choices, because the page's ConfigMap is about to be deleted and may contain an
+        # admin's edits.
         (read_choices && is_on web && save_choices) || true
     else
         say "Going on without the cluster, because $unreachable"
@@ -20,7 +21,8 @@ StatefulSet, first run: $(kubectl_for_user) bluetooth use WORKLOAD -n NAMESPACE 
 }
 
 give_radio_back() {
-    # bluetoothd's container, the relay and prepare-node.sh obey this mark.
+    # The file `disabled` tells bluetoothd's container, the relay and prepare-node.sh to leave this
+    # node alone.
     mkdir -p "$STATE"
     : >"$STATE/disabled"
     has_left=false
@@ -38,12 +40,14 @@ give_radio_back() {
     fi
 }
 
-# With liken's driver no node has the label.
+# Prints our running pods on other nodes. Looking for labelled nodes is not enough, because no node
+# is labelled in an installation with liken's driver.
 pods_on_other_nodes() {
     kubectl -n "$namespace" get pods -l "$OURS" --field-selector "spec.nodeName!=$node,status.phase=Running" -o name
 }
 
-# Succeeds if the cluster has ended our pods on this node, and starts no others.
+# Removes this node's label, and deletes the installation if nothing else uses it. Succeeds if the
+# cluster has ended our pods on this node and will not start them again.
 leave_cluster() {
     [ -n "$node" ] && users=$(claims_in_use) && [ -z "$users" ] &&
         others=$(other_nodes && other_namespaces && pods_on_other_nodes) &&
@@ -63,7 +67,8 @@ restarts them. Remove the label, and then run this again."
     say "If the cluster still exists, the pairings, the DaemonSets and the label of this node remain in it."
     say "Run this again when kubectl reaches it from here, or on a server: sudo kubectl label node \
 ${node:-$(uname -n | tr '[:upper:]' '[:lower:]')} $LABEL-"
-    # The kernel gives the event numbers of their mirrors to the next input devices.
+    # Warn about prepared claims. The kernel gives the event numbers of their mirrors to the next
+    # input devices.
     ! ls /var/run/cdi/bluetooth.liken.sh-*.json >/dev/null 2>&1 ||
         say "Pods on this node have lost their controllers, and could open the input devices that connect next, \
 such as a keyboard. Delete these pods before you remove the label, or reboot."

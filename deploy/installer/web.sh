@@ -1,6 +1,7 @@
-# The settings of the component web, as a further component. The chart does the same in templates/web.yaml.
+# Turning the settings of the component web into a generated kustomize component. The Helm chart
+# does the same in templates/web.yaml.
 
-# A label of the page's ConfigMap and its namespace.
+# This label selects the page's ConfigMap and the page's namespace.
 WEB_SETTINGS=bluetooth.liken.sh/web-settings
 
 # Usage: write_web_settings FOLDER
@@ -12,7 +13,8 @@ write_web_settings() {
 HOUSEHOLD: \"${household:=default}\", URL: \"${url:-$(url_of_ingress)}\", EXPOSE: \"$expose\"}"
     ingress >"$1/ingress.yaml"
     component 'resources: [ingress.yaml]' >"$1/kustomization.yaml"
-    # The page reads its settings when it starts, so their checksum replaces its pod.
+    # The page reads its settings only when it starts. Their checksum is an annotation of the pod
+    # template, so that a changed setting replaces the pod.
     cat >>"$1/kustomization.yaml" <<YAML
 patches:
 - target: {kind: ConfigMap, name: bluetooth-web}
@@ -35,7 +37,8 @@ YAML
     tolerations >>"$1/kustomization.yaml"
 }
 
-# The page has to run beside the operator. Its manifest cannot know the taints with which this node evicts pods.
+# Prints a patch for each custom NoExecute taint of this node, so that the page tolerates it. The
+# page has to run beside the operator, and its manifest cannot know these taints.
 tolerations() {
     taints=$(node_field '.spec.taints[?(@.effect=="NoExecute")].key')
     for taint in $taints; do
@@ -56,7 +59,8 @@ exposure() {
     - {op: add, path: /spec/type, value: NodePort}
 YAML
     [ -z "$port" ] || echo "    - {op: add, path: /spec/ports/0/nodePort, value: $port}"
-    # The image of 0.2.0 ignores EXPOSE and would serve plain HTTP. With this option it does not start.
+    # The image of 0.2.0 ignores EXPOSE and would serve plain HTTP. With --tls, that image refuses
+    # to start instead.
     [ "$expose" = http ] || cat <<YAML
 - target: {kind: Deployment, name: bluetooth-web}
   patch: |
@@ -64,7 +68,8 @@ YAML
 YAML
 }
 
-# Only a page that is new and has no other address: an update or a takeover exposes nothing.
+# Sets web.expose=https for a page that is not deployed yet and has no other address configured. An
+# update, or a takeover of an existing page, therefore exposes nothing.
 expose_new_page() {
     [ -z "$(choice web.expose)$(choice web.url)$(choice web.ingress.host)" ] || return 0
     running=$(kubectl -n bluetooth-web get deployment bluetooth-web --ignore-not-found -o name)

@@ -1,1 +1,5 @@
-"""What the tests and the demo run on: a virtual machine, Bluetooth, a cluster and the scenario."""
+"""The environment of the tests and the demo: a virtual machine, Bluetooth and a cluster.
+
+"The lab" is the virtual machine with its emulated Bluetooth hardware, and "the guest" is the system
+that runs in it. `harness.scenario` contains the steps that a user of the product takes.
+"""

@@ -13,14 +13,16 @@ _ROOT = Path(__file__).parents[1]
 _SOURCES = ("packages/operator/src", "packages/kubectl-bluetooth/src")
 _SCRIPT = _ROOT / "deploy/images/bluetooth-bluetoothd/bin/start-bluetoothd"
 _QUOTED = re.compile(r'(?:[Rr]un \\?"|"(?=kubectl ))([^"\\]+)\\?"')
-# The functions of both doctors that make a finding -> the position of its command.
+# Name of a callable that creates a finding of a `doctor` command -> the position of the argument
+# with the suggested command.
 _FINDINGS = {"_problem": 1, "Finding": 2}
 
 
 def suggested_commands(values: Mapping[str, str], without: Collection[str] = ()) -> set[str]:
-    """Return each command. `values` replace the expressions in it; an unknown one stays in braces.
+    """Return every shell command that the product's messages tell a user to run.
 
-    Folders with a name in `without` are left out.
+    `values` maps the source text of an expression in an f-string to the text that replaces it. An
+    unknown expression stays in braces. Files in a folder whose name is in `without` are skipped.
     """
     commands = set(_QUOTED.findall(_SCRIPT.read_text()))
     for path in (path for folder in _SOURCES for path in (_ROOT / folder).rglob("*.py")):
@@ -53,7 +55,10 @@ def _commands(scope: ast.AST, texts: Callable[[ast.expr], list[str]]) -> Iterato
 def _texts(
     assigned: Mapping[str, list[ast.expr]], values: Mapping[str, str], node: ast.expr
 ) -> list[str]:
-    """A variable that is assigned in several places gives one text for each."""
+    """Return every string that the expression `node` can evaluate to.
+
+    A variable that is assigned in several places gives one string for each assignment.
+    """
     name = ast.unparse(node)
     texts = partial(_texts, assigned, values)
     match node:

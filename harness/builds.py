@@ -33,8 +33,8 @@ def for_node(kubernetes: Callable[[], Path] = build.binaries) -> Path:
 
 
 def main() -> int:
-    """Return the exit status."""
-    # The tests that run meanwhile have timeouts.
+    """Run all builds at the lowest priority, and return the exit status."""
+    # Leave the processor to the tests that run meanwhile, because they can time out.
     os.nice(19)
     try:
         for_node()

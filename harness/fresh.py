@@ -1,4 +1,4 @@
-"""A minimal Debian with only git, python3 and a clone of the last commit, as a newcomer has it.
+"""Run commands on a newcomer's machine: a minimal Debian with git, python3 and a fresh clone.
 
 python -m harness.fresh trixie './dev demo && ./dev test'
 """
@@ -29,7 +29,7 @@ class System:
     tree: Path
 
     def command(self, typed: str, user: int = 0) -> list[str]:
-        """Return the command that runs a line of shell in the clone."""
+        """Return the command that runs the shell text `typed` in this system's clone, as `user`."""
         unshare = ("unshare", "--mount", "--pid", "--fork", "--kill-child")
         enter = ("sh", str(Path(__file__).with_suffix(".sh")), str(self.tree))
         variables = {
@@ -46,8 +46,11 @@ class System:
 
 @contextmanager
 def system(suite: str, owner: int = 0) -> Iterator[System]:
-    """Install a release of Debian, and delete it afterwards. The clone belongs to `owner`."""
-    # Not in /tmp, which may be in memory.
+    """Install a minimal Debian release with a clone of HEAD, yield it, and delete it afterwards.
+
+    `owner` is the ID of the user who owns the clone.
+    """
+    # Use the cache and not /tmp, which may be in memory.
     with TemporaryDirectory(prefix="fresh-", dir=cache.home()) as folder:
         tree = Path(folder, "root")
         options = [f"--aptopt={line}" for line in mirrors.apt_options()]
@@ -68,7 +71,7 @@ def system(suite: str, owner: int = 0) -> Iterator[System]:
 
 
 def main() -> int:
-    """Return the exit status of the commands."""
+    """Run the shell commands from the command line in a new system; return their exit status."""
     if len(sys.argv) != 3 or os.geteuid() != 0:
         sys.exit("usage, as root: python -m harness.fresh SUITE COMMANDS")
     with system(sys.argv[1]) as fresh:

@@ -11,13 +11,17 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[1]
 _FENCED = r"^```(?P<language>\w*)\n(?P<fenced>(?s:.*?))^```$"
-# A comment in a fenced block is no heading.
+# The pattern also matches fenced blocks, so that a shell comment in a block is not taken for a
+# heading.
 _HEADING = re.compile(rf"{_FENCED}|^(?P<level>#+) (?P<title>.+)$", re.MULTILINE)
 _BLOCK = re.compile(rf"{_FENCED}|\n\n(?P<indented>(?: {{4}}.*\n)+)", re.MULTILINE)
 
 
 def section(page: str | Path, heading: str) -> str:
-    """Return the text below the first heading that starts so, with its subsections."""
+    """Return the section of a Markdown page whose heading is the first to start with `heading`.
+
+    The text includes the subsections, but not the heading itself.
+    """
     text = (ROOT / page).read_text()
     headings = (found for found in _HEADING.finditer(text) if found["title"])
     start = next((found for found in headings if found["title"].startswith(heading)), None)
@@ -27,7 +31,10 @@ def section(page: str | Path, heading: str) -> str:
 
 
 def block(page: str | Path, heading: str, language: str = "sh", *, containing: str = "") -> str:
-    """Return the first block of a section in this language. An indented one has commands."""
+    """Return the first code block of a section that is in `language` and contains `containing`.
+
+    An indented block counts as the language "sh".
+    """
     for found in _BLOCK.finditer(section(page, heading)):
         text = textwrap.dedent(found["fenced"] or found["indented"] or "")
         if (found["language"] if found["fenced"] else "sh") == language and containing in text:

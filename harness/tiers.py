@@ -1,6 +1,7 @@
 """pytest plugin that puts each test into one tier, and selects tiers with `--tier`.
 
-The tier follows from the markers of a test. docs/contributing/testing.md says what each tier is for.
+The tier follows from the markers of a test. docs/contributing/testing.md says what each tier is
+for.
 """
 
 from __future__ import annotations
@@ -15,16 +16,17 @@ from tools.dev.shards import shards as read_shards
 
 QUICK = "quick"
 FULL = "full"
-# A test without these markers is a unit test.
+# A test without any of these markers is a unit test.
 NEEDS = frozenset({"api", "cluster", "images", "lab", "oracles", "vm"})
-# Its argument says what the test needs that User-Mode Linux lacks.
+# The argument of this marker says what the test needs that User-Mode Linux lacks.
 QEMU_MARKER = "qemu"
 
 
 def tier(markers: Mapping[str, Sequence[object]], shards: Mapping[str, Shard]) -> str:
-    """Return `QUICK`, `FULL` or the name of a shard, for the arguments of each marker of a test.
+    """Return the tier of a test: `QUICK`, `FULL` or the name of a shard.
 
-    Raises ValueError if no command would run the test.
+    `markers` maps each marker of the test to its arguments. Raises ValueError if no command would
+    run the test.
     """
     if QEMU_MARKER in markers and len(markers[QEMU_MARKER]) != 1:
         raise ValueError("the marker qemu needs one argument: what User-Mode Linux lacks")
@@ -42,9 +44,9 @@ def tier(markers: Mapping[str, Sequence[object]], shards: Mapping[str, Shard]) -
 def require_release(
     config: pytest.Config, part: Literal["kernel", "kubernetes"], running: str
 ) -> None:
-    """End the run as failed if a selected shard is about another release than the one that runs.
+    """Fail the test run if a selected shard needs another kernel or Kubernetes release.
 
-    `running` is a full version, such as 5.10.0-32-amd64 or 1.34.1.
+    `running` is the full version that runs, such as 5.10.0-32-amd64 or 1.34.1.
     """
     shards = read_shards()
     for name in shards.keys() & config.getoption("tier", ()):
@@ -82,7 +84,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 def _tier_of(item: pytest.Item, shards: Mapping[str, Shard]) -> str:
-    # The marker of a function comes first, and wins over that of its module.
+    # pytest lists the marker of a function first. It overrides the same marker of its module.
     markers = {marker.name: marker.args for marker in reversed([*item.iter_markers()])}
     try:
         return tier(markers, shards)

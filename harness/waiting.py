@@ -1,8 +1,8 @@
-"""Wait for a state that nothing announces: `wait_until`, and `until` in a coroutine.
+"""Poll for a state that no event announces, with `wait_until` or with the coroutine `until`.
 
 Both call `look` until `accept` returns true for its value, and return that value. After `seconds`
-they raise `error` with a text that has the `expected` state and the last value. What `look` raises
-ends the wait at once.
+they raise `error` with a text that contains the `expected` state and the last value. An exception
+from `look` ends the wait at once.
 """
 
 from __future__ import annotations
@@ -17,7 +17,8 @@ from harness.vm import IN_GUEST
 
 Value = TypeVar("Value")
 
-# It only ends tests that hang. On the host that is before pytest does so, which knows no state.
+# The default timeout only serves to end tests that hang. On the host it expires before pytest's
+# timeout, whose message could not name the observed state.
 _SECONDS = 60.0 if IN_GUEST else 30.0
 
 
@@ -26,7 +27,7 @@ class StateTimeoutError(AssertionError):
 
 
 def timed_out(expected: str, seconds: float, observed: object) -> str:
-    """Return the text of the error."""
+    """Return the message for a wait that timed out, with the expected and the observed state."""
     return f"expected: {expected} within {seconds:.0f} s\nobserved: {observed}"
 
 

@@ -18,7 +18,7 @@ _AGENT = "/lab/agent"
 
 
 class BluezError(Exception):
-    """bluetoothd refused a call. The message has the D-Bus error name and text."""
+    """bluetoothd refused a call. The message contains the name and the text of the D-Bus error."""
 
 
 class Bluetoothctl:
@@ -64,7 +64,7 @@ class Bluetoothctl:
         return list(reply.body)
 
     async def set(self, path: str, interface: str, name: str, value: Variant) -> None:
-        """Set a property."""
+        """Set a D-Bus property of an object of bluetoothd."""
         member = "org.freedesktop.DBus.Properties.Set"
         await self.call(path, member, "ssv", interface, name, value)
 

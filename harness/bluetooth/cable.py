@@ -1,4 +1,7 @@
-"""A modelled gamepad on a USB cable of the node: a HID device on that bus, for its real driver."""
+"""Emulate a gamepad that is plugged into the node with a USB cable.
+
+The gamepad is a uhid device on the USB bus, so the kernel binds its real driver to it.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +47,11 @@ class _WiredPlayStation(Firmware):
 
 @contextmanager
 def on_cable(model: Model, address: str) -> Iterator[None]:
-    """Plug it in while the block runs. As with usbhid, only its driver learns the address."""
+    """Emulate a gamepad of this model on a USB cable while the block runs.
+
+    As with usbhid, the HID device is created without the Bluetooth `address`. Only the gamepad's
+    driver learns the address, by asking the device.
+    """
     firmware = Switch(model) if model.driver == "nintendo" else _WiredPlayStation(model)
     firmware.connected(address)
     descriptor = firmware.descriptor()

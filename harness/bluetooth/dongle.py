@@ -1,4 +1,4 @@
-"""The lab's radio: the kernel reaches it through /dev/vhci, and it reaches devices through btvirt."""
+"""A virtual Bluetooth radio, which connects the kernel (/dev/vhci) to the emulator btvirt."""
 
 from __future__ import annotations
 
@@ -26,8 +26,9 @@ PEER_SOCKET = Path("/tmp/bt-server-bredrle")
 _SETUP_ATTEMPTS = 6
 
 
-# Packet type -> size of the header, position and width of the length field in it (Core, Vol 4
-# Part A 2: command, ACL data, synchronous data, event, isochronous data).
+# HCI packet type -> the size of its header, and the position and width of the length field in that
+# header. The types are command, ACL data, synchronous data, event and isochronous data (Core, Vol 4
+# Part A 2).
 _HEADERS = {1: (3, 2, 1), 2: (4, 2, 2), 3: (3, 2, 1), 4: (2, 1, 1), 5: (4, 2, 2)}
 _VENDOR = 0xFF
 _CREATE_PRIMARY = 0x00
@@ -37,13 +38,15 @@ _PLUG_SECONDS = 15
 class Dongle:
     """A virtual radio that can be unplugged and plugged in again, like a USB dongle.
 
-    The kernel may give it another index each time, but its address stays the same. Its packets
-    pass through `line`, `old_radio` and `link_layer` to one of btvirt's sockets, which stays
-    connected while the radio is unplugged.
+    The kernel may give it another index each time, but its address stays the same. Its packets pass
+    through `line`, `old_radio` and `link_layer` to one of btvirt's sockets, which stays connected
+    while the radio is unplugged. Use it as a context manager, which plugs the radio in.
 
-    Use it as a context manager. The radio is plugged in at the start. address: the address that the
-    kernel reads, instead of that of btvirt; such a radio cannot connect to a controller. index: see
-    `plug`. generation: that of an older radio; without one, `old_radio` is None.
+    Arguments:
+    - `address`: an address to report to the kernel in place of btvirt's address. Such a radio
+      cannot connect to a controller.
+    - `index`: the index that the radio has to get; see `plug`.
+    - `generation`: the older kind of radio to imitate. Without it, `old_radio` is None.
     """
 
     def __init__(
@@ -78,7 +81,8 @@ class Dongle:
     def plug(self, wanted: int | None = None) -> int:
         """Plug the radio in, wait until the kernel has initialised it, and return its index.
 
-        wanted: 0 for hci0; the kernel frees the index of an unplugged radio some time later.
+        If `wanted` is given, such as 0 for hci0, retry until the radio gets that index. The kernel
+        frees the index of an unplugged radio only after some time.
         """
         end = time.monotonic() + _SETUP_ATTEMPTS * _PLUG_SECONDS
         while time.monotonic() < end:
@@ -90,7 +94,7 @@ class Dongle:
         raise DaemonError("the kernel does not initialise the dongle")
 
     def _is_initialised(self, index: int) -> bool:
-        """Wait until the kernel has initialised the radio; return whether it has."""
+        """Wait until the kernel has initialised the radio. Return False after a timeout."""
         try:
             return wait_until(
                 lambda: index in mgmt.radios(), seconds=_PLUG_SECONDS, interval=POLL_SECONDS
@@ -116,7 +120,7 @@ class Dongle:
         return int.from_bytes(response[2:4], "little")
 
     def _run(self) -> None:
-        """Thread: forward packets in both directions; drop those for an unplugged radio."""
+        """Forward packets in both directions, in a thread. Drop packets for an unplugged radio."""
         while not self._ended:
             with self._lock:
                 vhci = self._vhci
@@ -155,7 +159,7 @@ class Dongle:
 
 @contextlib.contextmanager
 def without_firmware() -> Iterator[int]:
-    """Plug in a radio that answers no command, like one whose firmware is missing; yield its index."""
+    """Plug in a radio that answers no command, as if its firmware were missing. Yield its index."""
     vhci = os.open("/dev/vhci", os.O_RDWR)
     try:
         os.write(vhci, bytes([_VENDOR, _CREATE_PRIMARY]))
@@ -181,6 +185,9 @@ _ADDRESS = re.compile(rb"\x04\x0e\x0a.\x09\x10\x00", re.DOTALL)
 
 
 def with_address(packet: bytes, address: bytes) -> bytes:
-    """Replace the address in a reply with the radio's address; keep other packets."""
+    """Return the packet, with `address` substituted if the packet is a reply to Read BD_ADDR.
+
+    An empty `address` leaves every packet unchanged.
+    """
     header = _ADDRESS.match(packet)
     return packet[: header.end()] + address if header and address else packet

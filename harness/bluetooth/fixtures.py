@@ -46,7 +46,7 @@ def virtual_radios(logs: Path, request: pytest.FixtureRequest) -> Iterator[Virtu
 @pytest.fixture
 def bluetoothd(logs: Path, system_bus: Bus, virtual_radios: VirtualRadios) -> Iterator[Bluetoothd]:
     """The real bluetoothd, without bonds. Its adapters are on the system bus and switched on."""
-    # If btvirt makes no radio for the kernel, the test has a dongle.
+    # Wait for at least one adapter. A test without virtual radios plugs in its own dongle.
     daemon = Bluetoothd(logs, adapters=virtual_radios.count or 1)
     daemon.forget()
     with daemon:
@@ -55,7 +55,7 @@ def bluetoothd(logs: Path, system_bus: Bus, virtual_radios: VirtualRadios) -> It
 
 @pytest.fixture
 def bluetoothds(logs: Path, virtual_radios: VirtualRadios) -> Iterator[tuple[Bluetoothd, ...]]:
-    """The bluetoothd of each of two nodes, without bonds. Its attribute `node` is the node."""
+    """One bluetoothd without bonds for each of two virtual nodes; see `Bluetoothd.node`."""
     with on_nodes(logs, (1,) * virtual_radios.count) as daemons:
         yield daemons
 
@@ -64,9 +64,10 @@ def bluetoothds(logs: Path, virtual_radios: VirtualRadios) -> Iterator[tuple[Blu
 def on_nodes(
     logs: Path, adapters: Sequence[int], as_in_pod: bool = False
 ) -> Iterator[tuple[Bluetoothd, ...]]:
-    """Start bluetoothd without bonds on several nodes, each of which has 1 adapter or 0.
+    """Start one bluetoothd without bonds on each of several virtual nodes, and yield them.
 
-    `as_in_pod`: it leaves radios off, and the operator can restart it.
+    `adapters` contains the number of adapters of each node, 1 or 0. With `as_in_pod`, bluetoothd
+    behaves as in the operator's pod: it leaves radios off, and the operator can restart it.
     """
     with ExitStack() as stack:
         daemons = []

@@ -12,7 +12,7 @@ from harness.waiting import wait_until
 
 @dataclass(frozen=True)
 class Node:
-    """An entry of /proc/bus/input/devices that has an evdev node."""
+    """An evdev input node, as /proc/bus/input/devices lists it."""
 
     name: str
     uniq: str
@@ -21,24 +21,27 @@ class Node:
 
 
 def nodes(text: str | None = None) -> list[Node]:
-    """Return the evdev nodes in `text`, or those of the running kernel."""
+    """Parse /proc/bus/input/devices, or `text` in that format, and return the evdev nodes."""
     if text is None:
         text = Path("/proc/bus/input/devices").read_text()
     return [node for block in text.split("\n\n") if (node := _node(block))]
 
 
 def of(address: str) -> list[Node]:
-    """Return the nodes of the peripheral with this address."""
+    """Return the input nodes of the peripheral with this Bluetooth address."""
     return [node for node in nodes() if is_of(node, address)]
 
 
 def is_of(node: Node, address: str) -> bool:
-    """Return whether it is an input node of a peripheral. A keyboard's mirror has that uniq too."""
+    """Return whether `node` is an input node of the peripheral with this address.
+
+    The mirror of a keyboard carries the same uniq, so mirrors are recognised by their phys.
+    """
     return node.uniq.upper() == address.upper() and f"/{address.upper()}/" not in node.phys
 
 
 def wait_for(address: str, count: int, seconds: float = 60.0) -> list[Node]:
-    """Wait until the peripheral has `count` nodes that receive its reports, and return them."""
+    """Wait until `count` input nodes of the peripheral receive its reports, and return them."""
     found = wait_until(
         lambda: of(address),
         f"{count} nodes of {address}",
@@ -55,8 +58,8 @@ def wait_for_driver(node: Path) -> None:
     """Wait until the HID driver that has created this node accepts reports, or the node is gone.
 
     A driver creates its nodes during its probe, and the kernel drops every report until the probe
-    has ended (driver_input_lock in drivers/hid/hid-core.c). A request to bind the device again waits
-    for the probe and then fails with EBUSY (device_driver_attach in drivers/base/dd.c).
+    has ended (driver_input_lock in drivers/hid/hid-core.c). A request to bind the device again
+    waits for the probe and then fails with EBUSY (device_driver_attach in drivers/base/dd.c).
     """
     device = Path("/sys/class/input", node.name, "device/device").resolve()
     try:
@@ -79,7 +82,7 @@ def _node(block: str) -> Node | None:
 
 
 def _uniq_of_parent(block: str) -> str:
-    """Return the uniq of the HID device. hid-wiimote gives its input nodes none."""
+    """Return the uniq of an input node's HID device. hid-wiimote sets none on its input nodes."""
     try:
         properties = Path(f"/sys{_field(block, 'Sysfs')}/device/uevent").read_text()
     except OSError:

@@ -1,4 +1,4 @@
-"""The line between the kernel and the lab's radio, which a test can make slow or dead."""
+"""The transport between the kernel and a virtual radio, which a test can slow down or block."""
 
 from __future__ import annotations
 
@@ -11,11 +11,14 @@ _READ_VERSION = bytes.fromhex("010110")
 
 
 class Line:
-    """Passes packets in both directions, and counts two of the kernel's commands.
+    """A transport that passes HCI packets in both directions, and can delay or drop them.
 
-    is_hung: nothing passes until the kernel sends Reset, as on a serial line that has lost its
-    framing. delay: the seconds for which each packet of the kernel is held back.
-    resets, probes: how often the kernel has sent Reset, and Read Local Version Information.
+    Attributes:
+    - `is_hung`: while true, nothing passes until the kernel sends Reset, as on a serial line that
+      has lost its framing.
+    - `delay`: the seconds for which each packet from the kernel is held back.
+    - `resets`: how often the kernel has sent Reset.
+    - `probes`: how often the kernel has sent Read Local Version Information.
     """
 
     def __init__(self, to_radio: Callable[[bytes], None], to_host: Callable[[bytes], None]) -> None:
@@ -28,7 +31,7 @@ class Line:
         self.probes = 0
 
     def from_host(self, packet: bytes) -> None:
-        """Handle a packet of the kernel."""
+        """Queue a packet from the kernel for the radio, unless the line is hung."""
         if packet.startswith(_RESET):
             self.resets += 1
             self.is_hung = False
@@ -39,7 +42,7 @@ class Line:
             self.tick()
 
     def from_radio(self, packet: bytes) -> None:
-        """Handle a packet of the radio."""
+        """Pass a packet from the radio to the kernel, unless the line is hung."""
         if not self.is_hung:
             self._to_host(packet)
 

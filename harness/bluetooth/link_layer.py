@@ -1,7 +1,7 @@
-"""What a real radio does on LE and btvirt leaves out: filters, private addresses, and failures.
+"""Emulate the LE features of a real radio that btvirt lacks: filters, privacy, and failures.
 
-The sections are those of the Core specification 5.4. A peer is 7 bytes, as in HCI: the type of its
-address, and the address with its last byte first.
+Section numbers refer to the Core specification 5.4. As in HCI, a peer is identified by 7 bytes: the
+type of its address, and the address with its last byte first.
 """
 
 from __future__ import annotations
@@ -13,9 +13,10 @@ from typing import Literal
 
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 
-# error: the connection completes with 0x3e, Connection Failed to be Established.
-# quiet: it completes, the device says nothing more, and a disconnection takes longer than the 2 s
-# that the kernel waits for it. liken's Go operator has traced both on real radios.
+# The ways in which an LE connection can fail. liken's Go operator has traced both on real radios.
+# - "error": the connection completes with 0x3e, Connection Failed to be Established.
+# - "quiet": the connection completes, but the device sends nothing more, and a disconnection takes
+#   longer than the 2 s that the kernel waits for it.
 Fault = Literal["error", "quiet"]
 
 _COMMAND = 1
@@ -44,11 +45,15 @@ _DISCONNECTION_SECONDS = 3.0
 
 
 class LinkLayer:
-    """Passes the packets between the kernel and one radio of btvirt.
+    """A filter between the kernel and one radio of btvirt, which adds the missing LE features.
 
-    fault: how the next LE connection fails; None again when it has. scanning: whether the radio
-    listens for advertisements. keys: the resolving list. delays: whether the next advertisement is
-    reported only when the host sends a packet, as if both had crossed. delayed: that report.
+    Attributes:
+    - `fault`: how the next LE connection fails. It is reset to None after that failure.
+    - `scanning`: whether the radio listens for advertisements.
+    - `keys`: the resolving list, which maps each peer to its identity resolving key.
+    - `delays`: whether the next advertisement is held back until the host sends a packet, as if the
+      two had crossed.
+    - `delayed`: the advertising report that is being held back.
     """
 
     def __init__(self, to_radio: Callable[[bytes], None], to_host: Callable[[bytes], None]) -> None:
@@ -69,7 +74,7 @@ class LinkLayer:
         self._later: list[tuple[float, bytes]] = []
 
     def from_host(self, packet: bytes) -> None:
-        """Handle a packet of the kernel."""
+        """Pass a packet from the kernel on to btvirt, or answer it in btvirt's place."""
         opcode = int.from_bytes(packet[1:3], "little")
         data = packet[4:]
         self._report_delayed()
@@ -97,7 +102,7 @@ class LinkLayer:
             self._to_radio(packet)
 
     def from_radio(self, packet: bytes) -> None:
-        """Handle a packet of btvirt."""
+        """Pass a packet from btvirt on to the kernel, after filtering or rewriting it."""
         code = packet[1] if packet[0] == _EVENT else 0
         if code == _COMMAND_COMPLETE and packet[4:7] == self._command[1:3] + b"\0":
             self._follow(int.from_bytes(packet[4:6], "little"), self._command[4:])
@@ -120,7 +125,7 @@ class LinkLayer:
             self._to_host(packet)
 
     def tick(self) -> None:
-        """Send the events whose time has come."""
+        """Send the scheduled events that are due to the kernel."""
         for due in [due for due in self._later if due[0] <= time.monotonic()]:
             self._later.remove(due)
             self._to_host(due[1])
@@ -131,7 +136,7 @@ class LinkLayer:
             self.delayed = b""
 
     def _follow(self, opcode: int, data: bytes) -> None:
-        """Keep the state that a successful command has set (Vol 4 Part E 7.8)."""
+        """Record the state that a successful HCI command has set (Vol 4 Part E 7.8)."""
         match opcode:
             case 0x0C03:
                 self._reset()
@@ -164,12 +169,15 @@ class LinkLayer:
                 (self._device_privacy.add if data[7] else self._device_privacy.discard)(peer)
 
     def _identity(self, peer: bytes) -> bytes | None:
-        """The entry of the resolving list that has made this private address (Vol 6 Part B 6.3)."""
+        """Return the identity that a private address resolves to, or None (Vol 6 Part B 6.3)."""
         keys = self.keys.items() if self._resolves and peer[0] == 1 else ()
         return next((known for known, key in keys if _has_made(key, peer[:0:-1])), None)
 
     def _advertisement(self, packet: bytes) -> bytes:
-        """The report that the host gets, or nothing (Vol 6 Part B 4.3.3 and 4.7)."""
+        """Return an advertising report as the host gets it, or b"" if it is filtered out.
+
+        See Vol 6 Part B 4.3.3 and 4.7.
+        """
         peer = packet[7:14]
         identity = self._identity(peer)
         has_to_be_private = any(self.keys.get(peer, b"")) and peer not in self._device_privacy
@@ -183,15 +191,20 @@ class LinkLayer:
         return packet[:7] + _resolved(identity) + packet[14:]
 
     def _connection(self, packet: bytes) -> bytes:
-        """Name the peer by its identity, beside its private address (Vol 4 Part E 7.7.65.10)."""
+        """Return a connection event that names the peer's identity beside its private address.
+
+        The event is unchanged if the address does not resolve. See Vol 4 Part E 7.7.65.10.
+        """
         if identity := self._identity(packet[8:15]):
             return packet[:8] + _resolved(identity) + packet[15:21] + packet[9:15] + packet[27:]
         return packet
 
     def _cancel(self, refusal: bytes) -> bytes:
-        """End an attempt to connect a device that does not advertise (Vol 4 Part E 7.8.13).
+        """Replace btvirt's refusal to cancel an LE connection attempt with a success.
 
-        btvirt refuses each cancellation, after which Linux 5.10 connects no LE device any more.
+        btvirt refuses every cancellation (Vol 4 Part E 7.8.13), after which Linux 5.10 connects no
+        LE device any more. Return the event for the host, which is `refusal` if no attempt is
+        running.
         """
         if not self._connects:
             return refusal
@@ -200,13 +213,14 @@ class LinkLayer:
         return _event(_LE_EVENT, bytes([_CONNECTED, _UNKNOWN_CONNECTION]) + bytes(29))
 
     def _update(self, packet: bytes) -> bytes:
-        """Ask the host about an update that the device has begun (Vol 4 Part E 7.7.65.6).
+        """Turn a connection update that the device began into a request to the host.
 
-        btvirt just grants it, and has told the device so. Only the host's answer shows a refusal.
+        See Vol 4 Part E 7.7.65.6. btvirt grants every update, and has already told the device so. A
+        refusal is therefore visible only in the host's answer.
         """
         handle = packet[5:7]
         interval = packet[7:9]
-        if self._requests.pop(handle, None) == b"":  # the host's own
+        if self._requests.pop(handle, None) == b"":  # the host began this update
             return packet
         self._requests[handle] = packet
         return _event(_LE_EVENT, bytes([_REQUEST]) + handle + interval + packet[7:13])
@@ -224,13 +238,16 @@ class LinkLayer:
         self._to_host(_event(_COMMAND_STATUS, b"\0\1" + command[1:3]))
 
 
-# Disconnect, Read Remote Version, and for LE: Connection Update, Read Remote Features, Enable
-# Encryption, Read All Remote Features.
+# The commands that refer to a connection: Disconnect, Read Remote Version, and for LE Connection
+# Update, Read Remote Features, Enable Encryption and Read All Remote Features.
 _FOR_A_LINK = (_DISCONNECT, 0x041D, _UPDATE, 0x2016, 0x2019, 0x2088)
 
 
 def _has_made(key: bytes, address: bytes) -> bool:
-    """The function ah of Vol 3 Part H 2.2.2. Both values have their highest byte first."""
+    """Return whether `address` is a resolvable private address that was made with `key`.
+
+    This uses the function ah of Vol 3 Part H 2.2.2. Both arguments begin with their highest byte.
+    """
     cipher = Cipher(algorithms.AES(key), modes.ECB()).encryptor()
     return address[0] >> 6 == 1 and cipher.update(bytes(13) + address[:3])[13:] == address[3:]
 

@@ -1,4 +1,4 @@
-"""What a pod with a claim on a media bus may call, as arguments of dbus-send.
+"""The D-Bus calls that a pod with a claim on a media bus may and may not make, for dbus-send.
 
 A refused call gets the error AccessDenied and does not reach bluetoothd.
 """

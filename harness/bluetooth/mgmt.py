@@ -27,7 +27,7 @@ def radios() -> list[int]:
         sock.settimeout(10)
         sock.send(struct.pack("<HHH", _READ_INDEX_LIST, _NO_DEVICE, 0))
         while True:
-            # The socket also delivers events of other radios. Some have only a header.
+            # The socket also delivers events of other radios, some of which are only a header.
             indexes = parse_index_list(sock.recv(1024))
             if indexes is not None:
                 return indexes

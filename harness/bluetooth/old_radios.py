@@ -1,8 +1,8 @@
-"""Makes the lab's radio look like an older one.
+"""Make a virtual radio look like an older Bluetooth radio to the kernel.
 
-btvirt emulates Bluetooth 5.2, and its old LE commands do not reach a device that advertises with the
-extended ones. So the old commands are translated to extended ones, and the events back. The sections
-are those of the Core specification 5.4, Vol 4 Part E.
+btvirt emulates Bluetooth 5.2, and its old LE commands do not reach a device that advertises with
+the extended commands. So this module translates the old commands to extended commands, and
+translates the events back. Section numbers refer to the Core specification 5.4, Vol 4 Part E.
 """
 
 from __future__ import annotations
@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Literal
 
-# "4.0" is like the CSR8510: LE without LL Privacy and without extended commands. "classic" lacks LE.
+# "4.0" is like the CSR8510: LE without LL Privacy and without extended commands. "classic" lacks
+# LE.
 Generation = Literal["4.0", "classic"]
 
 _COMMAND = 1
@@ -40,9 +41,9 @@ _REPORT_TYPES = {0x13: 0, 0x15: 1, 0x12: 2, 0x10: 3, 0x1B: 4, 0x1A: 4}
 
 
 class OldRadio:
-    """Passes packets between the kernel and a newer radio.
+    """A filter between the kernel and a newer radio, which imitates an older generation.
 
-    refused: the commands that the kernel has sent although this generation lacks them.
+    `refused` lists the opcodes that the kernel has sent although this generation lacks them.
     """
 
     def __init__(
@@ -57,7 +58,7 @@ class OldRadio:
         self.refused: list[int] = []
 
     def from_host(self, packet: bytes) -> None:
-        """Handle a packet of the kernel."""
+        """Translate a packet from the kernel for the newer radio, or refuse a too new command."""
         opcode = int.from_bytes(packet[1:3], "little")
         first_unknown = _LAST_OF_4_0 + 1 if self._has_le else _LE_EVENT_MASK
         if packet[0] != _COMMAND:
@@ -71,7 +72,7 @@ class OldRadio:
             self._to_radio(bytes([_COMMAND]) + code + bytes([len(data)]) + data)
 
     def from_radio(self, packet: bytes) -> None:
-        """Handle a packet of the newer radio."""
+        """Translate a packet from the newer radio to its old form, and pass it to the kernel."""
         code = packet[1] if packet[0] == _EVENT else 0
         if code == _COMMAND_COMPLETE:
             opcode = int.from_bytes(packet[4:6], "little")
@@ -88,7 +89,7 @@ class OldRadio:
         reply = bytearray(values)
         if opcode == _VERSION:
             reply[1] = reply[4] = 6 if self._has_le else 4  # Bluetooth 4.0 and 2.1
-        elif opcode == _COMMANDS:  # 6.27: those of LE 4.0 are in the octets 24 to 28
+        elif opcode == _COMMANDS:  # 6.27: the commands of LE 4.0 are in the octets 24 to 28
             kept = 29 if self._has_le else 24
             reply[1 + kept :] = bytes(len(reply) - 1 - kept)
             reply[1 + 28] &= 0x7F
@@ -129,7 +130,7 @@ def _old_opcode(code: bytes) -> bytes:
 
 
 def _old_le_event(packet: bytes) -> bytes:
-    """Return the event that Bluetooth 4.0 has for an LE event, or nothing (7.7.65)."""
+    """Return the Bluetooth 4.0 form of an LE event, or b"" if there is none (7.7.65)."""
     if packet[3] == _CONNECTED:
         return _event(_LE_EVENT, b"\1" + packet[4:15] + packet[27:])
     if packet[3] == _ADVERTISEMENT and packet[5] in _REPORT_TYPES:

@@ -26,7 +26,7 @@ from harness.vm.preload import WITHOUT_FREE
 
 # The address of btvirt's first radio; the next ones count up from it (bluez, emulator/btdev.c).
 FIRST_RADIO = "00:AA:01:00:00:42"
-# libexec since BlueZ 5.64 in Debian, lib before.
+# Debian installs bluetoothd in /usr/libexec since BlueZ 5.64, and in /usr/lib before that.
 _BLUETOOTHD = ("/usr/libexec/bluetooth/bluetoothd", "/usr/lib/bluetooth/bluetoothd")
 
 
@@ -37,7 +37,7 @@ def bluez_version() -> tuple[int, ...]:
 
 
 class _Service:
-    """Base class: a daemon that the context manager starts and stops."""
+    """The base class of a daemon that runs for the duration of a `with` block."""
 
     daemon: Daemon
 
@@ -70,7 +70,7 @@ class _Service:
 
 
 class Bus(_Service):
-    """The D-Bus system bus of the guest or of a node. bluetoothd exits when it stops."""
+    """The D-Bus system bus of the guest or of a virtual node. bluetoothd exits if the bus stops."""
 
     def __init__(self, logs: Path, node: VirtualNode = WHOLE_GUEST) -> None:
         self._socket = node.path(BUS_SOCKET)
@@ -86,7 +86,7 @@ class Bus(_Service):
 
 
 class Trace(_Service):
-    """btmon, which writes the traffic of all radios to NAME.log."""
+    """A btmon process, which writes the HCI traffic of all radios to the file `name`.log."""
 
     def __init__(self, logs: Path, name: str = "btmon") -> None:
         # btmon 5.87 aborts if the name of a process leaves no room in a line (print_packet).
@@ -95,8 +95,9 @@ class Trace(_Service):
 
     def start(self) -> None:
         """Start btmon and wait until it listens."""
-        # The kernel drops packets for a full socket, and btmon falls seconds behind when it writes
-        # to the host. It keeps the size that its socket gets at the start.
+        # Give btmon a large receive buffer. The kernel drops packets for a full socket, and btmon
+        # falls seconds behind when it writes to the host. A socket keeps the default size that
+        # applied when it was created.
         size = Path("/proc/sys/net/core/rmem_default")
         usual = size.read_text()
         known = len(self.daemon.output())
@@ -109,9 +110,9 @@ class Trace(_Service):
 
 
 class VirtualRadios(_Service):
-    """BlueZ's btvirt, which connects the radios and the emulated controllers, and `count` radios.
+    """BlueZ's emulator btvirt, and `count` virtual radios that reach controllers through it.
 
-    dongles: these radios, from hci0 on. Stopping btvirt removes them and ends all emulated
+    `dongles` lists these radios, from hci0 on. Stopping btvirt removes them and ends all emulated
     controllers. If LAB_BTMON=1 is set, btmon logs the traffic.
     """
 
@@ -123,7 +124,7 @@ class VirtualRadios(_Service):
         self._plugged = contextlib.ExitStack()
 
     def stop(self) -> None:
-        """Remove the radios."""
+        """Remove the radios, and stop btmon and btvirt."""
         self._plugged.close()
         if self._monitor.daemon.running:
             self._monitor.stop()
@@ -141,7 +142,7 @@ class VirtualRadios(_Service):
         for old in PEER_SOCKET.parent.glob("bt-server-*"):
             old.unlink()
         self.daemon.launch({"LD_PRELOAD": WITHOUT_FREE})
-        # btvirt creates its other sockets after this one listens.
+        # btvirt creates its other sockets only after the socket for controllers listens.
         self.daemon.wait_until(lambda: len(_sockets()) > 1, "socket for controllers")
         self.dongles = [self._plugged.enter_context(Dongle(index=i)) for i in range(self.count)]
 
@@ -153,8 +154,8 @@ def _sockets() -> list[Path]:
 class Bluetoothd(_Service):
     """The real bluetoothd, with debug output in its log.
 
-    config: content of main.conf, by default that of Debian.
-    adapters: number of adapters to wait for. node: the node that it runs on.
+    `config` is the content of main.conf; without it, Debian's file is used. `adapters` is the
+    number of adapters that `start` waits for. `node` is the virtual node on which the daemon runs.
     """
 
     def __init__(
@@ -178,14 +179,14 @@ class Bluetoothd(_Service):
         self.daemon = Daemon("bluetoothd", argv, logs)
 
     def start(self) -> None:
-        """Start bluetoothd and wait until its adapters are on the bus and none is being switched on."""
+        """Start bluetoothd, and wait until its adapters are on the bus and none is powering on."""
         self.daemon.launch(self._environment)
         self.daemon.wait_until(self._has_started, "usable adapter on the bus")
 
     def _has_started(self) -> bool:
         objects = _managed_objects(self._environment)
-        # An adapter appears while AutoEnable is still switching it on. In that PowerState bluetoothd
-        # answers Busy to a client that sets Powered (bluez 5.87, src/adapter.c).
+        # An adapter appears while AutoEnable is still switching it on. In that PowerState
+        # bluetoothd answers Busy to a client that sets Powered (bluez 5.87, src/adapter.c).
         switching = '"off-enabling"' in objects
         return objects.count('"org.bluez.Adapter1"') >= self.adapters and not switching
 

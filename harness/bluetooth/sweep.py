@@ -19,7 +19,7 @@ _SECONDS = 30.0
 
 
 class Event(NamedTuple):
-    """A key or an axis of the node with this name has a new value."""
+    """An input event, with the name of the input node that reported it."""
 
     node: str
     type: int
@@ -28,13 +28,16 @@ class Event(NamedTuple):
 
     @property
     def counts(self) -> bool:
-        """Whether a control has caused it. Key repeats and time stamps depend on the time."""
+        """Whether a key, button or axis caused this event, so that tests can compare it.
+
+        Key repeats and time stamps do not count, because they depend on timing.
+        """
         is_key = self.type == ecodes.EV_KEY and self.value != _REPEAT
         return is_key or self.type == ecodes.EV_ABS
 
 
 class Recording:
-    """Open input nodes, and the `events` that they have reported until the last `read`."""
+    """A reader of several input nodes. `events` lists what they reported until the last `read`."""
 
     def __init__(self, paths: Iterable[str | Path]) -> None:
         self._nodes = [evdev.InputDevice(str(path)) for path in paths]
@@ -65,10 +68,11 @@ class Recording:
                 await asyncio.to_thread(select.select, self._nodes, [], [], 1)
 
     def silent(self) -> set[tuple[str, int, int]]:
-        """Return the axes and the buttons that have had no event.
+        """Return the axes and buttons that the input nodes declare but have never reported.
 
-        Keys are left out: a keyboard's descriptor has a range of them, and the device only some.
-        The kernel makes an axis and a button of two usages in the range of media keys.
+        Keyboard keys are left out, because a descriptor declares a whole range of keys of which the
+        device sends only some. ABS_VOLUME and BTN_0 are left out too, because the kernel derives
+        them from two usages in the range of media keys.
         """
         declared = {
             (node.name, kind, code)
@@ -83,7 +87,10 @@ class Recording:
 
 
 async def sweep(controller: Modelled, recording: Recording) -> AsyncIterator[None]:
-    """Use each control and let go of it; yield after each. The nodes have to report both."""
+    """Operate and release each button and axis of the controller, and yield after each one.
+
+    Raises AssertionError if the input nodes report no event for either step.
+    """
     for report in controller.model.reports:
         for changed in report.each_control():
             for sent in (changed, report.at_rest()):

@@ -1,11 +1,12 @@
 """Several nodes in one guest, for tests in which more than one operator runs.
 
-Each node has one of the kernel's radios, and its own system bus and folders. The kernel has no
-namespaces for Bluetooth (net/bluetooth/af_bluetooth.c, bt_sock_create), and bluetoothd serves every
-radio that it sees, so a preloaded library hides the others.
+Each node uses one of the kernel's radios, and its own system bus and folders. The kernel does not
+support namespaces for Bluetooth (net/bluetooth/af_bluetooth.c, bt_sock_create), and bluetoothd
+serves every radio that it sees, so a preloaded library hides the other radios.
 
-The nodes share the kernel's input nodes: the relay of each node takes only those of its own radio.
-Only the first bluetoothd answers SDP requests, because its server listens on all radios.
+The nodes share the kernel's input nodes, but the relay of each node opens only the input nodes of
+its own radio. Only the first bluetoothd answers SDP requests, because its server listens on all
+radios.
 """
 
 from __future__ import annotations
@@ -22,17 +23,20 @@ BONDS = Path("/var/lib/bluetooth")
 
 @dataclass(frozen=True)
 class VirtualNode:
-    """A node with one radio, 0 for hci0. Without a number it is the whole guest."""
+    """One of several simulated nodes in a guest, with its own radio, system bus and folders.
+
+    `radio` is the index of the radio, 0 for hci0. If it is None, the node is the whole guest.
+    """
 
     radio: int | None = None
 
     @property
     def name(self) -> str:
-        """The name of the node, by its radio."""
+        """The name of the node, such as `node-0` for the node with the radio hci0."""
         return f"node-{self.radio}"
 
     def path(self, path: Path) -> Path:
-        """Return where this node has the file or folder that a real node has at `path`."""
+        """Return this virtual node's version of `path`, such as /run/node-0/var/lib/bluetooth."""
         folder = "/" if self.radio is None else f"/run/{self.name}"
         return folder / path.relative_to("/")
 
@@ -42,7 +46,7 @@ class VirtualNode:
         return f"unix:path={self.path(BUS_SOCKET)}"
 
     def environment(self) -> Mapping[str, str]:
-        """Return the variables with which a program runs on this node."""
+        """Return the environment variables that make a program run on this virtual node."""
         if self.radio is None:
             return {}
         return {

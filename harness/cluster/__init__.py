@@ -1,1 +1,1 @@
-"""A real Kubernetes cluster for tests: the control plane on the host, the node in the lab's guest."""
+"""A real Kubernetes cluster for tests: the control plane on the host, the node in a guest."""

@@ -1,4 +1,4 @@
-"""The command `python -m harness.cluster`: run a Kubernetes control plane until Ctrl-C, or only build it."""
+"""`python -m harness.cluster`: run a Kubernetes control plane until Ctrl-C, or only build it."""
 
 from __future__ import annotations
 

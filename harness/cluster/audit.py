@@ -1,4 +1,4 @@
-"""The audit log of the API server: the requests of all service accounts but those of Kubernetes."""
+"""Configure and read the API server's audit log of service accounts outside kube-system."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ FILE = "requests.log"
 
 @dataclass(frozen=True)
 class Request:
-    """An answered request. `resource` includes the subresource: `adapters/status`."""
+    """A request that the API server has answered, from its audit log.
+
+    `resource` includes the subresource, as in `adapters/status`.
+    """
 
     user: str
     verb: str
@@ -35,7 +38,10 @@ def policy() -> str:
 
 
 def read(folder: Path) -> Iterator[Request]:
-    """Yield the requests for resources. A watch appears at its start and its end."""
+    """Yield each request for a resource from the audit log in `folder`.
+
+    A watch appears twice, at its start and at its end.
+    """
     for line in (folder / FILE).read_text().splitlines():
         event = json.loads(line)
         if "objectRef" in event:

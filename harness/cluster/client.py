@@ -1,6 +1,7 @@
-"""Requests by path with the package `kubernetes`, under any identity, and their error messages.
+"""A small client that sends requests to paths of the Kubernetes API, under any identity.
 
-It is faster than kubectl, which would have to start for each of several hundred requests.
+It uses the package `kubernetes`. That is faster than kubectl, which would have to start for each of
+several hundred requests.
 """
 
 from __future__ import annotations
@@ -39,10 +40,11 @@ class Response:
 
 
 class ApiClient:
-    """Sends requests with the client certificate of a kubeconfig, or with a token."""
+    """A Kubernetes API client that uses the client certificate of a kubeconfig, or a token."""
 
     def __init__(self, kubeconfig: Path, token: str | None = None) -> None:
-        # Not at the top, because the import takes seconds in a guest, where few tests need it.
+        # Import here and not at the top, because the import takes seconds in a guest, where few
+        # tests need it.
         from kubernetes import client, config
 
         self._kubeconfig = kubeconfig
@@ -55,7 +57,7 @@ class ApiClient:
             self._headers["Authorization"] = f"Bearer {token}"
 
     def as_account(self, namespace: str, name: str, pod: Object | None = None) -> ApiClient:
-        """Return a client with a new token of a service account, bound to the pod if there is one."""
+        """Return a client with a new token of a service account, bound to `pod` if given."""
         spec: Object = {"audiences": [], "expirationSeconds": 600}
         if pod is not None:
             identity = {key: pod["metadata"][key] for key in ("name", "uid")}
@@ -127,7 +129,7 @@ class ApiClient:
 
 
 def check_error(error: str | None, expected: str | None) -> None:
-    """Check that there is no error if None is expected, otherwise that it contains the text."""
+    """Assert that `error` contains the text `expected`, or that both are None."""
     if expected is None:
         assert error is None
     else:

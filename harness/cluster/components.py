@@ -59,8 +59,8 @@ def _switches(name: str, values: Mapping[str, bool]) -> list[str]:
 def etcd(run: Path) -> list[str]:
     """Return the arguments of etcd, which has to start in `run`. It does not sync its data to disk.
 
-    It listens on unix sockets, which other users cannot reach. etcd 3.4 and 3.5 accept only a socket
-    in the current folder whose name looks like host:port (client/pkg/types/urls.go).
+    It listens on unix sockets, which other users cannot reach. etcd 3.4 and 3.5 accept only a
+    socket in the current folder whose name looks like host:port (client/pkg/types/urls.go).
     """
     client = f"unix://{_ETCD_SOCKET}"
     peer = "unix://peer.sock:0"
@@ -109,7 +109,10 @@ def api_server(run: Path, ports: Ports, options: Options) -> list[str]:
 
 
 def egress(run: Path) -> str:
-    """Return the EgressSelectorConfiguration that sends connections into the cluster to the tunnel."""
+    """Return the EgressSelectorConfiguration with which the API server uses the tunnel.
+
+    It applies to all connections from the API server into the cluster, such as to a kubelet.
+    """
     transport = {"uds": {"udsName": f"{run}/egress.sock"}}
     connection = {"proxyProtocol": "HTTPConnect", "transport": transport}
     return json.dumps(

@@ -3,7 +3,7 @@
     with harness.cluster.controlplane.start() as cp:
         cp.kubectl("get", "namespaces")
 
-The components are unprivileged processes on free ports. Each control plane has its own folder and
+The components are unprivileged processes on free ports. Each control plane uses its own folder and
 certificates. The processes end with the block, even if this process is killed.
 """
 
@@ -35,9 +35,10 @@ from tools.progress import Log, Progress, to_stderr
 
 # Seconds.
 _READY_TIMEOUT = 180.0
-# Another program may take a free port before the component does.
+# How often a start is tried. Another program may take a free port before the component does.
 _ATTEMPTS = 3
-# The feature gate and the API that add device taints to Kubernetes 1.35; later releases have them on.
+# The feature gate and the API that add device taints to Kubernetes 1.35. Later releases enable them
+# by default.
 _DEVICE_TAINTS = {"DRADeviceTaints": True}, {"resource.k8s.io/v1alpha3": True}
 # The controller manager creates this account. Until then the API server refuses all pods.
 _ACCOUNT = "/api/v1/namespaces/default/serviceaccounts/default"
@@ -48,8 +49,9 @@ _PORT_TAKEN = "address already in use"
 class NodeFolder:
     """The folder with the files that a guest needs to become a node.
 
-    It has node.json with the name of the node, admin.kubeconfig, node.kubeconfig, ca.crt, kubelet.crt,
-    kubelet.key and tunnel.json. Addresses of the host are those that the guest can reach.
+    It contains node.json with the name of the node, admin.kubeconfig, node.kubeconfig, ca.crt,
+    kubelet.crt, kubelet.key and tunnel.json. These files name the host by the address under which
+    the guest reaches it.
     """
 
     name: str
@@ -181,7 +183,7 @@ class ControlPlane:
             raise
 
     def _launch(self) -> None:
-        """Start the components in order and wait until each is ready."""
+        """Start the components in order, and wait until each is ready."""
         run = self.path
         group = self._group
         options = self._options
@@ -271,12 +273,12 @@ def create(
     binaries: Path | None = None,
     log: Log = to_stderr,
 ) -> ControlPlane:
-    """Return a control plane that does not run yet: `launch` starts it.
+    """Return a control plane that does not run yet. Its method `launch` starts it.
 
     Its folders can already be shared with a guest, so that both start at the same time. Without
-    `binaries` the first call builds the components, which takes minutes. The feature gates apply to every component, the other
-    options to kube-apiserver. Also deletes the folders of control planes whose processes have been
-    killed. Raises `build.BuildError`.
+    `binaries`, the first call builds the components, which takes minutes. The feature gates apply
+    to every component, and the other options to kube-apiserver. This function also deletes the
+    folders of control planes whose processes have been killed. Raises `build.BuildError`.
     """
     binaries = binaries or build.binaries(log)
     rundir.delete_stale(rundir.component_account())
@@ -308,7 +310,7 @@ def start(**options: Any) -> ControlPlane:
 
 
 def version(binaries: Path) -> tuple[int, ...]:
-    """Return the release of the programs in this folder, such as (1, 37, 2)."""
+    """Return the Kubernetes version of the programs in this folder, such as (1, 37, 2)."""
     command = [str(binaries / "kube-apiserver"), "--version"]
     output = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
     return tuple(int(number) for number in re.findall(r"\d+", output)[:3])

@@ -21,7 +21,10 @@ class KubectlError(RuntimeError):
 
 
 class Kubectl:
-    """Calls kubectl with one kubeconfig. `check` is called first and may raise."""
+    """A callable that runs kubectl with one kubeconfig.
+
+    `check` is called before each run, and may raise an exception.
+    """
 
     def __init__(
         self, program: Path, kubeconfig: Path, check: Callable[[], None] = lambda: None

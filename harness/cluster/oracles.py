@@ -1,7 +1,7 @@
-"""Test oracles: Kubernetes' own results, for comparison with those of draplugin.
+"""Test oracles: Kubernetes' own code, whose results the tests compare with draplugin's results.
 
 `oracle/` evaluates selectors with Kubernetes' CEL library. `apiserver131/` is the API server of
-1.31, the last that serves resource.k8s.io/v1alpha3 with suitableNodes.
+1.31, the last release that serves resource.k8s.io/v1alpha3 with suitableNodes.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ class ApiServer(ControlPlane):
     """An API server and etcd, without controllers and scheduler."""
 
     def launch(self) -> None:
-        """Start both and wait until the API server is ready."""
+        """Start etcd and the API server, and wait until the API server is ready."""
         self._group.spawn("etcd", components.etcd(self.path), folder=self.path)
         server = components.api_server(self.path, self._ports, self._options)
         self._group.spawn("kube-apiserver", server)
@@ -81,7 +81,7 @@ def _old_binaries(log: Log) -> Path:
     program = build.program(source, "kube-apiserver", build.flags(version), log)
 
     def make(folder: Path) -> None:
-        # Copies and not links, because the components' account cannot follow links to other folders.
+        # Copy the programs, because the components' account cannot follow links to other folders.
         shutil.copy(program, folder)
         for name in ("etcd", "kubectl"):
             shutil.copy(newer / name, folder)

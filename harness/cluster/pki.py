@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 _LIFETIME = datetime.timedelta(days=30)
-# The clock of a guest may be behind that of the host.
+# A guest's clock may be behind the host's clock.
 _CLOCK_SKEW = datetime.timedelta(hours=1)
 
 

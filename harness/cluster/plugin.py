@@ -35,7 +35,8 @@ if TYPE_CHECKING:
 # Marker -> timeout in seconds. The first test of a run also waits for the control plane, or for the
 # node in an emulated machine.
 _TIMEOUTS = {"api": 300, "cluster": 600}
-# Variable with the tag or commit that the fixture `earlier_release` has instead of the newest release.
+# This environment variable can name the tag or commit that the fixture `earlier_release` provides.
+# The default is the newest release.
 EARLIER_RELEASE = "EARLIER_RELEASE"
 EARLIER_FOLDER = Path("/run/k8s/earlier")
 _WITHOUT_TAINTS = {"DRADeviceTaints": False, "DRADeviceTaintRules": False}
@@ -44,7 +45,7 @@ _RUNNING = pytest.StashKey["ControlPlane"]()
 
 
 def image_disk(tree: Path, more: Sequence[Path] = ()) -> Disk:
-    """Return containerd's disk with the images of this checkout, of the tests' pods, and `more`."""
+    """Return a disk for containerd with the product's images, the test pods' images and `more`."""
     return store.disk(tree, [images.build(tree) / "images.tar", *product_images.archives(), *more])
 
 
@@ -94,7 +95,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Skip a test with the marker `newer_kubernetes` if this run has the packaged release."""
+    """Skip a test with the marker `newer_kubernetes` if this run uses the old packaged release."""
     marker = item.get_closest_marker("newer_kubernetes")
     if marker and _release(item.config).startswith(f"{packaged.RELEASE}."):
         pytest.skip(f"needs a newer Kubernetes than {packaged.RELEASE}, for {marker.args[0]}")
@@ -111,7 +112,7 @@ def _release(config: pytest.Config) -> str:
 def pytest_lab_prepare(
     config: pytest.Config, items: Sequence[pytest.Item], tree: Path, results: str
 ) -> GuestPreparation | None:
-    """Host: start the control plane and prepare the guest, if a test needs a node."""
+    """On the host, start the control plane and prepare the guest, if any test needs a node."""
     if not any(item.get_closest_marker("cluster") for item in items):
         return None
     fixtures = {name for item in items for name in getattr(item, "fixturenames", ())}
@@ -163,19 +164,19 @@ def node_in_guest() -> Iterator[Node]:
 
 @pytest.fixture(scope="session")
 def earlier_release() -> Path:
-    """The folder in the guest with the manifests of an earlier release, whose images the node has."""
+    """The guest's folder with the manifests of an earlier release. The node gets its images."""
     return EARLIER_FOLDER
 
 
 @pytest.fixture(scope="session")
 def programs_image() -> str:
-    """The image with libinput, cage, Xorg, RetroArch and SDL, which the node then has."""
+    """The name of the image with libinput, cage, Xorg, RetroArch and SDL. The node gets it."""
     return program_images.reference(program_images.STAGES["programs_image"])
 
 
 @pytest.fixture(scope="session")
 def large_programs_image() -> str:
-    """The image that also has Kodi and Chromium."""
+    """The name of the image that contains Kodi and Chromium besides the smaller programs."""
     return program_images.reference(program_images.STAGES["large_programs_image"])
 
 
@@ -187,7 +188,7 @@ def other_programs_image() -> str:
 
 @pytest.fixture(name="node")
 def checked_node(node_in_guest: Node) -> Iterator[Node]:
-    """The node. All its processes must run before and after the test."""
+    """The guest's Kubernetes node, checked for dead processes before and after the test."""
     node_in_guest.check()
     yield node_in_guest
     node_in_guest.check()

@@ -5,8 +5,8 @@ from __future__ import annotations
 import random
 import socket
 
-# Below Linux's default range for outgoing connections (32768-60999), so that no client on this machine
-# uses a port before the server does.
+# Below Linux's default range for outgoing connections (32768-60999), so that no client on this
+# machine uses a port before the server does.
 _RANGE = range(20000, 32000)
 
 
@@ -23,7 +23,8 @@ def free(count: int) -> list[int]:
 
 def _is_free(port: int) -> bool:
     with socket.socket() as probe:
-        # As Go's servers do, so that a port with old connections in TIME_WAIT counts as free.
+        # Set SO_REUSEADDR as Go's servers do, so that a port with old connections in TIME_WAIT
+        # counts as free.
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
             probe.bind(("127.0.0.1", port))

@@ -83,7 +83,7 @@ class Component:
 
 
 class ComponentGroup:
-    """Starts components and stops them together.
+    """A group of child processes, which are started one by one and stopped together.
 
     The kernel sends the parent-death signal when the *thread* that started a child ends (prctl(2)).
     So one thread, which lives as long as this object, starts all components.
@@ -141,9 +141,11 @@ class ComponentGroup:
 
     @contextmanager
     def _accessible(self, program: str) -> Iterator[tuple[str, list[int]]]:
-        """Yield a path of the program that the account can use, and the descriptors to pass for it.
+        """Yield a path under which the components' account can run the program.
 
-        The account may have no access to the cache folder, but it can use an open folder.
+        The second value lists the descriptors that the child has to inherit for that path. The
+        account may have no access to the cache folder, but it can use an open descriptor of the
+        folder.
         """
         if self._account is None:
             yield program, []

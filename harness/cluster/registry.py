@@ -14,15 +14,15 @@ from harness.cluster import ports
 from harness.cluster.components import HOST_FROM_GUEST, LOOPBACK
 from tools import cache
 
-# In the guest: the address of the registry.
+# This environment variable tells the guest the address of the registry.
 VARIABLE = "LAB_REGISTRY"
 
 
 @contextmanager
 def running(storage: Path | None = None) -> Iterator[str]:
-    """Yield the address of a registry. Clients need no TLS for one on localhost.
+    """Run a container registry on localhost, where clients need no TLS, and yield its address.
 
-    It keeps its images in the folder `storage`. Without one it starts empty.
+    The registry keeps its images in the folder `storage`. Without that folder, it starts empty.
     """
     (port,) = ports.free(1)
     with TemporaryDirectory() as folder:
@@ -35,7 +35,8 @@ def running(storage: Path | None = None) -> Iterator[str]:
         file = Path(folder, "config.yml")
         log = Path(folder, "log")
         file.write_text(json.dumps(settings))
-        extracted = cache.home() / "bin/docker-registry"  # by ./dev, unless it is installed
+        # ./dev unpacks the program to this path, unless it is installed.
+        extracted = cache.home() / "bin/docker-registry"
         command = [extracted if extracted.exists() else extracted.name, "serve", file]
         with (
             subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as server,
@@ -43,7 +44,7 @@ def running(storage: Path | None = None) -> Iterator[str]:
         ):
             assert server.stderr
             assert any("listening on" in line for line in server.stderr), "the registry has ended"
-            # It would stop when the pipe is full.
+            # Keep reading the registry's log, because the registry would block on a full pipe.
             with subprocess.Popen(["cat"], stdin=server.stderr, stdout=out):
                 try:
                     yield f"localhost:{port}"
@@ -53,7 +54,7 @@ def running(storage: Path | None = None) -> Iterator[str]:
 
 @asynccontextmanager
 async def forwarded(address: str) -> AsyncIterator[None]:
-    """In the guest: pass the connections to this address on to the host."""
+    """Forward connections to the port of `address` from the guest's loopback to the host."""
     port = int(address.partition(":")[2])
 
     async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

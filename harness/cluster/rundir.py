@@ -1,7 +1,7 @@
 """The folder of a running control plane, which the next start deletes if its owner was killed.
 
-The owner holds a lock on the folder. The kernel releases the lock when the owner ends, so an unlocked
-folder is stale.
+The owner holds a lock on the folder. The kernel releases the lock when the owner ends, so an
+unlocked folder is stale.
 """
 
 from __future__ import annotations
@@ -16,7 +16,8 @@ from pathlib import Path
 
 _PREFIX = "bluetooth-cluster-"
 _LOCK = "lock"
-# The path of a unix socket has at most 108 bytes (unix(7)). The longest socket name here has 16.
+# The path of a unix socket is limited to 108 bytes (unix(7)). The longest socket name here takes
+# 16.
 _LONGEST_FOLDER = 90
 
 

@@ -1,6 +1,6 @@
 """Publish devices for a node without a kubelet, and read the decisions of the real scheduler.
 
-No pod runs, because the allocation happens before that.
+No pod ever runs. That is enough, because the scheduler allocates the devices before a pod starts.
 """
 
 from __future__ import annotations
@@ -100,7 +100,7 @@ def resource_slice(driver: str, devices: list[Object]) -> Object:
 
 
 class Scheduling:
-    """Publishes devices and applies samples; reads the decisions of the scheduler."""
+    """A test helper that publishes devices, applies samples and reads the scheduler's decisions."""
 
     def __init__(self, cluster: ControlPlane, client: ApiClient) -> None:
         self.kubectl = cluster.kubectl
@@ -110,7 +110,8 @@ class Scheduling:
     def clear(self) -> None:
         """Delete the pods, the claims and the ResourceSlices of a test."""
         self.kubectl("delete", "pods", "--all", *FORCE, "-n", "default")
-        # Earlier tests have left claims there, which the claim controller has to release first.
+        # Earlier tests have left claims in this namespace, which the claim controller has to
+        # release first.
         self.kubectl("delete", "resourceclaims", "--all", "-n", "default", timeout=200)
         for path in self.slice_paths:
             self.client.delete(path)
@@ -163,7 +164,7 @@ class Scheduling:
         return "deletionTimestamp" in self._get(f"pods/{pod}", "default")["metadata"]
 
     def wait_until_desired(self, daemonset: str, pods: int) -> None:
-        """Wait until the current version of a DaemonSet has this number of pods."""
+        """Wait until the desiredNumberScheduled of a DaemonSet equals `pods`."""
         status = f"jsonpath={{.status.desiredNumberScheduled}}={pods}"
         name = f"daemonset/{daemonset}"
         self.kubectl("wait", f"--for={status}", "--timeout=60s", "-n", "bluetooth-system", name)

@@ -1,4 +1,4 @@
-"""Stands in for the kubelets of nodes that are only objects: it starts and ends their pods."""
+"""Fake kubelets for nodes that exist only as objects. They report pods as started or ended."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from contextlib import contextmanager
 from harness.cluster.client import ApiClient, Object
 
 _INTERVAL = 0.2  # seconds
-# A real kubelet needs about this long. With much less, the claim of an evicted pod would often be
-# released before the next pod is scheduled.
+# The seconds until a deleted pod has ended. A real kubelet needs about this long. With much less,
+# the claim of an evicted pod would often be released before the next pod is scheduled.
 _ENDS_AFTER = 1.5
 _ENDED = {"terminated": {"exitCode": 1, "reason": "Error"}}
 # The name of an image -> the members of the status that a kubelet reports for such a container.
@@ -22,7 +22,10 @@ BROKEN_IMAGES: dict[str, Object] = {
 
 
 def ready_node(client: ApiClient, name: str) -> None:
-    """Give a Node room for pods. They have to tolerate every taint, because it has no heartbeat."""
+    """Give a Node object the capacity to run pods.
+
+    The pods have to tolerate every taint, because the node sends no heartbeat.
+    """
     status = {"capacity": {"cpu": "4", "memory": "4Gi", "pods": "110"}}
     assert client.patch(f"/api/v1/nodes/{name}/status", {"status": status}).error is None
 
@@ -44,7 +47,10 @@ def _started(pod: Object) -> Object:
 
 @contextmanager
 def kubelets(client: ApiClient, namespace: str) -> Iterator[set[str]]:
-    """Run the scheduled pods of a namespace. Yields the UIDs of all pods that were seen."""
+    """Act as the kubelet for the scheduled pods of a namespace while the block runs.
+
+    Yield a set that collects the UIDs of all pods that were seen.
+    """
     path = f"/api/v1/namespaces/{namespace}/pods"
     stop = threading.Event()
     seen: set[str] = set()

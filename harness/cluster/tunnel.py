@@ -2,8 +2,8 @@
 
 A guest on QEMU's user network can connect to the host, but not the other way round. For such
 networks the API server can use an HTTP CONNECT proxy for all connections into its cluster
-(EgressSelectorConfiguration, KEP-1281). This module is that proxy. The agent in the guest (agent.py)
-keeps spare connections to it, and each request of the API server uses one of them.
+(EgressSelectorConfiguration, KEP-1281). This module is that proxy. The agent in the guest
+(agent.py) keeps spare connections to it, and each request of the API server uses one of them.
 
     kubectl logs -> kube-apiserver -> unix socket -> Tunnel <- agent.py -> kubelet :10250
 """
@@ -31,11 +31,11 @@ Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 class Tunnel:
-    """The proxy. It runs in its own thread until `close`.
+    """The HTTP CONNECT proxy from the API server to the guests, in its own thread until `close`.
 
     The API server connects to the unix socket `socket`. Agents connect to `port` on the loopback
-    address and send `token` and the name of their node. A request waits up to `timeout` seconds
-    for a spare connection.
+    address and send `token` and the name of their node. A request waits up to `timeout` seconds for
+    a spare connection.
     """
 
     def __init__(self, socket: Path, timeout: float = 10.0) -> None:
@@ -75,14 +75,15 @@ class Tunnel:
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
-        # After the tasks have ended, because a task may still add its connection to the spares.
+        # Close the connections only after the tasks have ended, because a task may still add its
+        # connection to the spares.
         for writer in self._accepted:
             await close_connection(writer)
 
     def _handler(
         self, serve: Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
     ) -> Callable[[asyncio.StreamReader, asyncio.StreamWriter], None]:
-        """Return a callback that records each connection and its task, so that `close` ends both."""
+        """Return a callback that records each connection and its task, for `close` to end."""
 
         async def handle(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             try:

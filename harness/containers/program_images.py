@@ -17,7 +17,7 @@ STAGES = {
 
 
 def reference(stage: str) -> str:
-    """Return the name of an image."""
+    """Return the name of the image that is built from this stage of the Containerfile."""
     return f"localhost/{stage}:1"
 
 

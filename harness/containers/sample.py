@@ -16,11 +16,12 @@ import yaml
 from harness.containers.sample_images import SAMPLES
 from harness.vm.daemon import Daemon
 
-# Where the guest has the root file systems of the images.
+# The guest's folder with the root file systems of the images.
 ROOTS = Path("/samples")
-# Where a container has the folder `logs` of its test.
+# The path at which a container sees the folder `logs` of its test.
 LOGS = "/tmp/logs"
-# Runs a program in a terminal, which runc needs because the container has one.
+# A command prefix that runs a program on a pseudo-terminal. runc needs that, because the container
+# is configured with a terminal.
 TERMINAL = ("python", "-c", "import pty, sys; pty.spawn(sys.argv[1:])")
 
 
@@ -42,10 +43,11 @@ def run(
     folders: Mapping[str, Path] | None = None,
     names: Mapping[str, str] | None = None,
 ) -> Iterator[Daemon]:
-    """Run the container with the environment of the sample's pod and these device nodes.
+    """Run a sample's container with the environment of its pod and with the device files `nodes`.
 
-    `environment` replaces variables of the pod. `folders` are mounted read-only: path in the
-    container -> folder of this machine. `names` are further paths for nodes: path -> node.
+    `environment` overrides variables of the pod. `folders` maps paths in the container to folders
+    of this machine, which are mounted read-only. `names` maps further paths in the container to
+    device files.
     """
     subprocess.run(["runc", "spec", "--bundle", logs], check=True)
     config = json.loads((logs / "config.json").read_text())
@@ -98,7 +100,7 @@ def _add_devices(linux: dict[str, Any], devices: list[dict[str, object]]) -> Non
 
 
 def _device(node: str) -> dict[str, object]:
-    """Return the entry for a device node, as the operator's CDI file has it."""
+    """Return the OCI entry for a device file, with the values that the operator's CDI file uses."""
     number = Path(node).stat().st_rdev
     numbers = {"major": os.major(number), "minor": os.minor(number)}
     return {"path": node, "type": "c", "fileMode": 0o666, **numbers}

@@ -11,7 +11,7 @@ SAMPLES = Path(__file__).parents[2] / "deploy" / "samples"
 
 
 def build(sample: str) -> Path:
-    """Return the root file system of a sample's image; build it with buildah if it is not cached."""
+    """Return the root file system of a sample's image; build it unless it is cached."""
     context = SAMPLES / sample
     key = cache.key(
         *sorted(path for path in context.iterdir() if path.suffix not in (".md", ".yaml"))
@@ -26,5 +26,5 @@ def _build(context: Path, folder: Path) -> None:
     options = ("--layers", "--pull-never", "--network=host", f"--output=type=local,dest={root}")
     with host.volumes() as volumes:
         buildah.run("build", *options, *volumes, context)
-    # buildah allows only root to enter it, and the containers run as another user.
+    # buildah lets only root enter this folder, but the containers run as another user.
     root.chmod(0o755)

@@ -1,7 +1,7 @@
-"""Run a program of the image bluetooth-bluetoothd on this machine as in its container.
+"""Run a program of the image bluetooth-bluetoothd on this machine as if it were in its container.
 
-The program has its own mounts and process IDs, and the image's files in /etc and /usr/local/bin, but the
-libraries of this machine. That needs root, and no container runtime.
+The program gets its own mount and PID namespaces and the image's configuration and scripts, but it
+uses the libraries of this machine. That needs root, but no container runtime.
 """
 
 from __future__ import annotations
@@ -35,14 +35,13 @@ exec setpriv --no-new-privs --bounding-set "$CAPABILITIES" --inh-caps "$CAPABILI
 
 @dataclass(frozen=True)
 class Pod:
-    """The folders that the containers of the operator's pod share.
+    """The folders that the containers of the operator's pod share."""
 
-    bus: volume with the private bus. media: folder of the host that media bus claims mount.
-    programs: folder with what the Containerfile makes: the compiled programs, and files in etc.
-    """
-
+    # The volume with the socket of the private bus.
     bus: Path
+    # The folder of the host that claims on the media bus mount.
     media: Path
+    # What the Containerfile would make: the compiled programs, and files in etc/.
     programs: Path
 
     @classmethod
@@ -66,7 +65,7 @@ class Pod:
         return cls(bus, media, programs)
 
     def command(self, *argv: str, capabilities: tuple[str, ...] = ()) -> list[str]:
-        """Return the command that runs `argv` as process 1 of a container with these capabilities."""
+        """Return the command that runs `argv` as PID 1 of a container with these capabilities."""
         layers = (IMAGE / "etc", self.programs / "etc")
         variables = {
             "ETC": ":".join(map(str, layers)),

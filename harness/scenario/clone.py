@@ -1,6 +1,7 @@
-"""A clone of this repository on the lab's node, in which a test types the commands of the manual.
+"""A clone of this repository on the lab's node, in which a test runs the commands of the manual.
 
-The node has no Docker and no sudo. Their stand-ins give `./install` the images that the host has built.
+The node lacks Docker and sudo, so scripts replace both. The fake Docker gives `./install` the
+images that the host has built.
 """
 
 from __future__ import annotations
@@ -15,11 +16,13 @@ from harness.cluster.node.runner import Node
 from tools.images import build
 
 ROOT = Path(__file__).parents[2]
-# In the guest: a folder with helm, and one for each image with its archive.
+# The guest's folder that contains a subfolder with helm, and a subfolder with the archive of each
+# image.
 SHARED = Path("/run/k8s/clone")
 _COPIED = ("deploy", "charts", "packages/inputid", "packages/kubectl-bluetooth")
-# docker save NAME:TAG. Of two files with one name in an archive, containerd reads the second.
-# docker run gives the plugin no libraries, because the guest's Python has them.
+# The fake docker. For `docker save NAME:TAG` it appends an index.json with that tag to the built
+# archive: if an archive contains two files with one name, containerd reads the second. `docker run`
+# returns no libraries for the plugin, because they are installed in the guest's Python.
 _DOCKER = f"""
 [ "$1" != run ] || exec tar -c --files-from=/dev/null
 [ "$1" = save ] || exit 0
@@ -34,7 +37,7 @@ rm image.tar
 
 
 class Clone:
-    """What `./install`, kubectl and Helm read of the repository, in a folder that a test may change."""
+    """A copy of the files that `./install`, kubectl and Helm read, which a test may change."""
 
     def __init__(self, node: Node, folder: Path) -> None:
         self.folder = folder
@@ -50,11 +53,15 @@ class Clone:
             (folder / "bin" / name).chmod(0o755)
 
     def check_out(self, commit: str) -> None:
-        """Let the source be that of another commit."""
+        """Simulate checking out another commit, by writing a source file that changes the tag."""
         (self.folder / "packages/inputid/src/commit.py").write_text(commit)
 
     async def type(self, commands: str, **placeholders: str) -> str:
-        """Run commands until one fails, and return their output. NODE is the name of the node."""
+        """Run shell commands in the clone, assert that all succeed, and return their output.
+
+        The word NODE is replaced by the name of the node, and each key of `placeholders` by its
+        value.
+        """
         for name, value in {"NODE": self._node.name, **placeholders}.items():
             commands = re.sub(rf"\b{name}\b", value, commands)
         folders = (self.folder / "bin", self._node.folders.binaries, SHARED / "helm")

@@ -1,4 +1,7 @@
-"""An installation of liken's Go operator, as its source describes it. Its program does not run."""
+"""Create the objects of an installation of liken's Go operator, following its source.
+
+The Go operator itself does not run.
+"""
 
 from __future__ import annotations
 
@@ -50,7 +53,10 @@ def evdev(snapshots: Sequence[Mapping[str, Any]]) -> bytes:
 
 
 class GoOperator:
-    """Creates its objects for one radio. `node` is where that was last seen."""
+    """A builder of the objects that liken's Go operator keeps for one radio.
+
+    `node` is the node on which the radio was last seen.
+    """
 
     def __init__(self, kubectl: Kubectl, radio: str, node: str) -> None:
         self._kubectl = kubectl
@@ -59,7 +65,7 @@ class GoOperator:
         self._adapter: Object = {}
 
     def install(self, **spec: object) -> None:
-        """Create its CRDs, permissions and DaemonSet, and the Adapter with this spec."""
+        """Create the Go operator's CRDs, permissions, DaemonSet, and an Adapter with this spec."""
         kinds = ("Adapter", "Peripheral", "PairingRequest")
         objects = [*map(_crd, kinds), *_workload()]
         self._kubectl(
@@ -73,7 +79,7 @@ class GoOperator:
         self.adapter(**spec)
 
     def adapter(self, **spec: object) -> Object:
-        """Create the Adapter."""
+        """Create the radio's Adapter as the Go operator would, and return it."""
         metadata = {"name": self._radio, "finalizers": [f"{GROUP}/radio-present"]}
         status = {
             "address": _colons(self._radio),
@@ -107,7 +113,11 @@ class GoOperator:
         return self._create("Peripheral", metadata, {"trusted": True, "alias": alias}, status)
 
     def secret(self, name: str, files: Mapping[str, bytes], owner: Object | None = None) -> None:
-        """Create a Secret with bonds, or with the radio's identity key if it has that file."""
+        """Create a Secret of the Go operator with these files.
+
+        It is the radio's identity Secret if `files` contains "identity", and a bond Secret
+        otherwise.
+        """
         label, owner = ("identity", self._adapter) if "identity" in files else ("adapter", owner)
         metadata = {
             "name": name,
@@ -120,7 +130,7 @@ class GoOperator:
         self._kubectl("create", "-f", "-", stdin=json.dumps(secret))
 
     def uninstall(self) -> None:
-        """Delete its Secrets, DaemonSet and permissions."""
+        """Delete the Go operator's Secrets, DaemonSet and permissions."""
         self._kubectl("delete", "secrets,daemonsets", "--all", "-n", NAMESPACE)
         self._kubectl("delete", "clusterroles,clusterrolebindings", NAME, "--ignore-not-found")
 

@@ -18,11 +18,14 @@ READER = Path("/run/k8s/reader")
 def pytest_lab_prepare(
     config: pytest.Config, items: Sequence[pytest.Item]
 ) -> GuestPreparation | None:
-    """Host: share Helm, the images and the Go reader, and publish for the fixture `published`."""
+    """On the host, share Helm, the images and the Go reader with a guest whose tests need them.
+
+    For the fixture `published`, also start a registry and push the images and the chart to it.
+    """
     fixtures = {name for item in items for name in getattr(item, "fixturenames", ())}
     if fixtures.isdisjoint(("clone", "go_reader", "helm_in_guest")):
         return None
-    # Not at the top, because every guest imports this module.
+    # Import here and not at the top, because every guest imports this module.
     from harness.cluster import registry
     from harness.scenario import go_operator
     from harness.scenario.clone import SHARED

@@ -1,4 +1,4 @@
-"""The product as users install it: the built images, the shipped manifests, and two DaemonSets."""
+"""The product as users install it: the built images, the shipped manifests, two DaemonSets."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ RADIO_LABEL = "bluetooth.liken.sh/radio=true"
 
 _CGROUPS = Path("/sys/fs/cgroup", PODS_CGROUP)
 _POD_LOGS = Path("/var/log/pods")
-# In an emulated machine each start of Python takes seconds, and a pod has several.
+# In an emulated machine each start of Python takes seconds, and a pod starts Python several times.
 _ROLLOUT_SECONDS = 400.0
 
 
 def install(node: Node, product: Path = PRODUCT, crds: Path = CRDS) -> None:
-    """Do what deploy/README.md says, and wait until both DaemonSets are rolled out."""
+    """Install the product as deploy/README.md says, and wait for the rollout of both DaemonSets."""
     node.kubectl("label", "node", node.name, RADIO_LABEL, "--overwrite")
     files = [f"--filename={path}" for path in (crds, product, DEVICE_CLASS)]
     node.kubectl("apply", "--server-side", *files, timeout=120)
@@ -49,8 +49,8 @@ def wait_until_rolled_out(node: Node) -> None:
 def uninstall(node: Node, product: Path = PRODUCT) -> None:
     """Delete the installation, and wait for the end of its pods.
 
-    The namespace, the CRDs and the bonds stay. Raises `subprocess.TimeoutExpired` if the deletion takes
-    more than a minute.
+    The namespace, the CRDs and the bonds stay. Raises `subprocess.TimeoutExpired` if the deletion
+    takes more than a minute.
     """
     node.kubectl("delete", "-f", str(product), "--ignore-not-found", timeout=60)
     pods = ("pod", "--all", "-n", NAMESPACE)
@@ -77,7 +77,7 @@ class Installation:
         self._api = api
 
     async def pods(self, app: str) -> list[Object]:
-        """Return the pods of a DaemonSet, also those that are being deleted."""
+        """Return the pods of a DaemonSet, including pods that are being deleted."""
         selector = f"app.kubernetes.io/name={app}"
         return await self._api.list(PODS, NAMESPACE, label_selector=selector)
 
@@ -88,7 +88,7 @@ class Installation:
         await self.wait_until_replaced(app, old)
 
     async def wait_until_replaced(self, app: str, old: Object) -> None:
-        """Wait until the only pod of a DaemonSet is another one, and ready."""
+        """Wait until the pod `old` of a DaemonSet is gone, and its only replacement is ready."""
 
         def is_replaced(pods: list[Object]) -> bool:
             return [is_ready(pod) for pod in pods] == [True] and (
@@ -112,15 +112,15 @@ class Installation:
         )
 
     async def kill(self, app: str, container: str) -> Mapping[str, Any]:
-        """Kill all processes of a container, and return the status that it had."""
+        """Kill all processes of a container, and return the container's status before the kill."""
         before = await self.container(app, container)
         (self.cgroup(before) / "cgroup.kill").write_text("1")
         return before
 
     async def kill_process(self, app: str, container: str, name: str) -> Mapping[str, Any]:
-        """Kill one process of a container, and return the status that the container had.
+        """Kill the process `name` in a container; return the container's status before the kill.
 
-        Of a parent and its child with the same name, the child is killed.
+        If a parent and its child both use that name, the child is killed.
         """
         before = await self.container(app, container)
         parents = _parents(self.cgroup(before), name)
@@ -129,7 +129,7 @@ class Installation:
         return before
 
     async def wait_until_restarted(self, app: str, before: Mapping[str, Any]) -> None:
-        """Wait until a container that had this status was started again and is ready."""
+        """Wait until a container has restarted since the status `before`, and is ready."""
         name = before["name"]
         restarts = before["restartCount"]
 
@@ -153,16 +153,19 @@ class Installation:
         return next(_CGROUPS.glob(f"**/{identifier}"))
 
     async def memory(self) -> dict[str, tuple[float, float]]:
-        """Return the largest memory of each container since its start, and its limit, in MiB.
+        """Return the peak memory use and the memory limit of each running container, in MiB.
 
-        The limit applies to this value. It includes the page cache of the files that the container
-        was the first to read.
+        The peak is the value that the limit applies to. It includes the page cache of the files
+        that the container was the first to read.
         """
         running = (status for status in await self.containers() if "running" in status["state"])
         return {status["name"]: _memory(self.cgroup(status)) for status in running}
 
     async def proportional_memory(self) -> dict[str, float]:
-        """Return the PSS of each container in MiB. A shared page counts once in their sum."""
+        """Return the proportional set size (PSS) of each running container, in MiB.
+
+        In the sum of these values, a shared page counts only once.
+        """
         running = (status for status in await self.containers() if "running" in status["state"])
         return {status["name"]: _proportional(self.cgroup(status)) for status in running}
 
@@ -184,7 +187,7 @@ class Installation:
 
 
 def _parents(cgroup: Path, name: str) -> dict[int, int]:
-    """Map each process of a cgroup that has this name to its parent."""
+    """Map the PID of each process called `name` in a cgroup to the PID of its parent."""
     parents = {}
     for pid in (cgroup / "cgroup.procs").read_text().split():
         with suppress(FileNotFoundError, ProcessLookupError):  # a probe has ended
@@ -209,7 +212,7 @@ def _proportional(cgroup: Path) -> float:
 
 
 def container_statuses(pod: Object) -> list[Mapping[str, Any]]:
-    """Return the status of each container, also of init containers and sidecars."""
+    """Return the status of each container of a pod, including init containers and sidecars."""
     status = pod.get("status", {})
     kinds = ("initContainerStatuses", "containerStatuses")
     return [container for kind in kinds for container in status.get(kind) or ()]

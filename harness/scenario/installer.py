@@ -1,8 +1,8 @@
-"""A node on which `./install` can run without touching this computer.
+"""A fake node on which `./install` can run without changing this computer.
 
-kubectl, the API server and containerd are real. The node has its own mounts and process IDs, and what it
-writes stays in a folder of the test. docker, k3s, modprobe and systemctl are scripts that write their
-calls to a file.
+kubectl, the API server and containerd are real. The node gets its own mount and PID namespaces, and
+what it writes stays in a folder of the test. docker, k3s, modprobe and systemctl are scripts that
+log their calls to a file.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _SAVE = (
     "import sys; from pathlib import Path; from harness.cluster.node.images import Image, write;"
     " write([Image(sys.argv[1], {'name': sys.argv[1].encode()}, ['/none'])], Path(sys.argv[2]))"
 )
-# Like Docker from a snap, it writes only into pipes.
+# The fake docker. Like a Docker that was installed as a snap, it saves an image only to a pipe.
 _DOCKER = f"""
 case $1 in
     save) [ -p /dev/stdout ] && cd {ROOT} &&
@@ -48,7 +48,8 @@ case $1 in
     start) [ ! -e masked ] && touch active ;;
 esac
 """
-# Python can be in /usr/local, and awk is a link through /etc.
+# The script that enters the fake node. /usr is an overlay because Python can be in /usr/local, and
+# /etc/alternatives stays visible because awk is a link through it.
 _ENTER = """
 mount -t overlay -o "lowerdir=/usr,upperdir=$NODE/usr,workdir=$NODE/overlay" overlay /usr
 mount --bind /etc/alternatives "$NODE/etc/alternatives"
@@ -74,7 +75,7 @@ class InstallerNode:
         return self.folder / "clone"
 
     def set_up(self) -> None:
-        """Make it a 64-bit k3s server with Docker, whose radio is blocked."""
+        """Create the files of a 64-bit k3s server with Docker, whose radio is blocked by rfkill."""
         for name in _FOLDERS:
             (self.folder / name).mkdir(parents=True)
         for number, kind in enumerate(("wlan", "bluetooth")):
@@ -152,7 +153,7 @@ class InstallerNode:
         return [line for line in lines if line.startswith(start)]
 
     def images(self) -> dict[str, list[str]]:
-        """The type, digest, size, platform and labels of each image, by its name."""
+        """Return the type, digest, size, platform and labels of each containerd image, by name."""
         listing = [*self.ctr, "-n", "k8s.io", "images", "list"]
         rows = map(str.split, subprocess.check_output(listing, text=True).splitlines())
         return {name: rest for name, *rest in rows}
@@ -162,7 +163,7 @@ class InstallerNode:
         return {name for name, row in self.images().items() if label in row[-1]}
 
     def running(self) -> set[str]:
-        """The images in the DaemonSets."""
+        """Return the names of the images that the DaemonSets use."""
         path = "jsonpath={.items[*].spec.template..image}"
         return set(self.kubectl("get", "daemonsets", "-A", "-o", path).split())
 
@@ -170,7 +171,7 @@ class InstallerNode:
         return (self.folder / "etc/modules-load.d/bluetooth.liken.sh.conf").exists()
 
     def bluetooth(self) -> set[str]:
-        """The state of the node's own Bluetooth: any of active, masked and blocked."""
+        """Return which of "active", "masked" and "blocked" apply to the node's own Bluetooth."""
         is_blocked = (self.folder / "class/rfkill/rfkill1/soft").read_text() == "1\n"
         service = {file.name for file in (self.folder / "service").iterdir()}
         return service | ({"blocked"} if is_blocked else set())

@@ -1,7 +1,7 @@
-"""A stand-in for liken's DRA driver, which publishes the devices of a node, here only its radio.
+"""A fake of liken's DRA driver, which publishes a node's devices. The fake publishes only radios.
 
-It follows what the project knows of that driver: radios have the attribute `driver` with the name of
-their kernel driver, and a claim for one gives access to /dev/uhid.
+It follows what the project knows about that driver: the attribute `driver` of a radio names its
+kernel driver, and a claim for a radio gives access to /dev/uhid.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ DRIVER = "liken.sh"
 
 
 class _Radios:
-    """Prepares claims for radios."""
+    """The part of the fake liken driver that prepares claims for radios."""
 
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
         """Give the containers access to /dev/uhid."""
@@ -39,7 +39,7 @@ class _Radios:
 
 @asynccontextmanager
 async def radio_driver(api: Api, node: str, *radios: str) -> AsyncIterator[None]:
-    """Run the driver on this node, with these radios."""
+    """Run the fake liken driver on this node while the block runs, and publish these radios."""
     environment = NodeEnvironment(api, node)
     plugin = Plugin(
         environment, DRIVER, _Radios(), cdi.Store(environment.cdi_dir, f"{DRIVER}/radio")

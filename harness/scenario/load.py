@@ -1,7 +1,7 @@
 """The load for which the memory limits of the pods are set: 16 controllers and 3,000 advertisers.
 
-tests/contract/test_memory.py has this load in the virtual machine; the operator's benchmark
-memory.py has it with fakes. `add_nodes` is the load of a large cluster.
+tests/contract/test_memory.py creates this load in the virtual machine, and the operator's benchmark
+memory.py creates it with fakes. `add_nodes` adds the load of a large cluster.
 """
 
 from __future__ import annotations
@@ -63,15 +63,15 @@ INPUT_NODES = (
 
 
 def controller(number: int) -> Address:
-    """Return the address of one of the controllers."""
+    """Return the Bluetooth address of the controller with this number."""
     return Address(f"A0AB5100{number:04x}")
 
 
 def _service_record() -> bytes:
-    """Return an SDP record of a HID device, as large as that of a real one.
+    """Return an SDP record of a HID device, with the size of a real device's record.
 
-    The bytes are data elements (Core Specification, Vol 3 Part B, 3.3). bluetoothd needs minutes for a
-    record that is malformed.
+    The bytes are valid data elements (Core Specification, Vol 3 Part B, 3.3), because bluetoothd
+    needs minutes for a malformed record.
     """
     descriptor = _element(0x36, b"\x08\x22" + _element(0x26, bytes(500)))
     handle = b"\x09\x00\x00\x0a\x00\x01\x00\x01"
@@ -159,7 +159,7 @@ def _lease(node: str, *radios: Address) -> Object:
 
 @asynccontextmanager
 async def another_leader(api: Api) -> AsyncIterator[None]:
-    """Renew the leader's Lease for a node that does nothing else."""
+    """Hold the leader's Lease while the block runs, as a fake node that does nothing else."""
 
     async def renew() -> None:
         while True:

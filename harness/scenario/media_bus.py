@@ -18,7 +18,7 @@ from harness.vm.daemon import Daemon
 
 @dataclass(frozen=True)
 class PodNode(VirtualNode):
-    """The guest, with the system bus in the operator's pod."""
+    """A node whose system bus is the private bus of the operator's pod, at `socket`."""
 
     socket: Path = Path()
 
@@ -49,7 +49,7 @@ def bluetoothd(
 
 @contextmanager
 def proxy(pod: Pod, logs: Path) -> Iterator[Path]:
-    """Run the container media-bus. The value is the socket that a claim on the media bus delivers."""
+    """Run the container media-bus, and yield the socket that a claim on the media bus delivers."""
     container = Daemon("media-bus", pod.command("media-bus"), logs)
     container.launch()
     try:

@@ -1,4 +1,4 @@
-"""Steps for the tests of the emulated models: put one on the stage, and compare its events."""
+"""Steps for the tests of the emulated controller models: start one, and compare its events."""
 
 from __future__ import annotations
 
@@ -17,7 +17,8 @@ from harness.scenario.scenario import ControllerModel, Scenario
 from harness.scenario.stage import Stage
 from harness.scenario.waiting import until
 
-# The pod has to catch up after this many events, or the kernel would drop some of its queue.
+# After this many events the test waits for the pod to catch up. Otherwise the kernel would drop
+# events from the pod's queue.
 _AHEAD = 12
 _TYPES = {"ABS": ecodes.EV_ABS, "KEY": ecodes.EV_KEY, "BTN": ecodes.EV_KEY}
 
@@ -26,9 +27,10 @@ _TYPES = {"ABS": ecodes.EV_ABS, "KEY": ecodes.EV_KEY, "BTN": ecodes.EV_KEY}
 async def on_stage(
     stage: Stage, name: str, nodes: int = 0, **settings: Any
 ) -> AsyncIterator[Scenario]:
-    """Yield the scenario of a model that is not paired. It is the only controller.
+    """Start the emulated model `name` as the only controller, unpaired, and yield its scenario.
 
-    nodes: how many a pod gets, if the kernel makes others than in the table.
+    `nodes` is the number of device files that a pod gets, if that differs from the entry in
+    `MODELS`.
     """
     model = MODELS[name]
     nodes = nodes or model.mirrors or model.input_nodes
@@ -50,7 +52,7 @@ def modelled(scenario: Scenario) -> Modelled:
 
 
 def events_in_pod(scenario: Scenario) -> list[Event]:
-    """Return what the pod of `start_reader` has read of keys and axes."""
+    """Return the key and axis events that the pod from `steps.start_reader` has read."""
     lines = scenario.output()
     names = dict(line.split(" ", 2)[1:] for line in lines if line.startswith("reading "))
     printed = (line.split() for line in lines if line.startswith("/dev/"))
@@ -63,9 +65,9 @@ def events_in_pod(scenario: Scenario) -> list[Event]:
 
 
 async def compare_every_control(scenario: Scenario) -> None:
-    """Use each button and axis. The pod has to read the same events as a reader of the input nodes.
+    """Operate each button and axis, and assert that the pod gets the input nodes' events.
 
-    For that time the node's programs get the events too.
+    The Peripheral is shared with the node meanwhile, so that the test can read the input nodes too.
     """
     await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"sharedWithNode": True}})
     with Recording(scenario.input_nodes()) as recording:
@@ -92,19 +94,27 @@ async def compare_every_control(scenario: Scenario) -> None:
 
 
 async def _wait_until_shared(scenario: Scenario, recording: Recording) -> None:
-    """The kernel shows a grab only by withholding events."""
+    """Press the button until the input nodes report it, which shows that the relay's grab ended.
+
+    The kernel reveals a grab only by withholding events from other readers.
+    """
 
     async def is_shared() -> bool:
         await scenario.press()
         return bool(recording.read())
 
     await until("the relay has ended its grab", is_shared, bool, logs=scenario.logs)
-    await scenario.press()  # all of it after the grab, on each node
+    # Press once more, so that every input node gets a whole press and release without the grab.
+    await scenario.press()
     recording.read()
 
 
 def _by_node(events: Iterable[Event]) -> dict[str, list[tuple[int, int, int]]]:
-    """Keep the order within each node. A second mirror counts as the node that it is a part of."""
+    """Group events by the name of their input node, and keep their order within each group.
+
+    A second mirror, whose name ends with " Keyboard", counts as the input node that it was split
+    from. The typing keys of each input node form a group of their own.
+    """
     nodes = defaultdict(list)
     for event in events:
         is_typing = event.type == ecodes.EV_KEY and event.code < ecodes.KEY_STOP

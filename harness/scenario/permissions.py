@@ -20,7 +20,7 @@ Permission = tuple[str, str, str]
 
 
 def requests() -> list[Request]:
-    """Return the requests of the operator so far, from inside the guest."""
+    """Return the operator's requests so far from the audit log. Call this in the guest."""
     # The guest caches the host's files and does not notice that the log has grown.
     _DROP_CACHES.write_text("2")
     user = f"system:serviceaccount:{NAMESPACE}:{ACCOUNT}"
@@ -28,7 +28,7 @@ def requests() -> list[Request]:
 
 
 def granted() -> set[Permission]:
-    """Return the permissions in install.yaml."""
+    """Return the permissions that the Roles and ClusterRoles in install.yaml grant."""
     objects = yaml.safe_load_all(PRODUCT.read_text())
     return {
         (group, resource, verb)
@@ -48,13 +48,14 @@ def used(made: Iterable[Request]) -> set[Permission]:
 
 def _needed(request: Request) -> set[Permission]:
     target = (request.group, request.resource)
-    # Server-side apply of an object that does not exist is logged as a patch, and also needs create.
+    # Server-side apply of an object that does not exist is logged as a patch, and also needs
+    # create.
     creates = request.verb == "patch" and request.code == 201
     return {(*target, request.verb), *([(*target, "create")] if creates else [])}
 
 
 def refused(made: Iterable[Request], expected: Mapping[int, str]) -> list[Request]:
-    """Return the requests with an error, except for those with an expected status."""
+    """Return the requests that failed, unless their status code is a key of `expected`."""
     # If a pod ends during a request, the API server logs the status 504 with this message
     # (k8s.io/apiserver, pkg/endpoints/handlers/finisher). Nothing was refused then.
     answered = (request for request in made if not request.message.endswith("context canceled"))

@@ -1,4 +1,4 @@
-"""`kubectl bluetooth` on a pseudo-terminal, as a person uses it with one controller at a time."""
+"""Run `kubectl bluetooth` on a pseudo-terminal, as a person does with one controller at a time."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ Answer = Callable[[Terminal, Scenario], Awaitable[None]]
 
 
 class Plugin:
-    """The installed plugin, with admin rights. `folder` gets the claims that it prints."""
+    """The kubectl plugin, set up with admin rights. The claims that it prints go to `folder`."""
 
     def __init__(self, node: Node, folder: Path) -> None:
         program = folder / "kubectl-bluetooth"

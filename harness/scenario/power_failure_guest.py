@@ -24,7 +24,10 @@ NAMESPACE = "living-room"
 
 @asynccontextmanager
 async def started_node() -> AsyncIterator[Scenario]:
-    """Start everything in the order of a node's boot: restore the bonds, bluetoothd, the operator."""
+    """Restore the bonds, start bluetoothd and then the operator, and yield a gamepad's scenario.
+
+    This is the order in which a real node boots.
+    """
     logs = Path(RESULTS)
     kubeconfig = Folders.from_environment().credentials / "admin.kubeconfig"
     async with await Api.connect(kubeconfig, manager="tests") as api:
@@ -52,10 +55,10 @@ async def pair() -> None:
 
 
 async def reconnect() -> None:
-    """Wake the gamepad, and wait until a pod can claim it.
+    """Wake the gamepad after the reboot, and wait until a pod can claim it.
 
-    A power failure can leave a new file empty. Whether it does depends on the moment, so this empties
-    the file with the keys: the bond must come from the Secret.
+    A power failure can leave a new file empty, depending on the moment. To test that case every
+    time, this function empties the file with the keys, so the bond must come from the Secret.
     """
     (info,) = (BONDS / FIRST_RADIO).glob("*:*/info")
     assert "[LinkKey]" in info.read_text(), "the disk has lost a file that was synced"

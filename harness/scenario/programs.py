@@ -1,4 +1,4 @@
-"""Steps for pods with the programs of `harness/containers/programs`, and for rumble and lights."""
+"""Steps for pods that run the programs of `harness/containers/programs`, with rumble and lights."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from harness.bluetooth.controllers.outputs import shown_by
 from harness.scenario.scenario import Scenario
 from harness.scenario.waiting import until
 
-# Kodi and Chromium start for minutes in an emulated machine.
+# Kodi and Chromium take minutes to start in an emulated machine.
 _SECONDS = 600.0
-# Programs that poll have to see the button down.
+# How long a tap holds the button, so that a program that polls sees it.
 _TAP_SECONDS = 1.0
 STRONG = (100, 0)
 WEAK = (0, 100)
@@ -58,9 +58,10 @@ async def start_program(
 
 
 async def wait_for_line(scenario: Scenario, pattern: str, *, while_tapping: bool = False) -> None:
-    """Wait until the pod has printed such a line.
+    """Wait until the pod has printed a line that matches the regular expression `pattern`.
 
-    Programs do not say when they begin to read a device, so its button can be tapped meanwhile.
+    Programs do not say when they begin to read a device, so `while_tapping` taps the controller's
+    button repeatedly during the wait.
     """
 
     async def read_output() -> list[str]:
@@ -87,7 +88,10 @@ def event_nodes(scenario: Scenario) -> set[str]:
 
 
 async def wait_until_shown(scenario: Scenario, **expected: object) -> None:
-    """Wait until the output reports of this connection give these fields of `Shown`."""
+    """Wait until the gamepad's motors and lights are in the `expected` state.
+
+    The keywords are fields of `harness.bluetooth.controllers.outputs.Shown`.
+    """
 
     async def read_shown() -> dict[str, object]:
         return {name: getattr(shown_by(scenario.controller.outputs), name) for name in expected}
@@ -96,7 +100,10 @@ async def wait_until_shown(scenario: Scenario, **expected: object) -> None:
 
 
 async def feel_rumble(scenario: Scenario) -> None:
-    """Press the button twice. The game of `sdl.py` drives each motor once, while it is down."""
+    """Press the button twice, and check that first the strong and then the weak motor runs.
+
+    The game `sdl.py` in the pod drives one motor while the button is down.
+    """
     for motors in (STRONG, WEAK):
         await scenario.controller.press(scenario.model.button)
         await wait_until_shown(scenario, motors=motors)

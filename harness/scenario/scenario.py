@@ -45,17 +45,18 @@ _REPEAT = 2
 
 @dataclass(frozen=True)
 class ControllerModel:
-    """The properties in which the controllers differ.
+    """The properties in which the controllers of the scenario differ."""
 
-    description: for the output of the demo. button: the button that the tests press.
-    input_class: the input class in ResourceSlices. input_nodes: the number of input nodes.
-    announces_keyboard: it calls itself a keyboard on the air, whatever its input class is.
-    """
-
+    # The name in the output of the demo.
     description: str
+    # The button that the tests press.
     button: str
+    # The input class that the ResourceSlice lists for the controller.
     input_class: str
+    # The number of input nodes.
     input_nodes: int
+    # Whether the controller announces itself as a keyboard over Bluetooth, whatever its input class
+    # is.
     announces_keyboard: bool = False
 
 
@@ -69,7 +70,7 @@ def dashes(address: str) -> str:
 
 
 def condition(obj: Object, condition_type: str) -> Mapping[str, Any]:
-    """Return the condition of that type, or an empty mapping if the object has none."""
+    """Return an object's status condition of this type, or an empty mapping if there is none."""
     conditions = obj.get("status", {}).get("conditions") or ()
     return next((condition for condition in conditions if condition["type"] == condition_type), {})
 
@@ -153,7 +154,7 @@ class Scenario:
         return await self.wait_for(expected, PAIRINGREQUESTS, name, accept, self.namespace)
 
     async def wait_for_phase(self, phase: str, name: str = "pad") -> Object:
-        """Wait until the PairingRequest has this phase, and return it."""
+        """Wait until the PairingRequest is in this phase, and return it."""
         return await self.wait_for_request(
             f"PairingRequest {name} is {phase}",
             lambda request: request.get("status", {}).get("phase") == phase,
@@ -167,7 +168,7 @@ class Scenario:
 
         def lists_controller(request: Object) -> bool:
             seen = request.get("status", {}).get("seen") or ()
-            # A private address is listed as it is, unless the host has a bond.
+            # The request lists a private address unresolved, unless the host stores a bond for it.
             own = {self.address, self.controller.advertised_address}
             self._listed = min(own & {device["address"] for device in seen}, default="")
             return bool(self._listed)
@@ -195,7 +196,7 @@ class Scenario:
         )
 
     async def pair(self, name: str = "pad") -> Object:
-        """Run all steps of the pairing with a new request; return the Peripheral, which is Ready."""
+        """Run all steps of a pairing with a new request, and return the Ready Peripheral."""
         await self.wait_for_adapter()
         await self.request_pairing(name)
         await self.enter_pairing_mode(name)
@@ -223,9 +224,10 @@ class Scenario:
     async def wait_for_device(
         self, expected: str, accept: Callable[[Mapping[str, Any]], object]
     ) -> Mapping[str, Any]:
-        """Wait until `accept` returns true for the controller's device in the node's ResourceSlice.
+        """Wait until `accept` returns true for the controller's device in the ResourceSlice.
 
-        `accept` is called with an empty mapping while the slice does not list the device.
+        Return that device. `accept` is called with an empty mapping while the node's slice does not
+        list the device.
         """
 
         def device_in(slices: list[Object]) -> Mapping[str, Any]:
@@ -240,7 +242,7 @@ class Scenario:
         )
 
     async def wait_until_published(self) -> Mapping[str, Any]:
-        """Wait until a pod can claim the device: its input class is known and it has no taint."""
+        """Wait until a pod can claim the device: it lists its input class and is not tainted."""
         return await self.wait_for_device(
             f"device {self.name} with {self.model.input_class} and without a taint",
             lambda device: (
@@ -249,7 +251,7 @@ class Scenario:
         )
 
     async def wait_until_tainted(self, key: str) -> Mapping[str, Any]:
-        """Wait until the device has this taint of the driver."""
+        """Wait until the device in the ResourceSlice carries the taint bluetooth.liken.sh/`key`."""
         return await self.wait_for_device(
             f"device {self.name} with taint {key}",
             lambda device: any(
@@ -260,7 +262,7 @@ class Scenario:
     def claim_manifest(
         self, parameters: Mapping[str, Any] | None = None, name: str = "pad"
     ) -> Object:
-        """Return a ResourceClaim for this controller that tolerates any time of disconnection."""
+        """Return a ResourceClaim for this controller that tolerates a disconnection forever."""
         selector = f'device.attributes["{DOMAIN}"].address == "{self.address}"'
         request = {
             "name": "controller",
@@ -317,7 +319,7 @@ class Scenario:
         return await self.wait_until_running(name)
 
     async def wait_until_started(self, name: str) -> Object:
-        """Wait until the pod is Running. From then on, `output` is that of this pod."""
+        """Wait until the pod is Running, and remember its UID so that `output` reads its log."""
         running = await self.wait_for(
             f"pod {name} is Running",
             PODS,
@@ -349,7 +351,7 @@ class Scenario:
     async def wait_for_output(
         self, expected: str, accept: Callable[[list[str]], object], name: str = "player"
     ) -> list[str]:
-        """Wait until `accept` returns true for the lines that the pod has printed, and return them."""
+        """Wait until `accept` returns true for the pod's output lines, and return these lines."""
 
         async def read_output() -> list[str]:
             return self.output(name)
@@ -359,8 +361,8 @@ class Scenario:
     def output(self, name: str = "player") -> list[str]:
         """Return the lines that the pod has printed so far, from the kubelet's log files.
 
-        The kubelet deletes them some time after the end of a pod, so an earlier pod with the same name
-        may still have some.
+        The files are selected by the pod's UID. The kubelet deletes them only some time after the
+        end of a pod, so the files of an earlier pod with the same name may still exist.
         """
         logs = Path("/var/log/pods").glob(f"{self.namespace}_*_{self._started[name]}/player/*.log")
         lines = []
@@ -402,7 +404,8 @@ class Scenario:
         """Press the button once. The pod has to read one press and one release.
 
         The button is held until the pod has read it, because the relay opens the input nodes of a
-        new connection only when udev has processed them, and then forwards the buttons that are down.
+        new connection only when udev has processed them, and then forwards the buttons that are
+        down.
         """
         before = self.button_values(name)
         await self.controller.press(self.model.button)
@@ -417,15 +420,19 @@ class Scenario:
         return sorted(str(node.path) for node in inputs.of(self.address))
 
     async def sleep(self) -> Mapping[str, Any]:
-        """Let the controller turn itself off; wait until its device says so, and return that."""
+        """Let the controller turn itself off, and wait until it is listed as disconnected.
+
+        Return the controller's device in the ResourceSlice.
+        """
         await self.controller.sleep()
-        # bluetoothd keeps the nodes of what announces a keyboard (bt_uhid_destroy in BlueZ).
+        # bluetoothd keeps the input nodes of a device that announces itself as a keyboard
+        # (bt_uhid_destroy in BlueZ).
         if self.model.input_class == "joystick" and not self.model.announces_keyboard:
             await self._wait_for_input_nodes(False)
         return await self._wait_until_connected(False)
 
     async def wake(self) -> None:
-        """Let the controller reconnect; wait until its device says so and has no taint."""
+        """Let the controller reconnect; wait until it is listed as connected and is not tainted."""
         await self.controller.wake()
         await self.controller.wait_usable()
         await self._wait_for_input_nodes(True)
@@ -433,7 +440,8 @@ class Scenario:
         await self.wait_until_published()
 
     async def _wait_until_connected(self, connected: bool) -> Mapping[str, Any]:
-        # Not the taint, which Kubernetes 1.34 drops. The operator writes both together.
+        # Wait for the attribute and not for the taint, because Kubernetes 1.34 drops device taints.
+        # The operator writes both together.
         return await self.wait_for_device(
             f"device {self.name} with connected: {connected}",
             lambda device: device.get("attributes", {}).get("connected") == {"bool": connected},
@@ -455,7 +463,10 @@ class Scenario:
         await self.end_claim()
 
     async def end_claim(self, *, stays: str = "") -> None:
-        """Delete the claim, whose pod is gone; wait until no CDI file is left but that which `stays`."""
+        """Delete the claim after its pod has ended, and wait until the CDI files are gone.
+
+        `stays` is the name of a CDI file that may remain.
+        """
         await self.api.delete(RESOURCECLAIMS, "pad", self.namespace)
         await self.wait_until_gone("the claim is deleted", RESOURCECLAIMS, "pad", self.namespace)
 

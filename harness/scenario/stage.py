@@ -1,7 +1,8 @@
 """Bring the node into the state from which a test starts, whichever tests have run before it.
 
-Pairing a controller and starting a pod take most of the time, so both are kept for the next test if it
-needs the same. Each method compares the cluster with the desired state, and does only what is missing.
+Pairing a controller and starting a pod take most of the time, so the pairing and the pod are kept
+for a next test that needs them too. Each method compares the cluster with the desired state, and
+does only what is missing.
 """
 
 from __future__ import annotations
@@ -23,13 +24,13 @@ Pair = Callable[[Scenario], Awaitable[object]]
 
 
 async def pair_with_a_request(scenario: Scenario) -> None:
-    """Pair a controller with kubectl alone."""
+    """Pair a controller through a PairingRequest, without the plugin, and delete the request."""
     await scenario.pair("stage")
     await scenario.api.delete(PAIRINGREQUESTS, "stage", scenario.namespace)
 
 
 class Stage:
-    """The controllers around one radio, and the pods in the users' namespace."""
+    """The state that tests share: the controllers of one radio, and the pods of one namespace."""
 
     def __init__(self, api: Api, product: Installation, namespace: str, adapter: str) -> None:
         self._api = api
@@ -45,7 +46,7 @@ class Stage:
     async def controller(
         self, name: str, new: Callable[[Path], Controller], model: ControllerModel
     ) -> Scenario:
-        """Return the scenario of the controller with this name, which the first call creates."""
+        """Return the scenario of the controller with this name. The first call starts it."""
         if name not in self._scenarios:
             controller = await self._controllers.enter_async_context(new(self._product.logs))
             self._scenarios[name] = self.scenario(controller, model)
@@ -65,7 +66,10 @@ class Stage:
         return scenario
 
     async def connected(self, scenario: Scenario, pair: Pair = pair_with_a_request) -> Scenario:
-        """Pair and connect the controller, while the others sleep."""
+        """Make sure that the controller is paired and connected.
+
+        The other controllers are switched off before it pairs or connects.
+        """
         await self.paired(scenario, pair)
         if not scenario.controller.usable:
             await self._switch_off_all_but(scenario)
@@ -73,7 +77,11 @@ class Stage:
         return scenario
 
     async def playing(self, scenario: Scenario, claim: Object, pod: Object) -> Scenario:
-        """Let this pod with this claim be the only one. It has opened its device nodes."""
+        """Make sure that this pod with this claim is the only running pod of the namespace.
+
+        Return when the pod has opened its device files. The pod of an earlier call is reused if its
+        manifests are equal.
+        """
         running = [
             (claim, pod, item["metadata"]["uid"])
             for item in await self._api.list(PODS, self._namespace)
@@ -104,7 +112,7 @@ class Stage:
         await self._switch_off_all_but(None)
 
     async def close(self) -> None:
-        """Leave nothing in the cluster, and end the controllers."""
+        """Delete the pods, claims and pairings from the cluster, and end the controllers."""
         async with self._controllers:
             await self.empty()
 

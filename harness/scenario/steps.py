@@ -24,10 +24,11 @@ from harness.scenario.waiting import until
 
 OPERATOR_IMAGE = f"bluetooth-operator:{__version__}"
 READER = ["/usr/bin/python3", "-S", "-u", "/pad_reader.py", "--all"]
-SHORTEST_SLEEP = 10.0  # seconds without a link, after which the return of a remote is a wake press
+# The seconds that a remote has to be disconnected before its return causes a wake press.
+SHORTEST_SLEEP = 10.0
 WAKE_PRESS = [["KEY_UNKNOWN", "1"], ["KEY_UNKNOWN", "0"]]
 
-# The claim of a sound server names an attribute and no driver.
+# The DeviceClass of a sound server selects by an attribute, and names no driver.
 SOUND_CLASS = {
     "apiVersion": "resource.k8s.io/v1",
     "kind": "DeviceClass",
@@ -38,7 +39,8 @@ SOUND_CLASS = {
         ]
     },
 }
-# Prints what a container with a claim on the media bus has, and what it may do.
+# A program that prints what a container with a claim on the media bus gets, and which calls it may
+# make.
 SOUND_SERVER = """
 import asyncio, os, sys, time
 from dbus_fast import Message
@@ -73,9 +75,9 @@ OF_SOUND_SERVER = [
 
 @asynccontextmanager
 async def button_down(player: Scenario, *, disconnects: bool = False) -> AsyncIterator[None]:
-    """Keep the button pressed during the block. The player has to read one press and one release.
+    """Hold the button down during the block. The pod has to read one press and one release.
 
-    If the controller `disconnects`, the release has to come from the relay.
+    If the controller `disconnects` during the block, the release has to come from the relay.
     """
     await player.press()
     before = player.button_values()
@@ -91,9 +93,9 @@ async def button_down(player: Scenario, *, disconnects: bool = False) -> AsyncIt
 
 @asynccontextmanager
 async def same_descriptors(player: Scenario) -> AsyncIterator[None]:
-    """After the block the player has to read the controller through the descriptors that it had.
+    """Assert that the pod still reads the controller through the same descriptors after the block.
 
-    Its program opens each device once, and prints a line if one of them has ended.
+    The pod's program opens each device once, and prints a line if a device has disappeared.
     """
     before = await identity(player)
     delivered = player.cdi_spec()
@@ -105,7 +107,7 @@ async def same_descriptors(player: Scenario) -> AsyncIterator[None]:
 
 
 async def return_with_other_numbers(scenario: Scenario) -> None:
-    """Let the controller sleep and return; its input nodes get other event numbers."""
+    """Let the controller sleep and reconnect, and force other event numbers on its input nodes."""
     before = set(scenario.input_nodes())
     await scenario.sleep()
     # The kernel reuses freed event numbers. Occupy them, so that the controller gets other numbers.
@@ -120,15 +122,16 @@ async def return_with_other_numbers(scenario: Scenario) -> None:
 
 
 async def wait_for_a_long_sleep(since: float) -> None:
-    """Wait until a wake press is due. Usually a pod was started meanwhile, which takes longer.
+    """Wait until a remote that disconnected at `since` has slept long enough for a wake press.
 
-    `since` may be a time of the API, which leaves out the fraction of the second.
+    Usually the test has started a pod meanwhile, which takes longer. `since` may be a time stamp
+    from the API, which lacks the fraction of the second.
     """
     await asyncio.sleep(max(0.0, since + 1 + SHORTEST_SLEEP + 1 - time.time()))
 
 
 async def wait_for_wake_press(remote: Scenario) -> None:
-    """Wait until the wake press is all that the pod has read of the keys."""
+    """Wait until the pod has read one wake press, and no other key events."""
     await remote.wait_for_output(
         "the wake press alone", lambda lines: events(lines, "KEY_") == WAKE_PRESS
     )
@@ -141,14 +144,14 @@ async def turn_on(player: Scenario) -> None:
 
 
 async def identity(scenario: Scenario) -> tuple[str, int]:
-    """Return the UID of the player's pod, and how often its container was restarted."""
+    """Return the UID of the pod `player`, and how often its container was restarted."""
     pod = await scenario.api.get(PODS, "player", scenario.namespace)
     (container,) = pod["status"]["containerStatuses"]
     return pod["metadata"]["uid"], container["restartCount"]
 
 
 def is_own(resource_slice: Object) -> bool:
-    """Return whether a ResourceSlice is the driver's."""
+    """Return whether a ResourceSlice belongs to the driver bluetooth.liken.sh."""
     return bool(resource_slice["spec"]["driver"] == DOMAIN)
 
 
@@ -169,7 +172,7 @@ def taints(device: Mapping[str, Any]) -> set[tuple[str, str]]:
 
 
 async def wait_for_devices(api: Api, logs: Path, expected: set[str]) -> None:
-    """Wait until these are the devices of the driver."""
+    """Wait until the driver's ResourceSlices list exactly the device names `expected`."""
 
     async def read_names() -> set[str]:
         return set(await devices(api))
@@ -178,21 +181,21 @@ async def wait_for_devices(api: Api, logs: Path, expected: set[str]) -> None:
 
 
 async def wait_for_taint(api: Api, logs: Path, name: str) -> dict[str, Mapping[str, Any]]:
-    """Wait until this device has a taint, and return all devices of that version of the slice."""
+    """Wait until the device `name` is tainted, and return all devices of that slice version."""
     return await until(
         f"{name} has a taint", lambda: devices(api), lambda found: taints(found[name]), logs=logs
     )
 
 
 async def wait_for_attributes(scenario: Scenario, expected: Mapping[str, Any]) -> None:
-    """Wait until the device has exactly these attributes, which are published later than taints."""
+    """Wait until the device lists exactly these attributes. They are published after taints."""
     await scenario.wait_for_device(
         f"the attributes {expected}", lambda device: attributes(device) == expected
     )
 
 
 async def wait_for_event(scenario: Scenario, node: Node, pod: str, text: str) -> None:
-    """Wait until an event of a pod has this text."""
+    """Wait until the message of a Kubernetes Event of the pod contains `text`."""
     selector = f"involvedObject.kind=Pod,involvedObject.name={pod}"
     command = ("get", "events", "-n", scenario.namespace, "--field-selector", selector)
 
@@ -220,9 +223,9 @@ async def wait_until_unschedulable(scenario: Scenario, pod: str) -> None:
 
 
 async def wait_until_connected(scenario: Scenario, expected: Mapping[str, str]) -> float:
-    """Wait until the condition Connected has these fields.
+    """Wait until the Peripheral's condition Connected contains the fields `expected`.
 
-    Returns when it got its present status, in seconds since the epoch.
+    Return the condition's lastTransitionTime, in seconds since the epoch.
     """
     peripheral = await scenario.wait_for(
         f"Connected with {expected}",
@@ -236,7 +239,7 @@ async def wait_until_connected(scenario: Scenario, expected: Mapping[str, str]) 
 
 
 def reader(scenario: Scenario, name: str = "player", claim: str = "pad") -> Object:
-    """Return a pod that prints all events that it gets."""
+    """Return the manifest of a pod that prints all input events that it gets."""
     pod = scenario.pod_manifest(name, claim)
     pod["spec"]["containers"][0]["command"] = READER
     return pod
@@ -250,7 +253,7 @@ async def start_reader(scenario: Scenario, claim: Object, name: str = "player") 
 
 
 def with_admin_access(claim: Object) -> Object:
-    """Let a claim have a device that another claim has too."""
+    """Set adminAccess in a claim, so that it can share a device with another claim; return it."""
     claim["spec"]["devices"]["requests"][0]["exactly"]["adminAccess"] = True
     return claim
 
@@ -268,7 +271,10 @@ async def end_observer(scenario: Scenario) -> None:
 
 
 def with_delayed_eviction(claim: Object) -> Object:
-    """Let a pod tolerate the taint node-moved for 45 seconds, so that a test can read the reason."""
+    """Make a claim tolerate the taint node-moved for 45 seconds, and return the claim.
+
+    That gives a test the time to read the reason before the pod is evicted.
+    """
     toleration = {"operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 45}
     claim["spec"]["devices"]["requests"][0]["exactly"]["tolerations"] += [
         {"key": f"{DOMAIN}/node-moved", **toleration}
@@ -295,10 +301,10 @@ def class_with_inputs(name: str, *inputs: str) -> Object:
 
 @asynccontextmanager
 async def without_kubelet(node: Node) -> AsyncIterator[None]:
-    """Stop the kubelet while the block runs. Claims are allocated meanwhile, and not prepared.
+    """Stop the kubelet while the block runs. Claims are allocated meanwhile, but not prepared.
 
-    The kubelet is starting when the block has ended. The block has to be short, because Kubernetes
-    soon reports a node without a kubelet as lost.
+    After the block the kubelet is started again, without waiting for it. The block has to be short,
+    because Kubernetes soon reports a node without a kubelet as lost.
     """
     await asyncio.to_thread(node.stop_kubelet)
     try:
@@ -309,7 +315,7 @@ async def without_kubelet(node: Node) -> AsyncIterator[None]:
 
 @asynccontextmanager
 async def unplugged(dongle: Dongle) -> AsyncIterator[None]:
-    """Unplug the radio while the block runs. The next tests have it again, also after a failure."""
+    """Unplug the radio while the block runs, and plug it in again even if the block fails."""
     await asyncio.to_thread(dongle.unplug)
     try:
         yield
@@ -318,7 +324,7 @@ async def unplugged(dongle: Dongle) -> AsyncIterator[None]:
 
 
 def events(lines: list[str], prefix: str) -> list[list[str]]:
-    """Return name and value of the events that a reader printed, if their names start like this."""
+    """Return the name and value of each event in a pod's output whose name starts with `prefix`."""
     found = [line.split()[1:] for line in lines if not line.startswith("reading ")]
     return [event for event in found if event[0].startswith(prefix)]
 
@@ -364,7 +370,7 @@ async def end_sound_server(scenario: Scenario) -> None:
 
 
 def stick(scenario: Scenario) -> tuple[int, int]:
-    """Return fuzz and flat of the right stick in the kernel's own node."""
+    """Return fuzz and flat of the right stick's X axis, from the input node and not its mirror."""
     for path in scenario.input_nodes():
         with closing(evdev.InputDevice(path)) as node:
             if ecodes.BTN_SOUTH in node.capabilities().get(ecodes.EV_KEY, ()):
@@ -374,11 +380,12 @@ def stick(scenario: Scenario) -> tuple[int, int]:
 
 
 async def wait_for_stick(scenario: Scenario, fuzz: int, flat: int) -> None:
-    """Wait until the right stick has these values in the kernel's own node."""
+    """Wait until the right stick's X axis reports this fuzz and flat on the input node."""
 
     async def read_stick() -> tuple[int, int]:
         return stick(scenario)
 
     expected = f"fuzz {fuzz} and flat {flat}"
-    # Much less than the minute after which the operator makes a pass without any event.
+    # The timeout is much shorter than the minute after which the operator reconciles without any
+    # event.
     await until(expected, read_stick, (fuzz, flat).__eq__, logs=scenario.logs, seconds=15)

@@ -52,8 +52,9 @@ def install(kubectl: Kubectl) -> None:
     kinds = ("adapters", "peripherals", "pairingrequests")
     crds = [f"crd/{kind}.bluetooth.liken.sh" for kind in kinds]
     kubectl("wait", "--for=condition=Established", "--timeout=60s", *crds, timeout=120)
-    # The first request for a kind starts its cache, and the server answers a list with a selector
-    # with 429 until that is filled (k8s.io/apiserver, pkg/storage/cacher). kubectl waits for it.
+    # The first request for a kind starts the server's cache for it. Until that cache is filled, the
+    # server answers a list with a selector with 429 (k8s.io/apiserver, pkg/storage/cacher). This
+    # kubectl command waits until the caches are ready.
     kubectl("get", ",".join(kinds), "--all-namespaces", "--field-selector=metadata.name=none")
 
 
@@ -94,7 +95,7 @@ class SystemUnderTest:
         self._kubeconfig.write_text(json.dumps(credentials))
 
     async def restore(self) -> str:
-        """Restore the bonds, as the operator's pod does before bluetoothd starts; return the log."""
+        """Restore the bonds as the operator's pod does before bluetoothd starts; return the log."""
         await self._log_in()
         done = await asyncio.to_thread(
             subprocess.run,
@@ -124,7 +125,7 @@ class SystemUnderTest:
         )
 
     def stop(self) -> None:
-        """Stop both if they run. The mirrors disappear with the relay."""
+        """Stop the operator and the relay if they run. The mirrors disappear with the relay."""
         for daemon in (self.operator, self.relay):
             if daemon.running:
                 daemon.stop()

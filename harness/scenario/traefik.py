@@ -13,7 +13,10 @@ from tools import conda
 
 @contextmanager
 def traefik(kubeconfig: Path, namespace: str, log: Path) -> Iterator[dict[int, int]]:
-    """Yield the ports that stand for 80 and 443. The entry points are those of k3s."""
+    """Run Traefik with the same entry points as in k3s, while the block runs.
+
+    Yield a mapping from the ports 80 and 443 to the loopback ports that replace them.
+    """
     with ExitStack() as stack:
         free = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(2)]
         plain, secure = (it.getsockname()[1] for it in free)
@@ -24,7 +27,7 @@ def traefik(kubeconfig: Path, namespace: str, log: Path) -> Iterator[dict[int, i
         f"--entryPoints.websecure.address=127.0.0.1:{secure}",
         "--entryPoints.websecure.http.tls=true",
         f"--providers.kubernetesIngress.namespaces={namespace}",
-        # The page is no pod here, and Kubernetes refuses an endpoint on loopback.
+        # The page is not a pod in these tests, and Kubernetes refuses an endpoint on loopback.
         "--providers.kubernetesIngress.allowExternalNameServices=true",
     )
     command = [str(conda.program("traefik")), *options]

@@ -30,7 +30,11 @@ async def until(
     logs: Path,
     seconds: float = 120.0,
 ) -> Value:
-    """Like `harness.waiting.until`, but seldom, because each look takes time from the product."""
+    """Poll `read` until `accept` returns true for its value, and return that value.
+
+    This polls less often than `harness.waiting.until`, because each poll takes processor time from
+    the product. A timeout raises `StateTimeoutError`, which names `expected` and `logs`.
+    """
     return await waiting.until(
         read, expected, accept=accept, seconds=seconds, interval=POLL, error=_naming(logs)
     )
@@ -47,9 +51,11 @@ async def until_objects(
     logs: Path,
     seconds: float = 120.0,
 ) -> list[Object]:
-    """Like `until`, for the objects with this `fieldSelector` or `labelSelector`.
+    """Wait until `accept` returns true for the list of matching objects, and return that list.
 
-    It watches them, because in an emulated machine each request takes time from the product.
+    `selector` is a query parameter and its value, either `fieldSelector` or `labelSelector`. The
+    objects are watched and not polled, because in an emulated machine each request takes processor
+    time from the product. A timeout raises `StateTimeoutError`.
     """
     query = [selector] if selector else []
     objects: dict[str, Object] = {}

@@ -1,4 +1,4 @@
-"""The page for the household, and its logins as `kubectl bluetooth` makes them."""
+"""Run the web page in tests, and create logins for it with `kubectl bluetooth`."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def component(kubectl: Callable[..., str], **settings: str) -> str:
 
 
 def invite(kubeconfig: Path, name: str, url: str, binaries: Path | None = None) -> str:
-    """Return the link of a new invitation."""
+    """Create an invitation to the web page with the plugin, and return its link."""
     options = (f"--url={url}", "--link-only")
     return plugin(kubeconfig, "invite", name, *options, binaries=binaries).strip()
 

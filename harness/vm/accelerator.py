@@ -1,7 +1,8 @@
-"""Choose how a guest runs: in QEMU with KVM, in QEMU with TCG (emulation), or under User-Mode Linux.
+"""Choose how a guest runs: in QEMU with KVM, in QEMU with TCG, or under User-Mode Linux.
 
-The environment variable LAB_ACCEL makes the choice. Without it, or with the value "qemu", the guest
-runs in QEMU, with KVM if that works. `./dev test full` and `long` set it to what `fastest.py` finds.
+TCG is QEMU's emulation. The environment variable LAB_ACCEL makes the choice. Without it, or with
+the value "qemu", the guest runs in QEMU, with KVM if that works. `./dev test full` and `long` set
+it to what `fastest.py` finds.
 
 The existence of /dev/kvm is not enough: in a nested virtual machine KVM may fail to open, hang, or
 stop at an instruction that it does not support. So KVM counts as working only after the guest's
@@ -38,7 +39,10 @@ def _failure() -> Path:
 
 
 def remember_failure() -> None:
-    """Do not try KVM again until the host is rebooted: a KVM that hangs costs 20 s at each boot."""
+    """Record that KVM has failed, so that it is not tried again until the host is rebooted.
+
+    A KVM that hangs costs 20 s at each boot of a guest.
+    """
     root.cache().mkdir(parents=True, exist_ok=True)
     _failure().write_text(BOOT_ID.read_text())
 
@@ -49,7 +53,7 @@ def kvm_failed() -> bool:
 
 
 def requested() -> str:
-    """Return the value of LAB_ACCEL, by default "qemu". Raises root.BuildError if it is unknown."""
+    """Return the value of LAB_ACCEL, by default "qemu". Raises root.BuildError if it is invalid."""
     value = os.environ.get(VARIABLE) or QEMU
     if value not in _VALUES:
         raise root.BuildError(f'{VARIABLE} is "{value}". Use one of: {", ".join(_VALUES)}.')

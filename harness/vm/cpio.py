@@ -12,9 +12,9 @@ _TRAILER = "TRAILER!!!"
 
 
 def archive(files: Mapping[str, tuple[int, bytes]]) -> bytes:
-    """Return an archive of the files: path -> (mode with file type, content).
+    """Return a cpio archive of `files`, which maps each path to its mode and its content.
 
-    Parent folders are added.
+    The mode includes the file type. Parent folders are added.
     """
     entries: dict[str, tuple[int, bytes]] = {}
     for path, entry in files.items():

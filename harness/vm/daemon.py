@@ -16,7 +16,7 @@ STOP_SECONDS = 20.0
 
 
 class DaemonError(Exception):
-    """A daemon failed to start, to reach a state, or to stop. The message has the end of its log."""
+    """A daemon failed to start, reach a state or stop. The message includes the end of its log."""
 
 
 class Daemon:
@@ -36,7 +36,7 @@ class Daemon:
 
     @property
     def running(self) -> bool:
-        """Whether it was started and has not ended."""
+        """Whether the program was started and has not ended."""
         return self._process is not None and self._process.poll() is None
 
     def launch(self, environment: Mapping[str, str] | None = None) -> None:
@@ -49,15 +49,16 @@ class Daemon:
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                # SIGPIPE stays ignored, as under systemd (systemd.exec(5), IgnoreSIGPIPE). Otherwise
-                # btvirt would die when an emulated controller closes its socket.
+                # SIGPIPE stays ignored, as under systemd (systemd.exec(5), IgnoreSIGPIPE).
+                # Otherwise btvirt would die when an emulated controller closes its socket.
                 restore_signals=False,
             )
 
     def wait_until(self, done: Callable[[], bool], expected: str, seconds: float = 60.0) -> None:
-        """Wait until `done` returns true. Raises DaemonError after `seconds` or if the program ends.
+        """Wait until `done` returns true.
 
-        `expected` names the state in the message.
+        Raises DaemonError after `seconds`, or if the program ends. `expected` names the state in
+        the error message.
         """
 
         def look() -> bool:
@@ -69,7 +70,7 @@ class Daemon:
         wait_until(look, expected, seconds=seconds, interval=POLL_SECONDS, error=self.error)
 
     def stop(self) -> None:
-        """Send SIGTERM and wait. Raises DaemonError if it had ended before or does not end."""
+        """Send SIGTERM and wait. Raises DaemonError if the program had ended or does not end."""
         if self._process is None:
             return
         if self._process.poll() is not None:

@@ -1,7 +1,7 @@
 """A disk that keeps folders of the guest after its end, for tests that boot it again.
 
-It is an ext4 file system on a block device, as on a real node: after a power failure, files that were
-not written with fsync may be empty or missing.
+It is an ext4 file system on a block device, as on a real node: after a power failure, files that
+were not written with fsync may be empty or missing.
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ _MEGABYTES = 256
 
 @dataclass(frozen=True)
 class Disk:
-    """An image file on the host, created at its first use, and the folders of the guest on it.
+    """An image file on the host, created at its first use, that stores some folders of the guest.
 
-    The default folders are those that bluetoothd and the kubelet keep on a real node. If the disk is
-    volatile, the image stays as it is, and the guest's changes are lost at its end.
+    The default folders contain what bluetoothd and the kubelet keep on a real node. If the disk is
+    `volatile`, the image stays unchanged, and the guest's changes are lost when the guest ends.
     """
 
     image: Path

@@ -12,7 +12,8 @@ from pathlib import Path
 
 from harness.vm import machines, root
 
-# pytest would rewrite the assertions in all modules of a plugin that it finds itself: all of hypothesis.
+# The plugins are named explicitly. If pytest finds a plugin itself, it rewrites the assertions in
+# all modules of that plugin, such as all of hypothesis.
 _PLUGINS = ("pytest_asyncio.plugin", "pytest_timeout", "_hypothesis_pytestplugin")
 _OPTIONS = (
     "--disable-plugin-autoload",
@@ -26,14 +27,14 @@ def command(*arguments: str) -> list[str]:
 
 
 def compile_repository(tree: Path, tests: Iterable[str] = ()) -> None:
-    """Write the guest's bytecode to the folders `__pycache__`, for the sources and these test files.
+    """Compile the sources and these test files with the guest's Python, into `__pycache__`.
 
-    `tree` is the root file system of the guest. Errors are left to the guest, which reports them.
+    `tree` is the root file system of the guest. Errors are ignored, because the guest reports them.
     """
     sources = [f"packages/{name}/src" for name in machines.PACKAGES]
     _run_python(tree, "-m", "compileall", "-q", *sources, "harness", "tools", "demo")
     if files := sorted(set(tests)):
-        # pytest has a bytecode of its own for tests, which it writes when it collects them.
+        # pytest uses its own bytecode for test files, which it writes when it collects them.
         _run_python(tree, *command("--collect-only", *files)[1:])
 
 

@@ -14,19 +14,17 @@ from harness.vm.options import Share
 
 @dataclass(frozen=True)
 class GuestPreparation:
-    """Variables and folders for a guest.
+    """The environment variables, folders and disks that a pytest plugin adds to a guest."""
 
-    environment: environment variables of the pytest in the guest.
-    folders: path in the guest -> folder of the host, which is mounted read-only.
-    disks: disks with folders of the guest.
-    """
-
+    # Environment variables for the pytest process in the guest.
     environment: dict[str, str] = field(default_factory=dict)
+    # Path in the guest -> the folder of the host that is mounted there, read-only.
     folders: dict[str, Path] = field(default_factory=dict)
+    # Disks that store folders of the guest.
     disks: tuple[Disk, ...] = ()
 
     def shares(self) -> tuple[Share, ...]:
-        """Return the folders as shares for `vm.Options`."""
+        """Return the folders as shares for `harness.vm.options.Options`."""
         return tuple(Share(path, guest_path) for guest_path, path in self.folders.items())
 
 

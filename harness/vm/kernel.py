@@ -27,10 +27,10 @@ def busybox(tree: Path) -> bytes:
 
 
 def initramfs(tree: Path, names: Iterable[str], shell: bytes) -> bytes:
-    """Return a cpio archive with a shell and the named modules.
+    """Return a cpio archive with a shell and the named kernel modules.
 
-    /modules.order lists the modules in the order for insmod. `vm.py` adds the boot scripts at each
-    boot, so that a change of them does not need a new root file system.
+    /modules.order lists the modules in the order for insmod. `machines.py` adds the boot scripts at
+    each boot, so that changing them does not need a new root file system.
     """
     modules = modules_folder(tree)
     files = {"bin/busybox": cpio.file(shell, 0o755)}

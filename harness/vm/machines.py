@@ -92,11 +92,11 @@ Sink = Callable[[str, bytes], None]
 
 
 def discard(_stream: str, _data: bytes) -> None:
-    """Sink that prints nothing. The output is in `CompletedProgram` in any case."""
+    """Ignore a program's output. `CompletedProgram` contains the output in any case."""
 
 
 def print_now(stream: str, data: bytes) -> None:
-    """Sink that prints the output immediately."""
+    """Print a program's output immediately, to the same stream of this process."""
     out = sys.stdout if stream == "stdout" else sys.stderr
     out.buffer.write(data)
     out.flush()
@@ -104,11 +104,12 @@ def print_now(stream: str, data: bytes) -> None:
 
 @contextlib.contextmanager
 def boot(**options: Any) -> Iterator[Machine]:
-    """Boot a guest and power it off at the end of the block. Takes the fields of `Options`.
+    """Boot a guest, yield it, and power it off at the end of the block.
 
-    The guest has the repository at the same path as the host, and changes stay in the guest.
-    /results is the host's folder `results`, by default a new one. Raises root.BuildError if the
-    root file system cannot be built and GuestDiedError if the guest does not boot.
+    The keywords are the fields of `Options`. The guest sees the repository at the same path as the
+    host, and its changes stay in the guest. /results is the host's folder `results`, by default a
+    new folder. Raises root.BuildError if the root file system cannot be built, and GuestDiedError
+    if the guest does not boot.
     """
     machine = start(Options(**options))
     try:
@@ -213,7 +214,8 @@ class Machine:
         self._sending = threading.Lock()
         self.runner: Runner | None = None
         self._socket: socket.socket | None = None
-        # Not TMPDIR, which in a test run is long: a unix socket's path ends at 107 bytes.
+        # Use /tmp and not TMPDIR, which is long in a test run. The path of a unix socket is limited
+        # to 107 bytes.
         self._work = Path(tempfile.mkdtemp(prefix="lab-vm-", dir="/tmp"))
         self._versions: dict[str, str] = {}
 
@@ -260,7 +262,7 @@ class Machine:
         shutil.rmtree(self._work, ignore_errors=True)
 
     def died(self, reason: str) -> GuestDiedError:
-        """Return the error for the end of this guest, with the kernel's error if there is one."""
+        """Return a `GuestDiedError` for this guest, with the kernel's error if there is one."""
         text = self.console()
         kernel_error = console.find_kernel_error(text)
         reason = self._reason or reason
@@ -354,7 +356,10 @@ class Machine:
     # -- messages of the agent
 
     def _listen(self) -> None:
-        """Thread: pass events to their programs until the guest exits or sends nothing for long."""
+        """Pass the agent's events to their programs until the guest exits or stays silent too long.
+
+        This method runs in its own thread.
+        """
         assert self._socket
         self._socket.settimeout(1.0)
         pending = b""
@@ -400,7 +405,7 @@ class Machine:
 
 
 def _boot_archive(rootfs: root.Root, work: Path) -> bytes:
-    """Return a cpio archive with the files of /lab: boot scripts, agent, libraries, list of modules."""
+    """Return a cpio archive with /init and /lab: boot scripts, agent, libraries, module list."""
     files = {"init": cpio.file((GUEST / "init").read_bytes(), 0o755)}
     for name in ("boot.sh", "agent.py"):
         files[f"lab/{name}"] = cpio.file((GUEST / name).read_bytes(), 0o755)

@@ -15,7 +15,8 @@ SILENCE_SECONDS = 120.0
 # The part of the kernel's command line that is the same for QEMU and User-Mode Linux.
 KERNEL_ARGUMENTS = (
     *("loglevel=5", "panic=-1", "oops=panic", "audit=0", "rdinit=/init"),
-    # Less work for each page, and shorter waits when namespaces and cgroups change.
+    # These options reduce the kernel's work for each memory page, and shorten the waits when
+    # namespaces and cgroups change.
     *("init_on_alloc=0", "rcupdate.rcu_expedited=1", "cgroup_favordynmods=true"),
 )
 
@@ -35,10 +36,11 @@ class Share:
 
 @dataclass(frozen=True)
 class Options:
-    """Options of a virtual machine. `disks` have folders of the guest, for example for its next boot.
+    """The options of a virtual machine.
 
-    `accel` is a value of LAB_ACCEL, and overrides that variable. Under User-Mode Linux a guest
-    has one processor, whatever `cpus` says.
+    `disks` store folders of the guest, for example for its next boot. `accel` is a value of
+    LAB_ACCEL, and overrides that variable. Under User-Mode Linux a guest gets one processor,
+    whatever `cpus` says.
     """
 
     root: str = "forky"
@@ -55,19 +57,17 @@ class Options:
 
 @dataclass(frozen=True)
 class Boot:
-    """Everything that QEMU or User-Mode Linux needs to start one guest.
-
-    shares: the shares of `options`, after those that every guest has.
-    scripts: a cpio archive with the boot scripts, which is appended to the initramfs.
-    logs: the folder for console.log, and for the messages of QEMU or User-Mode Linux in host.log.
-    work: a temporary folder for sockets and the initramfs.
-    """
+    """Everything that QEMU or User-Mode Linux needs to start one guest."""
 
     options: Options
     rootfs: root.Root
+    # The shares that every guest gets, followed by `options.shares`.
     shares: tuple[Share, ...]
+    # A cpio archive with the boot scripts, which is appended to the initramfs.
     scripts: bytes
+    # The folder for console.log, and for host.log with the messages of QEMU or User-Mode Linux.
     logs: Path
+    # A temporary folder for sockets and the initramfs.
     work: Path
 
     @property

@@ -1,8 +1,8 @@
 """pytest plugin that runs tests marked `lab` or `cluster` in one virtual machine.
 
 On the host it boots the guest before the first such test, runs pytest in the guest with the IDs of
-all these tests, and reports their results as its own. In the guest (LAB_GUEST=1) it sends the reports
-to the host.
+all these tests, and reports their results as its own. In the guest (LAB_GUEST=1) it sends the
+reports to the host.
 """
 
 from __future__ import annotations
@@ -28,10 +28,10 @@ MARKS = ("lab", "cluster")
 # A guest under TCG is about ten times slower than the host.
 TEST_SECONDS = 300
 
-# Variables for more logs, which the guest gets from the host.
+# The environment variables that turn on more logs. The host passes them on to the guest.
 PASSED_ON = ("LAB_BTMON", "LAB_PEER_LOG")
 
-# This variable is set in the guest if a test uses one of these fixtures.
+# The variable LAB_CONTROLLERS is set in the guest if a test uses one of `_CONTROLLER_FIXTURES`.
 CONTROLLERS = "LAB_CONTROLLERS"
 _CONTROLLER_FIXTURES = {"virtual_radios", "dongle"}
 
@@ -72,7 +72,7 @@ def pytest_addhooks(pluginmanager: pytest.PytestPluginManager) -> None:
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Set the timeouts of the guest's tests, and move these tests to the end.
 
-    The timeout applies in the guest, so the host has none.
+    The timeouts apply in the guest, so the host runs these tests without a timeout.
     """
     _select_by_qemu_marker(config, items)
     guests = [item for item in items if _is_for_guest(item)]
@@ -99,7 +99,7 @@ def _select_by_qemu_marker(config: pytest.Config, items: list[pytest.Item]) -> N
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_finish(session: pytest.Session) -> None:
-    """Host: use QEMU for the whole run if one of its tests cannot run under User-Mode Linux."""
+    """Switch the whole run to QEMU if one of its tests cannot run under User-Mode Linux."""
     if IN_GUEST or os.environ.get(accelerator.VARIABLE) != accelerator.UML:
         return
     for item in session.items:
@@ -115,7 +115,7 @@ def _is_for_guest(item: pytest.Item) -> bool:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_protocol(item: pytest.Item) -> bool | None:
-    """Host: "run" a test of the guest by reporting the results that the guest sends."""
+    """On the host, report the results that the guest sends instead of running a guest's test."""
     if IN_GUEST or not _is_for_guest(item):
         return None
     hook = item.ihook
@@ -128,13 +128,16 @@ def pytest_runtest_protocol(item: pytest.Item) -> bool | None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_logreport(report: pytest.TestReport) -> None:
-    """Host: print a failure with a machine at once, because the summary may be an hour away."""
+    """On the host, print the failure of a test that uses a virtual machine at once.
+
+    The summary at the end of the run may be an hour away.
+    """
     if report.failed and not IN_GUEST and not {*MARKS, "vm"}.isdisjoint(report.keywords):
         print(f"\n{report.longreprtext}", flush=True)
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    """Host: power the guest off."""
+    """Power the guest off at the end of the host's test run."""
     host = session.config.stash.get(_SESSION, None)
     if host:
         host.stop()
@@ -166,7 +169,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 class _ReportSender:
-    """Sends the start, the reports and the end of each test to the host."""
+    """A pytest plugin in the guest that sends each test's start, reports and end to the host."""
 
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
@@ -188,7 +191,7 @@ class _ReportSender:
 
 
 class HostSession:
-    """The guest of a test run, and the pytest that runs in it."""
+    """The host's side of a test run: it boots the guest, runs pytest there and gets the reports."""
 
     def __init__(self, config: pytest.Config, items: Sequence[pytest.Item]) -> None:
         self.machine: machines.Machine | None = None
@@ -201,7 +204,10 @@ class HostSession:
         self._started = False
 
     def reports(self, item: pytest.Item) -> Iterator[pytest.TestReport]:
-        """Yield the reports of one test. If the guest sends none, yield one with the reason."""
+        """Yield the reports of one test from the guest.
+
+        If the guest does not finish the test, yield a report that gives the reason.
+        """
         if not self._started:
             self._started = True
             self._start()
@@ -280,7 +286,7 @@ class HostSession:
             self._receiver.feed(data)
 
     def _watch(self, running: machines.Program, pipe: machines.Program) -> None:
-        """Thread: wait for the end of pytest in the guest, then end the waiting for reports."""
+        """Wait in a thread until the guest's pytest has ended, and then close the receiver."""
         try:
             self._pytest_result = running.wait()
             pipe.wait(30)  # the last reports may still be in the pipe
@@ -309,7 +315,7 @@ class HostSession:
 
 
 def _restore_tuples(data: dict[str, Any]) -> dict[str, Any]:
-    """Convert lists back to tuples, which pytest expects and JSON does not have."""
+    """Return a report from JSON with its lists converted back to the tuples that pytest expects."""
     if isinstance(data["longrepr"], list):  # the reason of a skip
         data["longrepr"] = tuple(data["longrepr"])
     data["location"] = tuple(data["location"])

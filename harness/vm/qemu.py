@@ -13,7 +13,8 @@ from harness.vm.options import KERNEL_ARGUMENTS, Boot, Share
 from harness.waiting import StateTimeoutError, wait_until
 from tools.progress import print_progress
 
-# Emulated, "fast" string instructions (ERMS) copy byte by byte, and SMAP doubles the misses of the TLB.
+# Some CPU features are off because they are slow when emulated: "fast" string instructions (ERMS)
+# copy byte by byte, and SMAP doubles the TLB misses.
 EMULATED_CPU = "max,la57=off,erms=off,smap=off,smep=off"
 # Name of the accelerator -> QEMU's options.
 ACCELERATORS = {
@@ -33,10 +34,11 @@ _KERNEL_ARGUMENTS = (
     # QEMU 7.2 finds translated code by its virtual address. With random addresses it translates
     # each program and library again at each start, which then takes 2 to 5 times as long.
     "norandmaps",
-    # Debian also enables TOMOYO and others, which have no policy but check each opened file.
+    # Debian also enables TOMOYO and other security modules, which check each opened file even
+    # without a policy.
     "lsm=landlock,yama,apparmor",
 )
-# The modules for the devices that only QEMU has.
+# The kernel modules for the devices that exist only in QEMU.
 _MODULES = ("virtio_console", "virtio_net", "virtio_rng", "9pnet_virtio", "9p")
 
 

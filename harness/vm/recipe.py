@@ -15,23 +15,21 @@ FORMAT = 1
 
 @dataclass(frozen=True)
 class Recipe:
-    """The recipe of one root file system.
+    """The recipe of one root file system."""
 
-    suite: name of the Debian release.
-    packages: Debian packages, installed without recommended packages.
-    requirements: requirements file in this folder with the PyPI packages for /opt/venv, or "".
-    steps: shell commands that run in the root after the installation, in order. They can use apt.
-    initramfs: kernel modules that the guest needs to mount its root; dependencies are added.
-    modules: kernel modules to load at each boot, in this order.
-    kernel_of: name of the recipe whose kernel boots this root, or "" for its own kernel.
-    """
-
+    # The name of the Debian release.
     suite: str
+    # Debian packages, which are installed without their recommended packages.
     packages: tuple[str, ...]
+    # The requirements file in this folder with the PyPI packages for /opt/venv, or "".
     requirements: str = ""
+    # Shell commands that run in the root after the installation, in order. They can use apt.
     steps: tuple[str, ...] = ()
+    # The kernel modules that the guest needs to mount its root. Dependencies are added.
     initramfs: tuple[str, ...] = ("virtio_pci", "virtio_blk", "ext4", "overlay")
+    # The kernel modules to load at each boot, in this order.
     modules: tuple[str, ...] = ()
+    # The name of the recipe whose kernel boots this root, or "" for the root's own kernel.
     kernel_of: str = ""
 
     def key(self) -> str:
@@ -69,19 +67,21 @@ _MEDIA_BUS = ("xdg-dbus-proxy",)
 
 # What a kubelet needs to run pods. containerd calls apparmor_parser on nodes with AppArmor.
 _NODE = ("apparmor", "containerd", "runc", "containernetworking-plugins", "iptables")
-# What messages of the product tell users to run on a node.
+# The programs that the product's messages tell users to run on a node.
 _ADVISED = ("psmisc", "rfkill")
 
-# To build the Python packages that have no wheel (evdev) and to import hid-tools.
+# The packages that are needed to build the Python packages without a wheel (evdev), and to import
+# hid-tools.
 _PYTHON = ("python3-venv", "python3-dev", "gcc", "libc6-dev", "linux-libc-dev", "libevdev2")
 
-# A node has rfcomm if its own bluetoothd or a sound server has run there.
+# rfcomm is included because a real node has loaded it if its own bluetoothd or a sound server has
+# run there.
 _DEVICES = ("uinput", "uhid", "evdev", "hci_vhci", "hidp", "hid_playstation", "rfcomm")
 _PODS = ("overlay", "bridge", "veth")
 
-# btvirt numbers the links of each radio from 1, and passes packets on with the sender's number, so a
-# radio can have only one link (BlueZ emulator/btdev.c: conn_new, send_acl). In this build the number
-# follows from the indexes of both radios, which are the third bytes of their addresses.
+# btvirt numbers the links of each radio from 1, and passes packets on with the sender's number, so
+# a radio can have only one link (BlueZ emulator/btdev.c: conn_new, send_acl). In this build the
+# number follows from the indexes of both radios, which are the third bytes of their addresses.
 _BTVIRT = """
 mkdir /tmp/bluez && cd /tmp/bluez
 sed 's/^deb /deb-src /' /etc/apt/sources.list >/etc/apt/sources.list.d/source.list
@@ -115,14 +115,15 @@ _FORKY = Recipe(
 
 RECIPES = {
     "forky": replace(_FORKY, packages=(*_FORKY.packages, "linux-image-amd64")),
-    # The oldest supported kernel. Its ext4 loads the checksum only when it needs it.
+    # The oldest supported kernel. Its ext4 loads the checksum module only on demand, so the
+    # initramfs has to name that module.
     "linux-5.10": replace(
         _FORKY,
         kernel_of="bullseye",
         packages=(*_FORKY.packages, "mount"),
         initramfs=("crc32c_generic", *_FORKY.initramfs),
     ),
-    # Only for its kernel. It has no merged /usr.
+    # This recipe only provides the kernel for "linux-5.10". Debian bullseye does not merge /usr.
     "bullseye": Recipe(
         suite="bullseye",
         packages=("busybox-static", "kmod", "linux-image-amd64"),

@@ -14,7 +14,7 @@ VARIABLE = "LAB_REPORTS"
 
 
 class Sender:
-    """Sends reports from the guest."""
+    """The guest's end of the pipe that carries test reports to the host."""
 
     def __init__(self, pipe: Path) -> None:
         # open() blocks until the host reads from the pipe, so no report is lost.
@@ -35,9 +35,10 @@ class _Item:
 
 
 class Receiver:
-    """Receives reports on the host.
+    """The host's end of the pipe that carries test reports from the guest.
 
-    One thread feeds it with the bytes of the pipe, another takes the reports of each test.
+    One thread feeds it with the bytes of the pipe, and another thread takes the reports of each
+    test.
     """
 
     def __init__(self) -> None:

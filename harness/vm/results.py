@@ -8,12 +8,13 @@ from pathlib import Path
 
 from harness.vm import root
 
-# Number of folders to keep, apart from those that a user named. A run of all shards creates fewer.
+# The number of result folders to keep in the cache. A run of all shards creates fewer. Folders that
+# a user named are never deleted.
 _KEPT = 64
 
 
 def folder(named: Path | None = None) -> Path:
-    """Return the folder for one run: the named one, or a new one in the cache.
+    """Return the results folder for one run: `named` if it is given, or a new folder in the cache.
 
     The oldest folders in the cache are deleted.
     """

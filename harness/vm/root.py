@@ -1,8 +1,8 @@
 """Build the guests' root file systems and cache them under the hash of their recipe.
 
-Each has a folder in the cache with `tree/` (the files), `root.img` (the same files as an ext4 image),
-`vmlinuz`, `initramfs` and `build.log`. The folder is built under another name and renamed at the end,
-so that an existing one is always complete.
+Each root file system is a folder in the cache with `tree/` (the files), `root.img` (the same files
+as an ext4 image), `vmlinuz`, `initramfs` and `build.log`. The folder is built under another name
+and renamed at the end, so that an existing folder is always complete.
 """
 
 from __future__ import annotations
@@ -103,7 +103,8 @@ def _build_lock() -> Iterator[None]:
 
 
 def _build(root: Root) -> None:
-    for stale in cache().glob("building-*"):  # left by a killed build: this process has the lock
+    # This process holds the lock, so any such folder was left by a build that was killed.
+    for stale in cache().glob("building-*"):
         shutil.rmtree(stale)
     work = Root(root.name, root.recipe, cache() / f"building-{root.path.name}")
     work.path.mkdir()
@@ -236,7 +237,8 @@ def _host_network_settings(tree: Path) -> Iterator[dict[str, str]]:
 def _steps(work: Root, log: IO[str]) -> None:
     with _host_network_settings(work.tree):
         for step in work.recipe.steps:
-            _chroot(work, log, step, mirrors.pip_environment())  # it has the proxies
+            # This environment contains the proxy variables.
+            _chroot(work, log, step, mirrors.pip_environment())
     # mmdebstrap leaves the host's apt settings in the tree, where they do not belong.
     (work.tree / "etc/apt/apt.conf.d/99mmdebstrap").unlink(missing_ok=True)
 

@@ -1,8 +1,9 @@
-"""Prefixes for a command that set what subprocess could only set after a fork.
+"""Command prefixes that use setpriv(1) to change a child's user or parent-death signal.
 
-With `user`, `group` or `preexec_fn`, subprocess calls fork instead of vfork, and only fork runs the
-handlers of pthread_atfork(3). Once a test has used gRPC, its handler can start a thread in the child.
-That thread crashes the child when subprocess closes gRPC's descriptors (grpc/grpc#43055).
+subprocess could do the same with `user`, `group` or `preexec_fn`, but then it calls fork instead of
+vfork, and only fork runs the handlers of pthread_atfork(3). Once a test has used gRPC, gRPC's
+handler can start a thread in the child. That thread crashes the child when subprocess closes gRPC's
+descriptors (grpc/grpc#43055).
 """
 
 from __future__ import annotations

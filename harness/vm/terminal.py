@@ -17,8 +17,9 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self
 
-# Opening a terminal makes it the controlling one, so that Ctrl-C becomes a signal. A shell lets its
-# background commands ignore that signal, and the tests can be one.
+# This program starts the command. It opens the terminal, which makes that the controlling terminal,
+# so that Ctrl-C becomes SIGINT. It also restores the default action of SIGINT: a shell makes its
+# background commands ignore that signal, and the tests may run as such a command.
 _START = (
     "import os, signal, sys; os.open(os.ttyname(0), os.O_RDWR);"
     "signal.signal(signal.SIGINT, signal.SIG_DFL);"
@@ -27,10 +28,10 @@ _START = (
 
 
 class Terminal:
-    """A program on a terminal of its own; the context manager ends it.
+    """A program that runs on its own pseudo-terminal. The context manager ends it.
 
-    output: file for the standard output, as with `>` in a shell. timeout: seconds to wait for a text or
-    for the end.
+    `output` is a file for the standard output, as with `>` in a shell. `timeout` is the number of
+    seconds to wait for a text or for the end of the program.
     """
 
     def __init__(
@@ -76,7 +77,10 @@ class Terminal:
         return re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", self.text)
 
     def expect(self, pattern: str) -> re.Match[str]:
-        """Read until the output has this pattern, in which a space is any white space."""
+        """Read until the output matches the regular expression `pattern`, and return the match.
+
+        Each run of white space in the output counts as one space.
+        """
         end = time.monotonic() + self._timeout
         while not (found := re.search(pattern, re.sub(r"\s+", " ", self.plain))):
             assert self._read(end), f"no {pattern!r} in the output: {self.plain}"

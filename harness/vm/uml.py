@@ -1,12 +1,12 @@
 """Run a guest under User-Mode Linux (UML), a Linux kernel that is an ordinary program of the host.
 
 The guest's programs run on the host's processor without emulation, and only their system calls and
-page faults are slow. The guest has the same root image and the same network addresses as in QEMU.
+page faults are slow. The guest uses the same root image and the same network addresses as in QEMU.
 
 UML does not protect the host. Root in the guest can mount any folder that the kernel's process can
-see: the option `hostfs=` only sets a prefix, which `..` leaves (Linux, fs/hostfs/hostfs_kern.c). So
-bubblewrap gives that process a file system of its own, in which only the results folder and the
-disks that are meant to last can be written.
+see: the option `hostfs=` only sets a prefix, which a path can escape with `..` (Linux,
+fs/hostfs/hostfs_kern.c). So bubblewrap gives that process a file system of its own, in which only
+the results folder and the persistent disks can be written.
 """
 
 from __future__ import annotations
@@ -31,12 +31,13 @@ _SANDBOX = (
     # The kernel's libraries. UML starts itself again through /proc/self/exe.
     *("--ro-bind", "/usr", "/usr", "--ro-bind", "/lib", "/lib", "--ro-bind", "/lib64", "/lib64"),
     *("--proc", "/proc", "--dev", "/dev"),
-    # UML keeps the guest's memory in a file there.
+    # UML keeps the guest's memory in a file in TMPDIR.
     *("--tmpfs", "/tmp", "--setenv", "TMPDIR", "/tmp", "--setenv", "HOME", "/tmp"),
 )
-# Root keeps only its rights over files, because after sudo the repository belongs to another user.
-# bubblewrap's --cap-drop leaves the bounding set. Each exec would then switch address randomisation
-# on again (security/commoncap.c), and UML would restart itself forever to switch it off.
+# Root keeps only its capabilities for files, which it needs because under sudo the repository
+# belongs to another user. setpriv drops the others, because bubblewrap's --cap-drop does not change
+# the bounding set. Each exec would then switch address randomisation on again
+# (security/commoncap.c), and UML would restart itself forever to switch it off.
 _LIMIT_ROOT = (
     "setpriv",
     "--inh-caps=-all",
@@ -102,7 +103,7 @@ class Uml:
 def _running(
     command: list[str], output: Path, errors: Path, *descriptors: int
 ) -> Iterator[subprocess.Popen[bytes]]:
-    """Run a program with its output in these files, and kill its process group at the end of the block."""
+    """Run a program with its output in these files; kill its process group after the block."""
     output.unlink(missing_ok=True)
     errors.unlink(missing_ok=True)
     with output.open("ab") as stdout, errors.open("ab") as stderr:
@@ -117,7 +118,8 @@ def _running(
     try:
         yield process
     finally:
-        # Until the guest connects, slirp4netns has a child process, which would outlive it.
+        # Kill the whole group. Until the guest connects, slirp4netns runs a child process that
+        # would outlive it.
         with contextlib.suppress(ProcessLookupError):
             os.killpg(process.pid, signal.SIGKILL)
         process.wait()
@@ -128,7 +130,8 @@ def _free_processor() -> Iterator[int]:
     """Yield a processor that no other guest uses, or the first one if all are in use."""
     processors = sorted(os.sched_getaffinity(0))
     for processor in processors:
-        # Only one socket can have an abstract name, and the name is free again when its process ends.
+        # Reserve the processor with an abstract socket name. Only one socket can bind such a name,
+        # and the name is free again when its process ends.
         with socket.socket(socket.AF_UNIX) as reservation:
             try:
                 reservation.bind(f"\0{_RESERVATION}-{processor}")

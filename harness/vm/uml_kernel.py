@@ -36,7 +36,7 @@ class Kernel:
         return self.path / "linux"
 
     def initramfs(self, rootfs: root.Root) -> bytes:
-        """Return a cpio archive with a shell, and with the modules that guest/init copies to the root."""
+        """Return a cpio archive with a shell and the modules that guest/init copies to the root."""
         files = {"bin/busybox": cpio.file(kernel.busybox(rootfs.tree), 0o755)}
         # This kernel needs no module to mount its root.
         files["modules.order"] = cpio.file(b"")

@@ -1,6 +1,7 @@
 """The base class of the emulated BR/EDR input devices: SDP records, HID channels, reconnections.
 
-The values of the SDP records are from the HID profile 1.1, section 5.3, and the Device ID profile 1.3.
+The values of the SDP records are from the HID profile 1.1, section 5.3, and the Device ID profile
+1.3.
 """
 
 from __future__ import annotations
@@ -28,20 +29,21 @@ from harness.bluetooth.controllers.peer import Peer, RefusedError, log
 
 # The MTU of a peer that sends no MTU option (Core 5.4, Vol 3 Part A 5.1).
 DEFAULT_MTU = 672
-# After a pairing bluetoothd reads the SDP records and drops the connection. The device then
-# reconnects after this time, at most this often.
+# After a pairing, bluetoothd reads the SDP records and drops the connection. The device then
+# reconnects after `_RECONNECT_SECONDS`, at most `_RECONNECTS` times.
 _RECONNECT_SECONDS = 1.0
 _RECONNECTS = 5
-# The host accepts connections again about 25 ms after a disconnection. A real page lasts 5.12 s and
-# bridges that time; btvirt's does not.
+# The host accepts connections again about 25 ms after a disconnection. A real page (a connection
+# attempt) lasts 5.12 s and bridges that gap, but a page in btvirt does not, so the device waits.
 _PAGE_SCAN_SECONDS = 0.3
 # Over a real radio the host has read the remote features long before the authentication. When the
-# device authenticated at once through a `Dongle`, Linux 7.2 sometimes did not report the connection.
+# device authenticated at once through a `Dongle`, Linux 7.2 sometimes did not report the
+# connection.
 _FEATURES_SECONDS = 0.5
 
 
 class Hid(HidDevice):  # type: ignore[misc]
-    """bumble's HID device, with the default MTU if the host sends none."""
+    """bumble's HID device, changed to use the default MTU if the host sends no MTU option."""
 
     def __init__(self, device: Any, usable: Callable[[], None]) -> None:
         super().__init__(device)
@@ -70,13 +72,13 @@ class Hid(HidDevice):  # type: ignore[misc]
 
 
 class ClassicHidPeer(Peer):
-    """An input device. Subclasses send the reports."""
+    """The base class of an emulated BR/EDR input device. Subclasses send the input reports."""
 
     name: str
     service: str
     class_of_device: int
     vendor_product_version: tuple[int, int, int]
-    # Secure Simple Pairing, which devices before Bluetooth 2.1 do not have.
+    # Whether the device supports Secure Simple Pairing. Devices before Bluetooth 2.1 do not.
     simple_pairing = True
 
     def make(self, source: Any, sink: Any) -> Any:
@@ -99,7 +101,8 @@ class ClassicHidPeer(Peer):
         self.hid = Hid(device, self._opened)
         # The first byte is the header of HIDP.
         self.hid.on("interrupt_data", lambda data: self.emit(event="output", report=data[1:].hex()))
-        # HID profile 1.1.1, 4.5.2: both sides then delete the keys of the other.
+        # After a virtual cable unplug, each side deletes the other's keys (HID profile 1.1.1,
+        # 4.5.2).
         self.hid.on("virtual_cable_unplug", lambda: self._spawn(device.keystore.delete_all()))
         self.hid.register_get_report_cb(self._get_report)
         self.hid.register_set_report_cb(self._set_report)
@@ -161,7 +164,7 @@ class ClassicHidPeer(Peer):
         self.host = self.link.peer_address
 
     def on_disconnected(self, by_host: bool) -> None:
-        # Sony's gamepads switch off, so that the host cannot call them back.
+        # Sony's gamepads switch off when the host disconnects, so the host cannot reconnect them.
         if by_host and self.in_use and self.settings.get("waits") != "always":
             self._spawn(self.hide())
         self.in_use = False
@@ -189,12 +192,13 @@ class ClassicHidPeer(Peer):
         self.report()
 
     async def _reset(self) -> None:
-        """Make btvirt forget that this device has ever started an authentication.
+        """Reset the device, so that btvirt forgets that it has ever started an authentication.
 
-        If both sides have, btvirt reports the end of the next pairing only to the side that confirms
-        last (bluez 5.87, emulator/btdev.c, ssp_complete). The host may then wait for two minutes.
+        If both sides have started an authentication, btvirt reports the end of the next pairing
+        only to the side that confirms last (bluez 5.87, emulator/btdev.c, ssp_complete). The host
+        may then wait for two minutes.
         """
-        # Between two HCI commands, for the reason in `peer.uninterrupted`.
+        # Cancel the tasks only between two HCI commands. `peer.uninterrupted` explains why.
         async with self.device.host.command_semaphore:
             for task in self.tasks:
                 task.cancel()

@@ -23,10 +23,12 @@ class ControllerError(Exception):
 
 
 class Controller:
-    """Base class of the emulated controllers, which are async context managers.
+    """The base class of the emulated controllers, which are async context managers.
 
-    address: the Bluetooth address in upper case with colons; set by `start`.
-    outputs: the output reports of the present or last connection, each with its number.
+    Attributes:
+    - `address`: the Bluetooth address in upper case with colons. `start` sets it.
+    - `outputs`: the output reports that the host has sent during the current or the last
+      connection. Each begins with its report ID.
     """
 
     kind: str
@@ -117,7 +119,10 @@ class Controller:
     async def ask_for_interval(
         self, shortest: float, longest: float, *, link_layer: bool = False
     ) -> None:
-        """Ask for another interval of an LE connection, in milliseconds, by default over L2CAP."""
+        """Ask the host for an LE connection interval between these bounds, in milliseconds.
+
+        The request goes over L2CAP, or over the link layer if `link_layer` is true.
+        """
         await self._call(
             "ask_for_interval", shortest=shortest, longest=longest, link_layer=link_layer
         )
@@ -129,9 +134,10 @@ class Controller:
         await self._wait(lambda: self.connected == connected, f"connected={connected}", seconds)
 
     async def wait_usable(self, usable: bool = True, seconds: float = 120.0) -> None:
-        """Wait until the host accepts input reports; with usable=False, until it does not.
+        """Wait until the host accepts input reports, or with `usable=False` until it does not.
 
-        Before that the DualSense has no HID channels, and the remote no subscription.
+        The host accepts them once the HID channels are open (BR/EDR), or once it has subscribed to
+        the reports (LE).
         """
         await self._wait(lambda: self.usable == usable, f"usable={usable}", seconds)
 
@@ -206,14 +212,19 @@ class Controller:
 
 
 class DualSense(Controller):
-    """Sony's DualSense over BR/EDR.
+    """An emulated Sony DualSense gamepad, which connects over BR/EDR.
 
-    The kernel's driver hid-playstation creates three nodes for it: gamepad, motion sensors and
-    touchpad. Buttons: BTN_SOUTH, BTN_EAST, BTN_NORTH, BTN_WEST, BTN_TL, BTN_TR, BTN_TL2, BTN_TR2,
-    BTN_SELECT, BTN_START, BTN_MODE, BTN_THUMBL, BTN_THUMBR. Like the real device, it opens the HID
-    channels itself after pairing. keys: file for its link keys, with which a later process is the
-    same gamepad, for example after a reboot of the guest. waits: "once" leaves it to the host to
-    open the channels after the pairing, as a Wii Remote does; "always" also after each `wake`.
+    The kernel's driver hid-playstation creates three input nodes for it: gamepad, motion sensors
+    and touchpad. Like the real device, it opens the HID channels itself after pairing.
+
+    Buttons: BTN_SOUTH, BTN_EAST, BTN_NORTH, BTN_WEST, BTN_TL, BTN_TR, BTN_TL2, BTN_TR2, BTN_SELECT,
+    BTN_START, BTN_MODE, BTN_THUMBL, BTN_THUMBR.
+
+    Arguments:
+    - `keys`: a file for the link keys. A later process with the same file is the same gamepad, for
+      example after a reboot of the guest.
+    - `waits`: with "once", the gamepad waits for the host to open the HID channels after the
+      pairing, as a Wii Remote does. With "always", it also waits after each `wake`.
     """
 
     kind = "dualsense"
@@ -230,9 +241,10 @@ class DualSense(Controller):
         await self._call("move", axes=axes)
 
     async def update_firmware(self, version: int) -> None:
-        """Have another version from now on, at first 0x0100.
+        """Change the version number that the gamepad reports, which is 0x0100 at first.
 
-        bluetoothd reads it when it pairs the gamepad, and the kernel's input nodes have it too.
+        bluetoothd reads the version when it pairs the gamepad, and the kernel's input nodes show
+        it.
         """
         await self._call("update_firmware", version=version)
 
@@ -244,8 +256,8 @@ class DualSense(Controller):
 class SlowPad(DualSense):
     """A DualSense whose pairing hangs at one step until `resume` is called.
 
-    stuck: "link" does not answer the page, "bond" does not confirm the pairing, "services" does not
-    answer SDP requests.
+    `stuck` names the step. With "link" the gamepad does not answer the connection request, with
+    "bond" it does not confirm the pairing, and with "services" it does not answer SDP requests.
     """
 
     kind = "slowpad"
@@ -254,11 +266,11 @@ class SlowPad(DualSense):
         super().__init__(logs, stuck=stuck)
 
     async def wait_stuck(self, seconds: float = 120.0) -> None:
-        """Wait until the pairing has reached that step."""
+        """Wait until the pairing has reached the step at which this gamepad hangs."""
         await self._wait(lambda: self.stuck, "stuck", seconds)
 
     async def resume(self) -> None:
-        """Respond normally from now on."""
+        """Stop hanging, and respond to the host normally from here on."""
         await self._call("resume")
         self.stuck = False
 
@@ -277,18 +289,18 @@ class Intruder(DualSense):
         await self._call("connect", host=host)
 
     async def attack(self, host: str, *, bonding: bool = False) -> bool:
-        """Connect, pair, open the HID channels and send reports. Return whether the host paired.
+        """Connect, pair, and try to open the HID channels. Return whether the host paired.
 
-        bonding: ask the host to store the key. Check the kernel's input nodes to see whether the
-        reports had an effect: bluetoothd also accepts the channels of a device that it rejects, and
-        then drops the data.
+        With `bonding`, the gamepad asks the host to store the key. Check the kernel's input nodes
+        to see whether the gamepad's reports had an effect: bluetoothd also accepts the channels of
+        a device that it rejects, and then drops the data.
         """
         reply = await self._call("attack", host=host, bonding=bonding)
         return bool(reply["paired"])
 
 
 class Headphones(Controller):
-    """Headphones that play sound over A2DP. They accept connections and open none themselves."""
+    """Emulated A2DP headphones. They accept connections, but never connect by themselves."""
 
     kind = "headphones"
 
@@ -309,13 +321,16 @@ class Headphones(Controller):
 
 
 class Remote(Controller):
-    """A media remote with a battery, over LE (HOGP).
+    """An emulated media remote with a battery, which connects over LE (HID over GATT).
 
-    The kernel creates one node for its keyboard and its consumer control
-    (hidinput_match_application in drivers/hid/hid-input.c). Keys: KEY_A to KEY_Z, KEY_0 to KEY_9,
-    KEY_ENTER, KEY_ESC, KEY_UP, KEY_DOWN, KEY_LEFT, KEY_RIGHT, KEY_PLAYPAUSE, KEY_VOLUMEUP,
-    KEY_VOLUMEDOWN, KEY_MUTE, KEY_HOMEPAGE, KEY_BACK. address: a random static address. cursor: the
-    remote also moves a cursor, with the same node.
+    The kernel creates one input node for its keyboard and its consumer control
+    (hidinput_match_application in drivers/hid/hid-input.c).
+
+    Keys: KEY_A to KEY_Z, KEY_0 to KEY_9, KEY_ENTER, KEY_ESC, KEY_UP, KEY_DOWN, KEY_LEFT, KEY_RIGHT,
+    KEY_PLAYPAUSE, KEY_VOLUMEUP, KEY_VOLUMEDOWN, KEY_MUTE, KEY_HOMEPAGE, KEY_BACK.
+
+    `address` has to be a random static address. With `cursor`, the remote can also move a cursor,
+    through the same input node.
     """
 
     kind = "remote"
@@ -342,29 +357,34 @@ class Remote(Controller):
         await self._call("lose_keys")
 
     async def hold_key(self) -> None:
-        """Wake, and return when the host asks for the key. The answer waits for `refuse_key`."""
+        """Wake up, and return as soon as the host asks for the encryption key.
+
+        The remote does not answer that request until `refuse_key` is called.
+        """
         await self._call("hold_key")
 
     async def refuse_key(self) -> None:
-        """Answer that the key is missing, and advertise as soon as the host has disconnected.
+        """Answer the request that `hold_key` has left open by saying that the key is missing.
 
-        The next connection uses the key again.
+        The remote advertises as soon as the host has disconnected, and uses the key again in the
+        next connection.
         """
         await self._call("refuse_key")
 
     async def set_battery(self, percentage: int) -> None:
-        """Have this charge from now on, and tell a connected host."""
+        """Set the battery level, and notify the host if it is connected."""
         await self._call("set_battery", percentage=percentage)
 
     async def wait_battery_read(self) -> None:
-        """Wait until the host has read the charge since `set_battery`."""
+        """Wait until the host has read the battery level since the last `set_battery`."""
         await self._call("wait_battery_read")
 
     async def wait_advertisement(self) -> None:
         """Wait for the next advertisement, as a host does before it connects.
 
-        A real radio keeps trying to connect. btvirt looks for the device once, and never completes the
-        attempt if it does not advertise then (bluez, emulator/btdev.c, cmd_ext_create_conn_complete).
+        A real radio keeps trying to connect. btvirt looks for the device once, and never completes
+        the attempt if it does not advertise then (bluez, emulator/btdev.c,
+        cmd_ext_create_conn_complete).
         """
         await self._call("wait_advertisement")
 
@@ -374,10 +394,10 @@ class Remote(Controller):
 
 
 class Crowd(Controller):
-    """Many LE devices in range, `count` of them, which share one radio and advertise in turn.
+    """A crowd of `count` LE devices in range, which share one radio and advertise one by one.
 
-    After `advertise` they do so until the end. `address` is that of the first one, and each later
-    address is one higher. They accept no pairing.
+    After `advertise`, they keep advertising until the crowd is stopped. `address` is the address of
+    the first device, and each further address is one higher. The devices accept no pairing.
     """
 
     kind = "crowd"
@@ -387,12 +407,14 @@ class Crowd(Controller):
 
 
 class Keyboard(Remote):
-    """An LE keyboard with the keys and commands of the remote.
+    """An emulated LE keyboard, with the same keys and commands as `Remote`.
 
-    private: advertise with a resolvable private address, which `address` then has; `identity` is the
-    identity address. passkey: require that the six digits that the host shows are typed. display: show
-    six digits, which have to be the same as those of the host. steady: never restart the advertising,
-    which needs a btvirt that repeats it.
+    Arguments:
+    - `private`: advertise with a resolvable private address. The attribute `address` is then that
+      private address, and `identity` is the identity address.
+    - `passkey`: to pair, the six digits that the host shows have to be typed on the keyboard.
+    - `display`: to pair, the keyboard shows six digits, which have to match the host's digits.
+    - `steady`: never restart the advertising. This needs a btvirt that repeats advertisements.
     """
 
     kind = "keyboard"
@@ -421,13 +443,17 @@ class Keyboard(Remote):
 
 
 class Sensor(Remote):
-    """An LE thermometer. Its characteristic FFF1 has b"21.5", and FFF2, with a bond, b"private"."""
+    """An emulated LE thermometer.
+
+    Its characteristic FFF1 contains b"21.5". FFF2 contains b"private", and reading it needs a bond.
+    """
 
     kind = "sensor"
 
     def __init__(self, logs: Path) -> None:
         super().__init__(logs, address="F0:F1:F2:F3:F6:01", name="Thermometer")
-        # As for `Keyboard`. bleak 3.1 makes no second attempt after one that never completes.
+        # Never restart the advertising; see `steady` in `Keyboard`. bleak 3.1 does not try again
+        # after a connection attempt that never completes.
         self._settings["steady"] = True
 
 
@@ -445,11 +471,16 @@ class OldKeyboard(Controller):
 
 
 class Modelled(Controller):
-    """The model with this name in `MODELS`. `press` knows only the model's `button`.
+    """An emulated controller that behaves like the entry `name` of `MODELS`.
 
-    `address` is the identity address. settings: `waits="always"`, as for `DualSense`;
-    `short_name`, which an LE device advertises in place of its name; its `appearance`, and its
-    `descriptor` in hex; `stream_seconds` between the reports of a gamepad that repeats its state.
+    `press` accepts only the model's `button`. `address` is the identity address.
+
+    Settings:
+    - `waits="always"`: as for `DualSense`.
+    - `short_name`: a shortened name that an LE device advertises in place of its name.
+    - `appearance`, `descriptor`: replace the appearance and the report descriptor (in hex) of an LE
+      device.
+    - `stream_seconds`: the time between the reports of a gamepad that repeats its state.
     """
 
     def __init__(self, logs: Path, name: str, **settings: Any) -> None:
@@ -469,7 +500,7 @@ class Modelled(Controller):
             self.address = self._settings["address"]
 
     async def send(self, *reports: bytes) -> None:
-        """Send input reports, each with its number and without a checksum."""
+        """Send these input reports. Each begins with its report ID and lacks the checksum."""
         await self._call("send", reports=[report.hex() for report in reports])
 
     async def press(self, name: str) -> None:
@@ -490,5 +521,8 @@ class Modelled(Controller):
         await self._call("forget_host")
 
     async def ignore_driver(self) -> None:
-        """Answer no output report of BR/EDR until the next disconnection, so that a driver fails."""
+        """Stop answering output reports until the next disconnection, so that the driver fails.
+
+        Only BR/EDR models support this.
+        """
         await self._call("ignore_driver")

@@ -1,6 +1,6 @@
-"""The process of the crowd: one LE radio that advertises under thousands of addresses in turn.
+"""The process behind `Crowd`: one LE radio that advertises under thousands of addresses.
 
-It sends HCI commands itself, because a bumble device has one address for its whole life.
+It sends HCI commands itself, because a bumble device keeps one address for its whole life.
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ class CrowdPeer(Peer):
         )
 
     async def _advertise(self) -> None:
-        """Advertise once under each address, and again from the first one."""
+        """Advertise once under each address, and repeat that until the task is cancelled."""
         for number in itertools.cycle(range(self.settings["count"])):
             await uninterrupted(self._advertise_as(number))
 
@@ -73,7 +73,7 @@ class CrowdPeer(Peer):
 
 
 def address(number: int) -> str:
-    """Return one of the addresses."""
+    """Return the Bluetooth address of the crowd's device with this number, counted from 0."""
     return ":".join(f"{byte:02X}" for byte in (FIRST + number).to_bytes(6, "big"))
 
 

@@ -80,7 +80,7 @@ class DualSensePeer(ClassicHidPeer):
         self.device.sdp_service_records = self._records()
 
     async def _reset(self) -> None:
-        await super()._reset()  # which ends all tasks
+        await super()._reset()  # this cancels all tasks, including `_stream`
         self._spawn(self._stream())
 
     async def _stream(self) -> None:
@@ -103,7 +103,8 @@ class DualSensePeer(ClassicHidPeer):
         elif down:
             raise RefusedError("the host has not opened HID")
         else:
-            # The user lets go while the gamepad is off. Otherwise it returns with the button down.
+            # Record a release that happens while the gamepad is off. Otherwise the gamepad would
+            # reconnect with the button still down.
             self.pad.create_report(buttons={number: down})
 
     def report(self, **changes: Any) -> None:

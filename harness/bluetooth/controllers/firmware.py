@@ -1,4 +1,4 @@
-"""What the models have to answer so that their kernel drivers accept them."""
+"""The answers that each emulated model has to give, so that its kernel driver accepts it."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ from harness.bluetooth.controllers.reports import SWITCH_CENTRE
 
 
 class Firmware:
-    """That of a device which its descriptor describes completely.
+    """The firmware of a generic HID device, whose report descriptor describes it completely.
 
-    streams: it repeats its state all the time. is_silent: it sends no state now.
+    Subclasses add the protocol of a vendor. `streams` is true if the device repeats its state all
+    the time, and `is_silent` is true while it does not send that state.
     """
 
     streams = is_silent = False
@@ -27,26 +28,26 @@ class Firmware:
         return layout.descriptor(self.model.reports)
 
     def connected(self, address: str) -> None:
-        """Begin a connection, in which the device has this address."""
+        """Prepare for a new connection. `address` is the device's own Bluetooth address."""
 
     def signed(self, report: bytes) -> bytes:
-        """Return an input report with its checksum."""
+        """Return the input report with its checksum appended, if this device uses a checksum."""
         return report
 
     def feature(self, number: int, report_type: int) -> bytes | None:
-        """Return a feature report without its number, if the device has it."""
+        """Return a feature report without its report ID, or None if the device lacks it."""
         return None
 
     def answer(self, output: bytes, state: bytes) -> bytes | None:
-        """Return the input report that answers an output report, if there is one.
+        """Return the input report that answers an output report, or None if it gets no answer.
 
-        An answer has the buttons too. `state` is the last input report.
+        `state` is the last input report. It is needed because an answer also contains the buttons.
         """
         return None
 
 
 class PlayStation(Firmware):
-    """hid-tools has the descriptors and the feature reports."""
+    """The firmware of Sony's gamepads. hid-tools provides the descriptors and feature reports."""
 
     streams = True
     _DUALSENSE = 0x0CE6
@@ -74,7 +75,11 @@ class PlayStation(Firmware):
 
 
 class Switch(Firmware):
-    """The subcommands of drivers/hid/hid-nintendo.c. Full reports begin when it asks for them."""
+    """The firmware of Nintendo's Switch controllers.
+
+    It answers the subcommands of drivers/hid/hid-nintendo.c, and sends full input reports only
+    after the driver has asked for them.
+    """
 
     streams = True
     _COMMAND = 0x01
@@ -86,7 +91,8 @@ class Switch(Firmware):
     _READ_FLASH = 0x10
     _ACKNOWLEDGED = 0x80
     _TYPES = {0x2007: 2, 0x2009: 3}  # noqa: RUF012
-    # A stick's centre and its travel in each direction. Offsets and scales of the motion sensor.
+    # Calibration data. `_STICK` contains a stick's centre and its travel in each direction, and
+    # `_MOTION` the offsets and scales of the motion sensor.
     _STICK = (SWITCH_CENTRE | SWITCH_CENTRE << 12).to_bytes(3, "little") * 3
     _MOTION = struct.pack("<12h", *[0] * 3, *[16384] * 3, *[0] * 3, *[13371] * 3)
     _FLASH = {0x603D: _STICK, 0x6046: _STICK, 0x6020: _MOTION}  # noqa: RUF012
@@ -119,7 +125,10 @@ class Switch(Firmware):
 
 
 class Wii(Firmware):
-    """The requests of drivers/hid/hid-wiimote-core.c, to a remote without an extension."""
+    """The firmware of a Wii Remote without an extension.
+
+    It answers the requests of drivers/hid/hid-wiimote-core.c.
+    """
 
     _STATUS = 0x15
     _WRITE = 0x16

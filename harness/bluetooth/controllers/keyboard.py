@@ -20,7 +20,7 @@ from harness.bluetooth.controllers.remote import KEY_SLOTS, KEYS, REPORT_MAP, Re
 
 
 class PasskeyEntry(PairingDelegate):  # type: ignore[misc]
-    """Waits at each pairing until the test types the passkey or PIN."""
+    """A pairing delegate that waits in each pairing until the test types the passkey or PIN."""
 
     def __init__(self, passkey: bool, display: bool = False) -> None:
         capability = self.KEYBOARD_INPUT_ONLY if passkey else self.NO_OUTPUT_NO_INPUT
@@ -34,7 +34,7 @@ class PasskeyEntry(PairingDelegate):  # type: ignore[misc]
         return int(await self.typed.get())
 
     async def compare_numbers(self, number: int, digits: int) -> bool:
-        """Accept the number, if the test has typed the same one."""
+        """Wait until the test types a number, and return whether it equals the host's `number`."""
         return await self.typed.get() == f"{number:0{digits}}"
 
     async def get_string(self, _max_length: int) -> str:

@@ -1,7 +1,7 @@
-"""The layout of HID reports as data. It gives the report descriptor, and the reports to send.
+"""Describe the layout of HID reports as data, and derive descriptors and reports from it.
 
-The items of a descriptor are those of the HID specification 1.11, section 6.2.2, and the usages
-those of the HID Usage Tables 1.5.
+The items of a descriptor follow the HID specification 1.11, section 6.2.2. The usages follow the
+HID Usage Tables 1.5.
 """
 
 from __future__ import annotations
@@ -39,28 +39,36 @@ _HAT_SWITCH = 0x39
 
 @dataclass(frozen=True)
 class Field:
-    """Some bits of a report: their value at rest, the others to try, and their descriptor items."""
+    """A group of bits in a HID report, such as an axis or a set of buttons."""
 
     bits: int
+    # The value while nothing is touched.
     rest: int = 0
+    # The other values that a test tries.
     values: tuple[int, ...] = ()
+    # The items that describe this field in the report descriptor.
     items: bytes = b""
 
 
 @dataclass(frozen=True)
 class Report:
-    """An input report. `application` is the usage page and the usage of its collection."""
+    """The layout of one HID input report."""
 
+    # The report ID.
     number: int
     fields: tuple[Field, ...]
+    # The usage page and the usage of the report's collection.
     application: tuple[int, int] = (VENDOR, 0x01)
 
     def at_rest(self) -> bytes:
-        """Return the report with its number, while nothing is touched."""
+        """Return the bytes that are sent while nothing is touched, beginning with the report ID."""
         return self.having(0, self.fields[0].rest)
 
     def having(self, index: int, value: int) -> bytes:
-        """Return the report with its number, in which only one field is not at rest."""
+        """Return the report in which field `index` is set to `value` and all others are at rest.
+
+        The first byte is the report ID.
+        """
         packed = offset = 0
         for position, field in enumerate(self.fields):
             packed |= (value if position == index else field.rest) << offset
@@ -74,28 +82,35 @@ class Report:
 
 
 def buttons(page: int, usages: Iterable[int]) -> Field:
-    """One bit for each usage."""
+    """Return a field of buttons, with one bit for each usage."""
     usages = tuple(usages)
     items = _variables(page, usages, 1, 0, 1) + _item(_INPUT, _VARIABLE)
     return Field(len(usages), 0, tuple(1 << bit for bit in range(len(usages))), items)
 
 
 def axis(page: int, usage: int, bits: int, rest: int = 0, low: int = 0) -> Field:
-    """An axis that ends at the largest number of its bits."""
+    """Return a field for an axis that ranges from `low` to the largest number that fits `bits`."""
     high = (1 << bits) - 1
     items = _variables(page, (usage,), bits, low, high) + _item(_INPUT, _VARIABLE)
     return Field(bits, rest, tuple(end for end in (low, high) if end != rest), items)
 
 
 def hat(north: int) -> Field:
-    """A d-pad of four bits, whose eight directions begin at 0 or 1. It rests outside of them."""
+    """Return a field of four bits for a d-pad (a hat switch).
+
+    Its eight directions are numbered from `north`, which is 0 or 1. At rest, its value is outside
+    that range.
+    """
     items = _variables(DESKTOP, (_HAT_SWITCH,), 4, north, north + 7)
     directions = tuple(range(north, north + 8))
     return Field(4, 0 if north else 8, directions, items + _item(_INPUT, _VARIABLE | _HAS_NULL))
 
 
 def keys(page: int, usages: Iterable[int], bits: int, slots: int = 1) -> Field:
-    """A list of the keys that are down. It can have every usage up to the largest of `usages`."""
+    """Return an array field that lists up to `slots` pressed keys.
+
+    The descriptor declares every usage from 0 up to the largest of `usages`.
+    """
     usages = tuple(usages)
     parts = (
         *((_PAGE, page), (_FIRST_USAGE, 0), (_LAST_USAGE, max(usages))),
@@ -105,18 +120,24 @@ def keys(page: int, usages: Iterable[int], bits: int, slots: int = 1) -> Field:
 
 
 def padding(bits: int, value: int = 0) -> Field:
-    """Bits that never change."""
+    """Return a field of constant bits."""
     return Field(bits, value, (), _items((_SIZE, bits), (_COUNT, 1), (_INPUT, _CONSTANT)))
 
 
 def output(number: int, size: int) -> Field:
-    """An output report with so many bytes in the same collection. It has to be the last field."""
+    """Return a pseudo-field that declares an output report of `size` bytes.
+
+    The output report is in the same collection as the input report, and has to be its last field.
+    """
     common = ((_PAGE, VENDOR), (_USAGE, 1), (_LOW, 0), (_HIGH, 0xFF), (_SIZE, 8))
     return Field(0, items=_items((_ID, number), *common, (_COUNT, size), (_OUTPUT, _VARIABLE)))
 
 
 def flags(bits: int, used: Iterable[int]) -> Field:
-    """Buttons that only a vendor's driver knows."""
+    """Return a field of buttons that only the vendor's driver knows, without descriptor items.
+
+    `used` lists the positions of the bits that are buttons.
+    """
     return Field(bits, 0, tuple(1 << bit for bit in used))
 
 
@@ -131,7 +152,10 @@ def descriptor(reports: Sequence[Report]) -> bytes:
 
 
 def vendor_descriptor(inputs: dict[int, int], outputs: dict[int, int]) -> bytes:
-    """Return a gamepad's descriptor that only tells the number of bytes in each report."""
+    """Return a gamepad's report descriptor that declares only the size of each report.
+
+    `inputs` and `outputs` map each report ID to a number of bytes.
+    """
     reports = [
         _items((_ID, number), (_USAGE, 1), (_COUNT, size), (kind, _VARIABLE))
         for kind, sizes in ((_INPUT, inputs), (_OUTPUT, outputs))
@@ -159,7 +183,7 @@ def _items(*parts: tuple[int, int]) -> bytes:
 
 
 def _item(tag: int, value: int) -> bytes:
-    """Return a short item. The ends of a logical range are signed."""
+    """Encode a short item of a report descriptor. Logical minimum and maximum are signed."""
     bits = value.bit_length() + (tag in (_LOW, _HIGH))
     code, size = next(each for each in ((1, 1), (2, 2), (3, 4)) if bits <= 8 * each[1])
     return bytes([tag | code]) + value.to_bytes(size, "little")

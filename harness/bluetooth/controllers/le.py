@@ -52,7 +52,8 @@ _SUPERVISION_SECONDS = 2.0
 # address. Over a real radio the discovery of the services takes longer than that, but btvirt has no
 # connection interval.
 _DISCOVERY_SECONDS = 0.3
-# What is left of the 31 bytes of an advertisement. Linux 5.10 drops a longer one.
+# The room for the name among the 31 bytes of an advertisement. Linux 5.10 drops a longer
+# advertisement.
 _NAME_BYTES = 18
 
 _READ = Characteristic.Properties.READ
@@ -66,12 +67,15 @@ _OUTPUT_REPORT = 0x02
 
 
 class LeHidPeer(Peer):
-    """An input device with the settings name, address and battery. Subclasses send the reports."""
+    """The base class of an emulated LE input device. Subclasses send the input reports.
+
+    It needs the settings `name`, `address` and `battery`.
+    """
 
     appearance: int
     vendor_product_version: tuple[int, int, int]
     address_type = OwnAddressType.RANDOM
-    output_reports: tuple[int, ...] = ()  # their numbers
+    output_reports: tuple[int, ...] = ()  # the report IDs
 
     def make(self, source: Any, sink: Any) -> Any:
         device = Device.with_hci(
@@ -100,7 +104,7 @@ class LeHidPeer(Peer):
         raise NotImplementedError
 
     def at_rest(self) -> Iterable[bytes]:
-        """Return each input report with its number, while nothing is touched."""
+        """Return each input report as it is while nothing is touched, with its report ID first."""
         raise NotImplementedError
 
     # -- commands
@@ -124,16 +128,20 @@ class LeHidPeer(Peer):
         try:
             await self.device.stop_advertising()
         except HCI_Error:
-            # A connection has stopped it already: COMMAND_DISALLOWED. bumble 0.0.236 overlooks that if
-            # the host connects before AdvertisingSet.start has returned, and then never starts again.
+            # A connection has already stopped the advertising (COMMAND_DISALLOWED). bumble 0.0.236
+            # overlooks that if the host connects before AdvertisingSet.start has returned, and then
+            # never advertises again.
             self.device.legacy_advertising_set.enabled = False
             await self.device.stop_advertising()
 
     async def _advertise(self) -> None:
-        """Start advertising repeatedly, because an old btvirt sends one packet for each start.
+        """Restart the advertising every few seconds until a host connects.
 
-        A new one repeats it each second. If the host answers the packet just before a restart, its
-        attempt falls into the pause and never completes. A `steady` device makes no such pause.
+        An old btvirt sends only one packet for each start. A new btvirt repeats the packet each
+        second. If the host answers a packet just before a restart, its connection attempt falls
+        into the pause and never completes. A device with the setting `steady` therefore never
+        restarts. After `lose_keys`, the loop continues across connections until the device is
+        paired again.
         """
         while self.lost_keys or not self.link:
             if not self.link and not (self.settings.get("steady") and self.device.is_advertising):
@@ -202,11 +210,11 @@ class LeHidPeer(Peer):
         self.supervision = asyncio.create_task(self._supervise(self.link))
 
     async def _supervise(self, link: Any) -> None:
-        """Advertise again if the host's radio has dropped the link without a word.
+        """Advertise again if the host's radio has dropped the link without telling the device.
 
-        The kernel forgets a link that completes while it cancels the attempt, so it neither encrypts
-        nor ends it. btvirt drops it at the next reset and has no supervision timer (bluez,
-        emulator/btdev.c, btdev_reset).
+        The kernel forgets a link that completes while it cancels the connection attempt, so it
+        neither encrypts nor ends that link. btvirt drops the link at the next reset, and does not
+        emulate the supervision timer (bluez, emulator/btdev.c, btdev_reset).
         """
         while True:
             await asyncio.sleep(_SUPERVISION_SECONDS)
@@ -216,7 +224,7 @@ class LeHidPeer(Peer):
                 await self.advertise()
 
     async def _time_out(self, link: Any) -> bool:
-        """End the link if btvirt has dropped it, and return whether it has."""
+        """End the link if btvirt has dropped it, and return whether that was the case."""
         probe = HCI_LE_Read_Remote_Features_Command(connection_handle=link.handle)
         status = await self.device.send_async_command(probe, check_status=False)
         is_lost = status == HCI_UNKNOWN_CONNECTION_IDENTIFIER_ERROR and self.link is link
@@ -229,7 +237,8 @@ class LeHidPeer(Peer):
         return is_lost
 
     async def _leave(self, reason: int) -> None:
-        # btvirt answers the disconnection of a lost link with handle 0, so bumble would wait forever.
+        # btvirt answers the disconnection of a lost link with handle 0, so bumble would wait
+        # forever.
         if self.link and not self.link.is_encrypted:
             await self._time_out(self.link)
         await super()._leave(reason)
@@ -240,15 +249,16 @@ class LeHidPeer(Peer):
         self.emit(event="usable", usable=notify)
 
     def _encrypted(self) -> None:
-        # The subscriptions of a bonded host persist (Core, Vol 3 Part G 3.3.3.3), so bluetoothd does
-        # not write them again.
+        # The subscriptions of a bonded host persist (Core, Vol 3 Part G 3.3.3.3), so bluetoothd
+        # does not write them again.
         if self.bonded:
             self.emit(event="usable", usable=True)
-            if self.advertising:  # after this connection it needs another press
+            # After this connection, the device advertises only when it is woken again.
+            if self.advertising:
                 self.advertising.cancel()
 
     async def notify(self, report: bytes) -> None:
-        """Send an input report, which begins with its number."""
+        """Send an input report to the host. The first byte of `report` is the report ID."""
         if not self.link:
             raise RefusedError("no host is connected")
         # force=True, because bumble forgets the subscriptions at a disconnection; see _encrypted.

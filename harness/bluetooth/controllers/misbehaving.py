@@ -18,7 +18,7 @@ _OPEN_SECONDS = 20.0
 
 
 class _DelayedConfirmation(PairingDelegate):  # type: ignore[misc]
-    """Confirms the pairing only after `SlowPadPeer.resume`."""
+    """A pairing delegate that can delay the confirmation until `SlowPadPeer.resume` is called."""
 
     def __init__(self, pad: SlowPadPeer) -> None:
         super().__init__()

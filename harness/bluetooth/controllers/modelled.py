@@ -1,4 +1,4 @@
-"""The processes of the controllers in `models.py`, one class for each kind of Bluetooth."""
+"""The processes of the controllers in `models.py`: one class for BR/EDR, and one for LE."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from harness.bluetooth.controllers.models import MODELS
 from harness.bluetooth.controllers.peer import RefusedError
 from harness.bluetooth.controllers.reports import XBOX_RUMBLE
 
-# One report in each connection event, as a device sends what it has stored.
+# The pause between two reports. A real device sends its stored reports one per connection event.
 _REPORT_SECONDS = 0.01
 
 
@@ -90,14 +90,18 @@ class ClassicModelPeer(ClassicHidPeer):
                 self.report()
 
     async def _answer_pin(self, host: Address) -> None:
-        """A Wii Remote's PIN is the six bytes of the host's address (BlueZ, plugins/autopair.c)."""
+        """Answer a PIN request as a Wii Remote does, with the six bytes of the host's address.
+
+        See BlueZ, plugins/autopair.c.
+        """
         reply = HCI_PIN_Code_Request_Reply_Command(
             bd_addr=host, pin_code_length=6, pin_code=bytes(host)
         )
         await self.device.host.send_sync_command(reply)
 
     def _output(self, message: bytes) -> None:
-        reply = self.firmware.answer(message[1:], self.state)  # after the header of HIDP
+        # The first byte of the message is the HIDP header.
+        reply = self.firmware.answer(message[1:], self.state)
         if reply and not self.is_deaf:
             self.hid.send_data(reply)
 

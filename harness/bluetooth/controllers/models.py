@@ -1,4 +1,7 @@
-"""The emulated models of controllers that people own. docs/reference/controllers.md is generated from them."""
+"""The table of the real controller models that the tests emulate.
+
+docs/reference/controllers.md is generated from this table.
+"""
 
 from __future__ import annotations
 
@@ -29,43 +32,50 @@ class Sleep(IntEnum):
 
 @dataclass(frozen=True, kw_only=True)
 class Model:
-    """One model.
+    """The description of one emulated controller model, and what the tests expect of it."""
 
-    name: the name on the air. ids: vendor, product and version. kind: the class of device, or the
-    appearance. address: its type, for LE. waits: the host has to open HID after the pairing.
-    pairs_without_question: a classic device does not ask for protection against a man in the middle.
-    The others do, and the operator confirms the number for those that announce a gamepad.
-    driver: the kernel's. input_nodes, mirrors: how many the kernel creates and a pod gets.
-    input_class: one of its classes. input_kind: the attribute inputKind. button: what the tests
-    press, with the index of its field in the first report and the value.
-    advice: what its owner has to know.
-    """
-
+    # The name in the manual.
     title: str
+    # The name that the device announces over Bluetooth.
     name: str
+    # Vendor ID, product ID and version.
     ids: tuple[int, int, int]
+    # The class of device (BR/EDR) or the appearance (LE).
     kind: int
+    # The address type of an LE device, or None for a BR/EDR device.
     address: Literal["public", "static", "private"] | None = None
+    # Whether the device waits for the host to open the HID channels after the pairing.
     waits: bool = False
+    # Whether a BR/EDR device pairs without asking for protection against a man in the middle. The
+    # other BR/EDR models ask for it, and the operator confirms the number if they announce
+    # themselves as a gamepad.
     pairs_without_question: bool = False
     sleep: Sleep = Sleep.POWERS_OFF
+    # The kernel's HID driver for the device.
     driver: str = "hid-generic"
     reports: tuple[Report, ...]
+    # The number of input nodes that the kernel creates.
     input_nodes: int = 1
+    # The number of mirrors that a pod gets, or 0 if it equals `input_nodes`.
     mirrors: int = 0
+    # One of the device's input classes.
     input_class: str = "joystick"
+    # The value of the device's attribute inputKind.
     input_kind: str = "gamepad"
+    # The button that the tests press: its name, the index of its field in the first report, and the
+    # value of that field while the button is down.
     button: tuple[str, int, int] = ("BTN_SOUTH", 0, 1)
+    # What an owner has to know, for the manual.
     advice: str
 
     @property
     def is_le(self) -> bool:
-        """Whether it uses Bluetooth Low Energy."""
+        """Whether the model uses Bluetooth Low Energy."""
         return self.address is not None
 
     @property
     def announces_keyboard(self) -> bool:
-        """Whether its class of device or its appearance is that of a keyboard."""
+        """Whether the model's class of device or appearance says that it is a keyboard."""
         return self.kind in (_KEYBOARD_CLASS, _KEYBOARD)
 
 

@@ -1,4 +1,4 @@
-"""What the output reports of the kernel's drivers make a gamepad do: its motors and lights.
+"""Decode the output reports that kernel drivers send to a gamepad, for its motors and lights.
 
 The layouts are the structures of drivers/hid/hid-playstation.c, hid-microsoft.c and hid-nintendo.c.
 """
@@ -12,9 +12,11 @@ from functools import reduce
 
 @dataclass(frozen=True)
 class Shown:
-    """motors: the strong and the weak one, in percent. leds: the lit ones of the player, from 1."""
+    """The state of a gamepad's rumble motors and lights."""
 
+    # The strength of the strong and of the weak motor, in percent.
     motors: tuple[int, int] = (0, 0)
+    # The player LEDs that are lit, numbered from 1.
     leds: tuple[int, ...] = ()
     color: str = ""
 
@@ -45,7 +47,10 @@ def _xbox(shown: Shown, report: bytes) -> Shown:
 
 
 def _switch(shown: Shown, report: bytes) -> Shown:
-    """Each report has the amplitudes, on a scale that is not linear."""
+    """Return the state after an output report for a Switch controller.
+
+    Every such report contains the rumble amplitudes, on a scale that is not linear.
+    """
     sets_leds = report[0] == 0x01 and report[10] == 0x30
     motors = _percent(report[3] & 0xFE, report[7] & 0xFE, 0xC8)
     return Shown(motors, _lit(report[11], 4) if sets_leds else shown.leds)
@@ -61,10 +66,13 @@ _BY_NUMBER: dict[int, Callable[[Shown, bytes], Shown]] = {
 
 
 def after(shown: Shown, report: bytes) -> Shown:
-    """Return what a gamepad shows after an output report, which begins with its number."""
+    """Return the state of the motors and lights after one more output report.
+
+    The first byte of `report` is the report ID.
+    """
     return _BY_NUMBER[report[0]](shown, report)
 
 
 def shown_by(reports: Iterable[bytes]) -> Shown:
-    """Return what a gamepad shows after these output reports."""
+    """Return the state of a gamepad's motors and lights after these output reports."""
     return reduce(after, reports, Shown())

@@ -1,4 +1,4 @@
-"""Generate docs/reference/controllers.md from the table of the emulated models: `nox -s reference`."""
+"""Generate docs/reference/controllers.md from the emulated models: `nox -s reference`."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ Other devices that use the HID profile should work like these.
 
 
 def page() -> str:
-    """Return the content of the page."""
+    """Return the Markdown text of docs/reference/controllers.md."""
     return _TEXT.format(rows="\n".join(map(_row, MODELS.values())))
 
 

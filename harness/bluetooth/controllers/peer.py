@@ -24,9 +24,9 @@ class RefusedError(Exception):
 
 
 async def uninterrupted(commands: Awaitable[object]) -> None:
-    """Run HCI commands to their end; a cancellation takes effect after them.
+    """Await `commands`, and delay any cancellation until these HCI commands have finished.
 
-    bumble 0.0.236 takes the answer to a cancelled command for that of the next one
+    bumble 0.0.236 mistakes the answer to a cancelled command for the answer to the next command
     (`Host.on_command_processed`).
     """
     task = asyncio.ensure_future(commands)
@@ -34,12 +34,13 @@ async def uninterrupted(commands: Awaitable[object]) -> None:
         await asyncio.shield(task)
     finally:
         while not task.done():
-            with contextlib.suppress(asyncio.CancelledError):  # the first one is still raised
+            # Ignore further cancellations. The first cancellation is still raised.
+            with contextlib.suppress(asyncio.CancelledError):
                 await asyncio.wait([task])
 
 
 class Channel:
-    """Sends replies and events to the test."""
+    """The connection over which an emulated controller sends replies and events to the test."""
 
     def __init__(self, writer: asyncio.StreamWriter) -> None:
         self._writer = writer
@@ -67,7 +68,7 @@ class Peer:
         return {"address": self.address()}
 
     def make(self, source: Any, sink: Any) -> Any:
-        """Return the bumble device."""
+        """Create and return the bumble device on this HCI transport."""
         raise NotImplementedError
 
     def address(self) -> str:
@@ -81,8 +82,8 @@ class Peer:
     async def vanish(self) -> None:
         """Disconnect with the reason "link timeout".
 
-        btvirt has no supervision timer, but it passes the reason on to the host's radio, which reports
-        it to the kernel.
+        btvirt does not emulate the supervision timer, but it passes the reason on to the host's
+        radio, which reports it to the kernel.
         """
         await self._leave(LINK_TIMEOUT)
 
@@ -108,10 +109,10 @@ class Peer:
         self.on_disconnected(reason in (USER_ENDED, POWER_OFF))
 
     def on_connected(self) -> None:
-        """Called after the connection is established."""
+        """React to a new connection. Subclasses override this method."""
 
     def on_disconnected(self, by_host: bool) -> None:
-        """Called after the connection has ended."""
+        """React to the end of the connection. Subclasses override this method."""
 
 
 def log(text: str) -> None:

@@ -54,10 +54,12 @@ _XBOX = (
     *(axis(SIMULATION, _BRAKE, 10), padding(6), axis(SIMULATION, _GAS, 10), padding(6)),
     *(hat(1), padding(4)),
 )
-XBOX_RUMBLE = 3  # the number of struct xb1s_ff_report in drivers/hid/hid-microsoft.c
+# The report ID of struct xb1s_ff_report in drivers/hid/hid-microsoft.c.
+XBOX_RUMBLE = 3
 _XBOX_END = (padding(7), output(XBOX_RUMBLE, 8))
 XBOX_SERIES = (Report(1, (*_XBOX, buttons(CONSUMER, [_RECORD]), *_XBOX_END), _GAMEPAD),)
-# It can send keys in place of its paddles, and hid-microsoft makes one node of both reports.
+# The Elite can send keys in place of its paddles. hid-microsoft creates one input node for both
+# reports.
 XBOX_ELITE = (*XBOX_SERIES, Report(5, _KEYS, _KEYBOARD))
 XBOX_ONE_S = (
     Report(1, (*_XBOX, buttons(CONSUMER, [_BACK]), *_XBOX_END), _GAMEPAD),
@@ -84,8 +86,9 @@ STADIA = (Report(3, _STADIA, _GAMEPAD),)
 
 _BYTE_STICKS = tuple(axis(DESKTOP, usage, 8, 0x80) for usage in (_X, _Y, _Z, _RZ))
 _PLAIN_PAD = (buttons(BUTTON, range(1, 16)), padding(1), hat(0), padding(4), *_BYTE_STICKS)
-# The gamepad's controls follow MissionControl, issue 119. That the descriptor also has the keyboard
-# of the other modes is an assumption, and the harder case: hid-apple makes one node of all reports.
+# The gamepad's controls follow MissionControl, issue 119. We assume that the descriptor also
+# contains the keyboard of the other modes. That is the harder case, because hid-apple creates one
+# input node for all reports.
 IPEGA = (Report(7, _PLAIN_PAD, _GAMEPAD), TYPING, MEDIA)
 # The d-pad sends arrow keys (MissionControl, issue 72).
 _ARROW_KEYS = (buttons(KEYBOARD, range(0xE0, 0xE8)), padding(8), *ARROWS.fields)
@@ -139,7 +142,8 @@ def _switch(used: Iterable[int], left: Field) -> tuple[Report]:
 SWITCH_PRO = _switch((0, 1, 2, 3, *range(6, 14), *range(16, 20), 22, 23), _SWITCH_AXIS)
 RIGHT_JOY_CON = _switch((*range(8), 9, 10, 12), _NO_AXIS)
 
-# -- Wii Remote: buttons, accelerometer and four points of the camera (drivers/hid/hid-wiimote-core.c)
+# -- Wii Remote: buttons, accelerometer and four points of the camera
+# (drivers/hid/hid-wiimote-core.c)
 
 _WII_BUTTONS = flags(16, (*range(5), *range(8, 13), 15))
 WII = (Report(0x33, (_WII_BUTTONS, *[_STICK] * 3, *[Field(24, 0xFFFFFF, (0x00C864,))] * 4)),)

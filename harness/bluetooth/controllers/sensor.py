@@ -1,4 +1,4 @@
-"""The process of the emulated LE thermometer, which is no input device and always advertises."""
+"""The process of the emulated LE thermometer. It is not an input device, and always advertises."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """The fork server of the emulated controllers, and the main loop of each controller.
 
 On an emulated machine the import of bumble and hid-tools takes most of a minute. So one process
-imports them, listens on a unix socket, and forks a controller for each connection. A controller reads
-commands and writes replies as JSON lines, and ends with the connection.
+imports them, listens on a unix socket, and forks a controller for each connection. A controller
+reads commands and writes replies as JSON lines, and ends with the connection.
 """
 
 from __future__ import annotations
@@ -21,7 +21,10 @@ from harness.bluetooth.controllers.peer import Channel, Peer, RefusedError
 
 
 async def serve(connection: socket.socket, log: str) -> None:
-    """Run one controller. The first line has its kind and settings, the next ones are commands."""
+    """Run one emulated controller until the test closes the connection.
+
+    The first JSON line names the controller's kind and settings. Each further line is a command.
+    """
     reader, writer = await asyncio.open_connection(sock=connection)
     channel = Channel(writer)
     controller = json.loads(await reader.readline())
@@ -39,7 +42,7 @@ async def serve(connection: socket.socket, log: str) -> None:
 
 
 def make(kind: str, settings: dict[str, object], channel: Channel) -> Peer:
-    """Return a controller of that kind."""
+    """Create the emulated controller that `kind` names, such as "dualsense"."""
     from harness.bluetooth.controllers.crowd import CrowdPeer
     from harness.bluetooth.controllers.dualsense import DualSensePeer
     from harness.bluetooth.controllers.headphones import HeadphonesPeer
@@ -66,7 +69,7 @@ def make(kind: str, settings: dict[str, object], channel: Channel) -> Peer:
 
 
 def run_controller(connection: socket.socket) -> None:
-    """Run in a forked process: redirect the output to the log, then run the controller."""
+    """Redirect the output of this forked process to its log, and run one emulated controller."""
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
     log = _read_log_path(connection)
     descriptor = os.open(log, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
@@ -82,7 +85,10 @@ def run_controller(connection: socket.socket) -> None:
 
 
 def _read_log_path(connection: socket.socket) -> str:
-    """Read the first line, byte by byte, so that the rest stays in the socket."""
+    """Return the path of the log, which is the first line that the test sends.
+
+    The line is read byte by byte, so that the following lines stay in the socket.
+    """
     path = b""
     while not path.endswith(b"\n"):
         path += connection.recv(1)

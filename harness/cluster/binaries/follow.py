@@ -33,7 +33,10 @@ PINS: tuple[tuple[str, str, str], ...] = (
 
 
 def moved(text: str, pattern: str, template: str, release: str) -> str:
-    """Replace the release that a text names; raises ValueError if it names none."""
+    """Return `text` with each match of `pattern` replaced by `template`, filled in for `release`.
+
+    Raises ValueError if nothing matches.
+    """
     _, minor, patch = release.split(".")
     new = template.format(release=release, minor=minor, patch=patch, next=int(minor) + 1)
     text, count = re.subn(pattern, new, text)
@@ -43,11 +46,11 @@ def moved(text: str, pattern: str, template: str, release: str) -> str:
 
 
 def main(release: str) -> None:
-    """Change all files, with the checksum of the official binaries, and tidy the Go modules."""
+    """Write `release` and its checksum to all files that pin Kubernetes, and run `go mod tidy`."""
     for path, pattern, template in PINS:
         file = ROOT / path
         file.write_text(moved(file.read_text(), pattern, template, release))
-    with urlopen(_ARCHIVE.format(release)) as response:  # an address of https
+    with urlopen(_ARCHIVE.format(release)) as response:  # the URL always uses https
         digits = response.read().decode().split()[0]
     file = ROOT / _RELEASE
     lines = f'"sha512:{digits[:64]}"\n        "{digits[64:]}"'

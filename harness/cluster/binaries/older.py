@@ -10,7 +10,7 @@ from harness.cluster.binaries import build, follow, packaged
 from tools import cache
 from tools.progress import Log, to_stderr
 
-# What k3s ships. No package has it, so it is compiled like the newest release.
+# The release that k3s ships. No package contains it, so it is compiled like the newest release.
 _COMPILED = "1.36.8"
 RELEASES = (packaged.RELEASE, _COMPILED.rpartition(".")[0])
 
@@ -33,7 +33,11 @@ def _compile(folder: Path, log: Log) -> None:
 
 
 def _go_mod(newest: str) -> str:
-    """Require only Kubernetes, so that Go chooses the other modules as that release has them."""
+    """Return a go.mod for the older release, derived from the go.mod of the newest release.
+
+    It requires only Kubernetes, so that Go takes the versions of all other modules from that
+    release.
+    """
     head = newest.partition("\nrequire")[0]
     head = follow.moved(head, *follow.STAGING_MODULES, _COMPILED)
     return f"{head}\nrequire k8s.io/kubernetes v{_COMPILED}\n"

@@ -1,8 +1,8 @@
 """Get Kubernetes from conda-forge and etcd from Debian, without installing either.
 
-That takes seconds where compiling takes minutes. conda-forge has an older release than some tests need.
-The tests of the oldest supported release use it, and so do the demo and `./dev test` if the newest
-release would have to be compiled.
+That takes seconds, whereas compiling takes minutes. But conda-forge offers an older release than
+some tests need. The tests of the oldest supported release use it. The demo and `./dev test` also
+use it if the newest release would have to be compiled.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _PACKAGES = ("kubernetes-server", "kubernetes-node", "kubernetes-client")
 
 
 def download(folder: Path, programs: Iterable[str]) -> None:
-    """Put these programs into the folder. Raises `UnavailableError`."""
+    """Download these Kubernetes or etcd programs into `folder`. Raises `UnavailableError`."""
     with TemporaryDirectory(dir=folder) as name:
         work = Path(name)
         _unpack_etcd(work)
@@ -31,7 +31,7 @@ def download(folder: Path, programs: Iterable[str]) -> None:
 
 
 def _unpack_etcd(work: Path) -> None:
-    """Only unpack the package, because its installation would start a server."""
+    """Download and unpack Debian's etcd package. Installing it would start a server."""
     download = "apt-get download etcd-server"
     script = f"{download} || {{ apt-get update && {download}; }} && dpkg-deb --extract *.deb ."
     done = subprocess.run(["sh", "-c", script], cwd=work, capture_output=True, text=True)

@@ -1,6 +1,7 @@
 """Download the official release binaries of Kubernetes and etcd.
 
-The checksums come from Kubernetes' CHANGELOG-1.37.md and from the file SHA256SUMS of the etcd release.
+The checksums come from Kubernetes' CHANGELOG-1.37.md and from the file SHA256SUMS of the etcd
+release.
 """
 
 from __future__ import annotations
@@ -19,8 +20,9 @@ from typing import IO
 
 from tools.progress import Progress, time_left
 
-# Seconds. `_SILENCE` limits the connection and each read. If after `_TRIAL` the archive is expected to
-# take more than `_LONGEST`, compiling is faster.
+# Times in seconds. `_SILENCE` is the timeout of the connection and of each read. After `_TRIAL`, a
+# download is abandoned if it is expected to take more than `_LONGEST`, because compiling is then
+# faster.
 _SILENCE = 10.0
 _TRIAL = 15.0
 _LONGEST = 240.0
@@ -28,7 +30,7 @@ _BLOCK = 1 << 20
 
 
 class UnavailableError(RuntimeError):
-    """The binaries could not be downloaded. The message has the address and the reason."""
+    """The binaries could not be downloaded. The message contains the URL and the reason."""
 
 
 @dataclass(frozen=True)
@@ -70,7 +72,9 @@ def download(folder: Path, progress: Progress) -> None:
             _extract(archive, file, folder)
         except (OSError, HTTPException, tarfile.TarError) as error:
             if isinstance(error, urllib.error.HTTPError):
-                error.close()  # it is also the response, and Python 3.14 warns if that stays open
+                # Close the error, because it is also the response. Python 3.14 warns if that stays
+                # open.
+                error.close()
             raise UnavailableError(f"cannot download {archive.url}: {error}") from error
         finally:
             file.unlink(missing_ok=True)

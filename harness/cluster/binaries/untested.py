@@ -18,7 +18,7 @@ To compile the newest release, which all later runs then use: ./dev nox -s kuber
 
 
 def text() -> str:
-    """Return the list for the user, which is empty if the newest release is available."""
+    """Return a text on what the older Kubernetes leaves untested, or "" if the newest was used."""
     return "" if build.has_newest() else _TEXT
 
 

@@ -1,7 +1,8 @@
 """The guest's end of the tunnel through which the API server reaches the kubelet.
 
-`python -m harness.cluster.node.agent FILE`, where FILE is `tunnel.json` of `harness.cluster.controlplane`. The agent
-keeps some spare connections to the host. The API server uses each for one connection into the guest.
+Run it as `python -m harness.cluster.node.agent FILE`, where FILE is the `tunnel.json` that
+`harness.cluster.controlplane` writes. The agent keeps some spare connections to the host open. The
+API server uses each of them for one connection into the guest.
 """
 
 from __future__ import annotations
@@ -31,7 +32,10 @@ class Gateway:
 
 
 async def run(gateway: Gateway) -> None:
-    """Serve until cancelled. If the host does not answer, try again every second."""
+    """Keep spare connections to the host's tunnel open and serve them, until cancelled.
+
+    If the host does not answer, try again every second.
+    """
     idle = asyncio.Semaphore(_SPARES)
     async with asyncio.TaskGroup() as group:
         while True:

@@ -15,12 +15,16 @@ CNI_PLUGINS = "/usr/lib/cni"
 # The default folders of CDI. /var/run is a link to /run.
 CDI_FOLDERS = ("/var/run/cdi", "/etc/cdi")
 CONTAINERD_SOCKET = "/run/containerd/containerd.sock"
-# The parent of the kubelet's own cgroup kubepods, whose weight it sets again at each start.
+# The parent of the cgroup kubepods. The pods' CPU weight is set on this parent, because the kubelet
+# resets the weight of kubepods at each start.
 PODS_CGROUP = "pods"
 
 
 def containerd() -> str:
-    """Return config.toml of containerd 2.x (version 3). `harness.cluster.node.store` fills its folder."""
+    """Return config.toml (version 3) for containerd 2.x.
+
+    `harness.cluster.node.store` fills containerd's data folder.
+    """
     folders = ", ".join(f'"{folder}"' for folder in CDI_FOLDERS)
     return f"""\
 version = 3
@@ -47,9 +51,9 @@ def cni() -> str:
 def kubelet(folder: Path, feature_gates: Mapping[str, bool]) -> str:
     """Return a KubeletConfiguration (v1beta1) as JSON.
 
-    Eviction and the accounting of local storage are off, because the guest's disk is in memory. Rules
-    of the packet filter are off, because only Services need them and they take seconds in an emulated
-    machine.
+    Eviction and the accounting of local storage are off, because the guest's disk is in memory. The
+    kubelet's iptables rules are off, because only Services need them and they take seconds in an
+    emulated machine.
     """
     return json.dumps(
         {

@@ -1,8 +1,9 @@
 """Run a Kubernetes node in the lab's guest: containerd and kubelet.
 
-The node joins the control plane on the host. This module runs in the guest as root:
+The node joins the control plane on the host. This module runs in the guest as root, and uses the
+folders that the host shares with the guest:
 
-    node = harness.cluster.node.runner.start()          # uses the folders that the host shares with the guest
+    node = harness.cluster.node.runner.start()
     node.kubectl("get", "pods")
 
 `python -m harness.cluster.node.runner` runs a node in the foreground until SIGTERM.
@@ -34,10 +35,11 @@ from harness.cluster.processes import Component, ComponentDiedError, ComponentGr
 from harness.waiting import wait_until
 from tools.progress import Log, Progress, to_stderr
 
-# The nodes that the guest can be: first one, and after `Node.replace` the other.
+# The guest starts as the node `NAME`. `Node.replace` switches between the two names.
 NAME = "lab"
 OTHER_NAME = "other"
-# Paths of the host's folders in the guest; `Folders.from_environment` has the variables for others.
+# Where the guest mounts the host's folders. Environment variables can override the first three; see
+# `Folders.from_environment`.
 NODES = "/run/k8s/nodes"
 BINARIES = "/run/k8s/bin"
 LOGS = "/run/k8s"
@@ -45,7 +47,7 @@ AUDIT = "/run/k8s/audit"
 _CGROUP = Path("/sys/fs/cgroup")
 _KUBELET_ROOT = Path("/var/lib/kubelet")
 _MODULES = ("overlay", "bridge", "veth")
-# The folders that the product and containerd have in /run.
+# The folders of the product and of containerd in /run, which a simulated reboot deletes.
 _LOST_AT_REBOOT = ("/run/bluetooth.liken.sh", "/run/cdi", "/run/containerd")
 # Seconds. These waits usually take a few seconds, but an emulated machine is slow.
 _SOCKET_TIMEOUT = 120.0
@@ -53,8 +55,8 @@ _READY_TIMEOUT = 300.0
 _POLL = 0.5
 # An emulated machine has enough memory but a slow CPU, so let Go collect garbage less often.
 _GO_ENVIRONMENT = {"GOGC": "400"}
-# Both are much longer than the kernel's defaults, because QEMU empties its caches of addresses and of
-# code at each switch to another process.
+# Both times are much longer than the kernel's defaults, because QEMU empties its caches of
+# addresses and of code at each switch to another process.
 _TIME_SLICE_NANOSECONDS = 16_000_000
 _TIMER_SLACK_NANOSECONDS = 10_000_000
 _WEIGHT_OF_PODS = 1000
@@ -66,18 +68,20 @@ class NodeError(RuntimeError):
 
 @dataclass(frozen=True)
 class Folders:
-    """The folders that the host shares with the guest.
+    """The folders that the host shares with the guest."""
 
-    credentials: see `NodeFolder`. logs: for the logs of the node.
-    """
-
+    # The node's certificates and kubeconfigs; see `harness.cluster.controlplane.NodeFolder`.
     credentials: Path
     binaries: Path
+    # The folder to which the node writes its logs.
     logs: Path
 
     @staticmethod
     def from_environment() -> Folders:
-        """Read CLUSTER_NODE, CLUSTER_BINARIES and CLUSTER_LOGS."""
+        """Return the folders that CLUSTER_NODE, CLUSTER_BINARIES and CLUSTER_LOGS name.
+
+        A default applies to each variable that is not set.
+        """
         return Folders(
             Path(os.environ.get("CLUSTER_NODE", f"{NODES}/{NAME}")),
             Path(os.environ.get("CLUSTER_BINARIES", BINARIES)),
@@ -137,7 +141,7 @@ class Node:
 
     def start_containerd(self) -> None:
         """Start containerd in its own cgroup and wait for its socket."""
-        # Move containerd after its start. Its shims then start in the new cgroup.
+        # Move containerd to its cgroup after it has started. Its shims then start in that cgroup.
         arguments = ["--config", "/etc/containerd/config.toml"]
         self._spawn("containerd", arguments, "containerd", _GO_ENVIRONMENT)
         cgroup = _CGROUP / "containerd"
@@ -183,7 +187,7 @@ class Node:
         self.wait_ready()
 
     def reboot(self) -> None:
-        """End all programs and containers, lose what is in /run, and start the node again.
+        """Simulate a reboot: end all programs and containers, clear their state in /run, restart.
 
         The kernel keeps running, so a test keeps its emulated controllers.
         """
@@ -191,12 +195,12 @@ class Node:
         self._start_again(self.folders)
 
     def replace(self) -> None:
-        """Reboot as another node: it has the other name, and the radios of this one.
+        """Simulate a reboot as another node, with the other name but with the same radios.
 
-        The cluster still has the object of the old node, as if that was switched off.
+        The old Node object stays in the cluster, as if that node had been switched off.
         """
         self.stop()
-        # Lazily, because the pods have mounts in this folder.
+        # Unmount lazily, because this folder still contains the mounts of the pods.
         _run(["umount", "--lazy", str(_KUBELET_ROOT)])
         credentials = self.folders.credentials.with_name(OTHER_NAME if self.name == NAME else NAME)
         self._start_again(replace(self.folders, credentials=credentials))
@@ -346,11 +350,12 @@ def _route_service(server: str) -> list[str]:
 
 
 def _prefer_pods() -> None:
-    """Create the cgroup of all pods, which gets most of the processor time when that is short.
+    """Create the cgroup of all pods, with a weight that favours them when the CPU is busy.
 
-    On two processors the kubelet gives all pods together a weight of 79, while the tests, udevd, the
-    kubelet and containerd have 100 each. Emulated, these can use both processors. The operator and the
-    relay then waited for seconds and lost their connection, which taints every controller.
+    On two processors the kubelet gives all pods together a weight of 79, while the tests, udevd,
+    the kubelet and containerd get 100 each. In an emulated machine these four can occupy both
+    processors. The operator and the relay would then wait for seconds and lose their connection,
+    which taints every controller.
     """
     controllers = (_CGROUP / "cgroup.controllers").read_text().split()
     (_CGROUP / "cgroup.subtree_control").write_text(" ".join(f"+{name}" for name in controllers))
@@ -360,10 +365,11 @@ def _prefer_pods() -> None:
 
 
 def _wake_rarely(pid: int) -> None:
-    """Let a new process, and the threads and processes that it starts, rarely interrupt others.
+    """Make a new process and its future threads and children preempt other processes rarely.
 
-    Otherwise a busy Go program wakes a thread every 20 microseconds (runtime/proc.go, sysmon). The
-    containers inherit these settings, so do not measure delays in a pod of this node.
+    This sets a large timer slack and the policy SCHED_BATCH. Otherwise a busy Go program wakes a
+    thread every 20 microseconds (runtime/proc.go, sysmon). The containers inherit these settings,
+    so do not measure delays in a pod of this node.
     """
     Path(f"/proc/{pid}/timerslack_ns").write_text(str(_TIMER_SLACK_NANOSECONDS))
     os.sched_setscheduler(pid, os.SCHED_BATCH, os.sched_param(0))

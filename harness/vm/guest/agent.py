@@ -1,7 +1,7 @@
 """The agent in the guest: runs programs for the host, over a serial port.
 
-This file is copied into the guest at each boot and runs with the Python of its root, so it uses only
-the standard library. Both sides send one JSON object per line.
+This file is copied into the guest at each boot and runs with the Python of its root, so it uses
+only the standard library. Both sides send one JSON object per line.
 
     host -> guest   {"op": "run", "id", "argv", "env", "cwd", "pty"}
                     {"op": "stdin", "id", "data"}    data is base64; "" closes
@@ -34,11 +34,13 @@ import tty
 from pathlib import Path
 from typing import Any, BinaryIO
 
-# A pattern for the kernel's name of the port. udev's link to it can be missing on a busy host.
+# A glob pattern for the kernel's name of the serial port. udev's link to the port can be missing on
+# a busy host.
 PORT = os.environ["LAB_PORT"]
 PORT_SECONDS = 60.0
 ALIVE_SECONDS = 3.0
-# A child process that left the session may keep a pipe open. The agent waits this long for its end.
+# A child process that left the session may keep a pipe open. The agent waits at most this long for
+# the pipe to close.
 DRAIN_SECONDS = 5.0
 
 
@@ -125,7 +127,7 @@ class Program:
         while True:
             try:
                 chunk = os.read(fd, 32768)
-            except OSError:  # EIO: no process has the terminal open any more
+            except OSError:  # EIO means that every process has closed the terminal
                 return
             if not chunk:
                 return

@@ -1,4 +1,4 @@
-"""Print one row for each package from the file .coverage: `./dev nox -s coverage`."""
+"""Print the line and branch coverage of each package from .coverage: `./dev nox -s coverage`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ _COLUMNS = (("covered_lines", "num_statements"), ("covered_branches", "num_branc
 
 
 def rows(files: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the table for the member `files` of coverage.py's report in JSON."""
+    """Yield the lines of a table with the line and branch coverage of each package.
+
+    `files` is the member of that name in coverage.py's JSON report.
+    """
     totals: defaultdict[str, Counter[str]] = defaultdict(Counter)
     for path, file in files.items():
         totals[Path(path).parts[1]].update({n: file["summary"][n] for c in _COLUMNS for n in c})

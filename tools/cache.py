@@ -27,7 +27,7 @@ def home() -> Path:
 
 
 def key(*parts: bytes | str | Path) -> str:
-    """Return a short hash of the parts in this order. A path stands for the content of the file."""
+    """Return a short hash of the parts in this order. For a path, the file's content is hashed."""
     total = hashlib.sha256()
     for part in parts:
         data = part.read_bytes() if isinstance(part, Path) else part
@@ -39,7 +39,7 @@ def key(*parts: bytes | str | Path) -> str:
 
 @contextmanager
 def lock(path: Path) -> Iterator[None]:
-    """Hold a lock against other processes. The kernel releases it when the process ends."""
+    """Hold an exclusive lock on a file during the block. It also ends if the process dies."""
     with path.open("a") as handle:
         fcntl.flock(handle, fcntl.LOCK_EX)
         yield
@@ -62,7 +62,11 @@ def entry(name: str, make: Callable[[Path], None], folder: Path | None = None) -
 
 
 def recent_entry(kind: str, digits: str, make: Callable[[Path], None]) -> Path:
-    """Like `entry`, for results that change with each edit: only the last used ones of a kind stay."""
+    """Return the cache folder for the hash `digits`; call `make` to fill it if it does not exist.
+
+    Use this instead of `entry` for results that change with each edit. Only the six most recently
+    used entries of each `kind` are kept.
+    """
     folder = home() / "recent" / kind
     folder.mkdir(parents=True, exist_ok=True)
     with lock(folder / ".lock"):

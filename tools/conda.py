@@ -33,7 +33,8 @@ class CondaError(RuntimeError):
 
 def unpack(specs: Sequence[str], work: Path) -> Path:
     """Unpack packages below `work`, and return the folder of their programs."""
-    import rattler  # the guest does not have it
+    # Import here, because rattler is not installed in the guest.
+    import rattler
 
     async def install() -> None:
         gateway = rattler.Gateway(cache_dir=work / "index")
@@ -49,7 +50,10 @@ def unpack(specs: Sequence[str], work: Path) -> Path:
 
 
 def program(name: str) -> Path:
-    """Return one of PROGRAMS, or a Python such as `python3.15`; download it unless it is cached."""
+    """Return the path of one of `PROGRAMS`, or of a Python such as `python3.15`.
+
+    The program is downloaded unless it is cached.
+    """
     if name.startswith("python"):
         return _python(name.removeprefix("python"))
     spec = PROGRAMS[name]
@@ -64,7 +68,11 @@ def program(name: str) -> Path:
 
 
 def _python(version: str) -> Path:
-    """It is no entry of the cache, because its files name the folder that they were unpacked in."""
+    """Return the path of this Python version from conda-forge; download it on the first call.
+
+    This cannot use `cache.entry`, which renames its folder, because Python's files contain the path
+    of the folder that they were unpacked in.
+    """
     folder = cache.home() / f"python-{version}"
     with cache.lock(cache.home() / ".python.lock"):
         if not (folder / "done").exists():
@@ -75,7 +83,7 @@ def _python(version: str) -> Path:
 
 
 def run(name: str, arguments: Sequence[str | Path]) -> NoReturn:
-    """Replace this process with a program, or exit with the reason."""
+    """Replace this process with the program `name`, or exit if it cannot be downloaded."""
     try:
         path = program(name)
     except CondaError as error:

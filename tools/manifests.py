@@ -11,7 +11,8 @@ import yaml
 
 DEPLOY = Path(__file__).parents[1] / "deploy"
 SAMPLES = DEPLOY / "samples"
-# What users install, see generate.py: the namespace and the kinds, and the two variants.
+# The files that users install, which render_manifests.py generates: the namespace with the CRDs,
+# and the two variants of the product.
 CRDS = DEPLOY / "crds.yaml"
 INSTALL = DEPLOY / "install.yaml"
 INSTALL_LIKEN = DEPLOY / "install-liken.yaml"
@@ -21,7 +22,7 @@ Manifest = dict[str, Any]
 
 
 def files(path: Path) -> list[Path]:
-    """Return all YAML files below a folder, sorted, or the file if the path is one."""
+    """Return all YAML files below the folder `path`, sorted, or only `path` if it is a file."""
     return sorted(path.rglob("*.yaml")) if path.is_dir() else [path]
 
 

@@ -2,9 +2,9 @@
 
 python -m tools.manual FOLDER
 
-Zensical differs from GitHub in two points, which this program changes in the copy: a link to a folder
-has to name a page, and text in a list item has to be indented by four spaces. Files and folders to
-which the pages link are copied too, so that all links work on the website.
+Zensical differs from GitHub in two points, which this program changes in the copy: a link to a
+folder has to name a page, and text in a list item has to be indented by four spaces. Files and
+folders to which the pages link are copied too, so that all links work on the website.
 """
 
 from __future__ import annotations
@@ -38,7 +38,10 @@ def pages() -> list[Path]:
 
 
 def indented(text: str) -> str:
-    """Indent the content of list items by four spaces. GitHub indents it like the first word."""
+    """Return Markdown with the content of list items indented by four spaces, for Zensical.
+
+    For GitHub, that content is aligned with the first word of the item.
+    """
     lines = []
     width, fenced = 0, False  # width of the marker of the current list item, such as 3 for "1. "
     for line in text.split("\n"):
@@ -62,7 +65,10 @@ def linked(page: Path) -> Iterator[Path]:
 
 
 def with_folders(text: str, folder: Path) -> str:
-    """Let the links to folders lead to the page in the folder. `folder` is that of the text."""
+    """Return Markdown in which each link to a folder leads to that folder's README.md.
+
+    `folder` is the folder of the page, against which the links are resolved.
+    """
 
     def target(link: re.Match[str]) -> str:
         return f"{link[0].rstrip('/')}/README.md" if (ROOT / folder / link[1]).is_dir() else link[0]
@@ -71,7 +77,10 @@ def with_folders(text: str, folder: Path) -> str:
 
 
 def with_absolute_links(page: Path, base: str) -> str:
-    """Return the page for a package index. `base` is the URL of the repository's files."""
+    """Return a page's Markdown with its relative links made absolute, for a package index.
+
+    `base` is the URL of the repository's files.
+    """
 
     def absolute(link: re.Match[str]) -> str:
         return f"]({base}/{(ROOT / page.parent / link[1]).resolve().relative_to(ROOT)}"
@@ -80,7 +89,10 @@ def with_absolute_links(page: Path, base: str) -> str:
 
 
 def copy(source: Path, folder: Path) -> None:
-    """Copy a file to which a page links. A folder without a page gets one that lists its files."""
+    """Copy a file or folder to which a page links into `folder`.
+
+    A folder is copied only if it lacks a README.md. It then gets a README.md that lists its files.
+    """
     if not (ROOT / source).is_dir():
         write(folder / source, (ROOT / source).read_bytes())
     elif not (ROOT / source / "README.md").exists():
@@ -98,7 +110,7 @@ def write(path: Path, content: bytes) -> None:
 
 
 def main(folder: Path) -> None:
-    """Copy the settings to this folder, and all pages with what they link to into `pages`."""
+    """Copy mkdocs.yml to `folder`, and all pages and the files they link to into `folder`/pages."""
     write(folder / "mkdocs.yml", (ROOT / "mkdocs.yml").read_bytes())
     for package in ROOT.glob("packages/*/src/*/py.typed"):  # for the API reference
         shutil.copytree(package.parent, folder / "src" / package.parent.name, dirs_exist_ok=True)

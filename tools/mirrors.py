@@ -1,6 +1,7 @@
 """Read the mirrors and proxies for Debian and PyPI from the host's configuration.
 
-The lab has no settings for them. It uses those of apt and pip on this machine.
+The builds need no settings of their own, because they use the settings of this machine's apt and
+pip.
 """
 
 from __future__ import annotations

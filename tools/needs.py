@@ -1,4 +1,7 @@
-"""What the checks need on this machine. `./dev` installs it, and the harness says what is missing."""
+"""The programs and files that the checks need on this machine.
+
+`./dev` installs them, and the harness reports which are missing.
+"""
 
 from __future__ import annotations
 
@@ -13,10 +16,11 @@ from typing import NamedTuple
 
 
 class Need(NamedTuple):
-    """A program, or a pattern for a file with its absolute path."""
+    """A requirement: the name of a program, or a glob pattern for the absolute path of a file."""
 
     name: str
-    # Files move between packages. The first of these that apt knows counts; the default is the name.
+    # The Debian packages that may provide it, because files move between packages. The first
+    # package that apt knows is used. The default is `name`.
     packages: tuple[str, ...] = ()
 
     @property
@@ -51,7 +55,8 @@ UML = (
     Need("bwrap", ("bubblewrap",)),
     MMDEBSTRAP,
 )
-# The buildah of Debian 13 makes no container without netavark, which its package only recommends.
+# The buildah of Debian 13 cannot create a container without netavark, which its package only
+# recommends.
 IMAGES = (Need("buildah"), Need("/usr/lib*/podman/netavark", ("netavark",)), MMDEBSTRAP)
 _BUS = Need("dbus-daemon", ("dbus-daemon", "dbus"))
 LAB = (
@@ -61,7 +66,7 @@ LAB = (
     Need("mount"),
     _BUS,
     Need("dbus-send", ("dbus-bin", "dbus")),
-    # Its package creates the user messagebus, as whom the bus of the image runs.
+    # This package creates the user messagebus, under which the image's dbus-daemon runs.
     Need("/usr/share/dbus-1/system.conf", ("dbus-system-bus-common", "dbus")),
     Need("xdg-dbus-proxy"),
 )
@@ -70,7 +75,7 @@ EMULATOR = (
     Need("/usr/lib/binfmt.d/qemu-aarch64.conf", ("qemu-user-static", "qemu-user-binfmt")),
     Need("arch-test"),
 )
-# By the names that tests/shards.toml uses.
+# Further requirements of some shards. The keys are the names in `needs` of tests/shards.toml.
 EXTRAS = {
     "arm64": (
         *EMULATOR,
@@ -84,7 +89,8 @@ EXTRAS = {
         Need("/usr/bin/busybox", ("busybox-static",)),
     ),
 }
-# These are unpacked into the cache. That needs no root, and starts no server.
+# These programs are unpacked into the cache instead of installed. That needs no root, and starts no
+# server.
 UNPACKED = (
     _BUS,
     Need("busybox", ("busybox-static",)),
@@ -94,19 +100,22 @@ UNPACKED = (
 
 
 def missing(needs: Iterable[Need]) -> list[Need]:
-    """Return those that this machine lacks, each once."""
+    """Return the requirements that this machine lacks, without duplicates."""
     return [need for need in dict.fromkeys(needs) if not need.exists()]
 
 
 def complaint(needs: Iterable[Need], command: str = "./dev setup") -> str:
-    """Return a sentence with what is missing and the command that installs it, or nothing."""
+    """Return a sentence that names the missing requirements and the command that installs them.
+
+    The result is "" if nothing is missing.
+    """
     names = ", ".join(need.name for need in missing(needs))
     return names and f"this machine lacks {names}; run: sudo {command}"
 
 
 @cache
 def why_no_mounts() -> str:
-    """Return why this process cannot have mounts of its own, as a container has, or nothing."""
+    """Return why this process cannot create a mount namespace, or "" if it can."""
     if os.geteuid() != 0:
         return "you are not root"
     done = subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False)

@@ -20,7 +20,7 @@ class Log(Protocol):
 
 def to_stderr(line: str) -> None:
     """Print a line to stderr."""
-    # In one piece, because several threads print.
+    # Write the text and its newline in one piece, because several threads print.
     print(f"{line}\n", end="", file=sys.stderr, flush=True)
 
 
@@ -50,9 +50,10 @@ def time_left(begin: float, done: float, total: float) -> str:
 
 
 class Progress:
-    """Prints `title: detail (elapsed)` at the start of the block and then every five seconds.
+    """A context manager that prints `title: detail (elapsed)` regularly while its block runs.
 
-    `detail` can be set at any time and from any thread. `outcome` is printed at the end.
+    It prints at the start and then every `interval` seconds. `detail` can be set at any time and
+    from any thread. `outcome` is printed at the end.
     """
 
     def __init__(self, title: str, log: Log = to_stderr, interval: float = _INTERVAL) -> None:

@@ -48,7 +48,7 @@ def images() -> dict[str, str]:
 
 
 def problems() -> Iterator[str]:
-    """Yield what has to be changed before a release."""
+    """Yield a message for each problem that has to be fixed before a release."""
     if git("status", "--porcelain"):
         yield 'The working tree has changes. Commit them or remove them; "git status" lists them.'
     tags = git("tag").split()
@@ -83,7 +83,7 @@ def commands() -> Iterator[Command]:
 
 
 def main() -> int:
-    """Return the exit status: 1 if something has to be changed before the release."""
+    """Print or run the commands of a release. Return 1 if a problem has to be fixed first."""
     parser = argparse.ArgumentParser(prog="./dev nox -s release --", description=__doc__)
     parser.add_argument("--publish", action="store_true", help="run the commands")
     options = parser.parse_args()

@@ -1,6 +1,7 @@
 """Generate the manifests that users install with `kubectl apply -f`, from the kustomize folders.
 
-python -m tools.render_manifests      # writes deploy/install.yaml and the others, and the files of the chart
+`python -m tools.render_manifests` writes deploy/install.yaml, the other generated manifests, and
+the files of the chart.
 """
 
 from __future__ import annotations
@@ -17,7 +18,8 @@ SOURCES = {
     "install-liken.yaml": "overlays/liken",
 }
 CHART = DEPLOY.parent / "charts/bluetooth-operator"
-# File of the chart -> what it is a copy of. Flux and Windows would lose symbolic links.
+# File of the chart -> the file in deploy/ that it is a copy of. These are copies because Flux and
+# Windows would lose symbolic links.
 COPIES = {
     **{name: name for name in SOURCES},
     "deviceclass.yaml": "samples/bluetooth-input/deviceclass.yaml",
@@ -38,14 +40,17 @@ HEADER = """\
 
 
 def render(kubectl: Path | str, folder: str) -> str:
-    """Return the objects of a folder below deploy/ as YAML, with a comment that names the folder."""
+    """Return the objects of a folder below deploy/ as YAML, with a comment naming the folder."""
     command = [str(kubectl), "kustomize", str(DEPLOY / folder)]
     done = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True)
     return HEADER.format(folder=folder) + with_complete_names(done.stdout)
 
 
 def with_complete_names(manifests: str) -> str:
-    """CRI-O refuses short names of images. The sources keep them, because overlays select by them."""
+    """Return the manifests with docker.io/library/ added before each short image name.
+
+    CRI-O refuses short names. The sources keep them, because overlays select images by these names.
+    """
     return re.sub(r"( image: )([^/\s]+)$", r"\1docker.io/library/\2", manifests, flags=re.MULTILINE)
 
 

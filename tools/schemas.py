@@ -26,7 +26,10 @@ def _closed(**properties: Manifest) -> Manifest:
 
 
 def _from_openapi(schema: Manifest) -> Manifest:
-    """Refuse unknown fields, as kubectl does. Rules in CEL are left to the API server."""
+    """Convert a CRD's OpenAPI schema to a JSON schema that refuses unknown fields, like kubectl.
+
+    The CEL rules are dropped and left to the API server.
+    """
     result = {key: value for key, value in schema.items() if not key.startswith("x-kubernetes-")}
     if "items" in result:
         result["items"] = _from_openapi(result["items"])
@@ -68,7 +71,8 @@ def _parameters() -> Manifest:
         feedback=_words(parameters.FEEDBACK),
         lights=_closed(
             player={"type": "integer", "minimum": 1, "maximum": PLAYERS},
-            # In some languages $ also matches before a final line break.
+            # maxLength is needed because in some languages $ also matches before a final line
+            # break.
             color={"type": "string", "pattern": "^#[0-9a-fA-F]{6}$", "maxLength": 7},
         ),
         order={"enum": list(parameters.ORDERS)},
@@ -78,7 +82,10 @@ def _parameters() -> Manifest:
 
 
 def of_claims() -> Manifest:
-    """Return a schema for claims, templates and classes. It checks only this driver's parameters."""
+    """Return a JSON schema for ResourceClaims, ResourceClaimTemplates and DeviceClasses.
+
+    It checks only this driver's parameters.
+    """
     opaque = {
         "if": {"properties": {"driver": {"const": names.DRIVER}}, "required": ["driver"]},
         "then": {"properties": {"parameters": _parameters()}},

@@ -26,6 +26,7 @@ def _is_script(path: Path) -> bool:
 
 
 if __name__ == "__main__":
-    # The parts of ./install share their variables, so they are checked where it reads them.
+    # The parts of ./install share their variables, so shellcheck checks them through ./install,
+    # which sources them, and not one by one.
     whole = [script for script in scripts(Path()) if not script.match("deploy/installer/*.sh")]
     conda.run("shellcheck", ["--external-sources", "--check-sourced", *whole])

@@ -1,4 +1,4 @@
-"""Record what a release offers and stores, so that tests can hold later code to it.
+"""Record the interfaces and stored formats of a release, so that tests can check later code.
 
-docs/contributing/compatibility.md describes the promises, and tests/releases has the records.
+docs/contributing/compatibility.md describes the promises, and tests/releases contains the records.
 """

@@ -18,7 +18,10 @@ RELEASES = Path(__file__).parents[2] / "tests" / "releases"
 
 
 def record(repository: Path, folder: Path) -> None:
-    """Write the record of the release in `repository`, whose packages Python imports."""
+    """Write the record of a release to `folder`: its API, its stored formats and its examples.
+
+    The packages that Python imports have to come from `repository`.
+    """
     items = {*python_names.all_names(), *offer(repository)}
     (folder / "data").mkdir(parents=True)
     samples.write(folder / "data")
@@ -27,7 +30,7 @@ def record(repository: Path, folder: Path) -> None:
 
 
 def copy_examples(repository: Path, folder: Path) -> None:
-    """Copy the Python examples. They are text files, so that no formatter changes them."""
+    """Copy the packages' Python examples to `folder` as .txt files, which no formatter changes."""
     folder.mkdir()
     for readme in repository.glob("packages/*/README.md"):
         blocks = re.findall(r"^```python\n(.*?)^```$", readme.read_text(), re.M | re.S)
@@ -38,7 +41,7 @@ def copy_examples(repository: Path, folder: Path) -> None:
 
 
 def main() -> int:
-    """Return the exit status: 1 if the release is recorded already."""
+    """Record the release, and return the exit status: 1 if it is already recorded."""
     parser = argparse.ArgumentParser(prog="./dev nox -s record-release --", description=__doc__)
     version = bluetooth_operator.__version__
     parser.add_argument("name", nargs="?", default=version, help="default: %(default)s")

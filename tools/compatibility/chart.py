@@ -11,7 +11,10 @@ from .listing import Item
 
 
 def values(repository: Path) -> Iterator[Item]:
-    """Yield each value with the types and words that the schema accepts; Helm refuses all others."""
+    """Yield each value of the Helm chart, with the types and choices that its schema accepts.
+
+    Helm refuses anything that the schema does not accept.
+    """
     schema = json.loads((repository / "charts/bluetooth-operator/values.schema.json").read_text())
     return _values("Values", schema, schema["definitions"])
 

@@ -32,7 +32,7 @@ def crd_fields(repository: Path) -> Iterator[Item]:
 
 
 def _fields(path: str, schema: dict[str, Any]) -> Iterator[Item]:
-    # A field without a type accepts the values of each.
+    # A field without a type accepts values of any type, so record it with both of these types.
     types = [schema["type"]] if "type" in schema else ["integer", "object"]
     yield from (Item("field", path, type_) for type_ in types)
     yield from (Item("choice", path, value) for value in schema.get("enum", ()))
@@ -43,7 +43,10 @@ def _fields(path: str, schema: dict[str, Any]) -> Iterator[Item]:
 
 
 def attributes(devices: Iterable[Device]) -> Iterator[Item]:
-    """Yield the attributes of devices that have all of them, and the words of the class."""
+    """Yield the name and type of each device attribute, and each majorClass and minorClass value.
+
+    Together, the given devices have to carry every attribute.
+    """
     published = {
         name: type(value) for device in devices for name, value in device.attributes.items()
     }
@@ -69,14 +72,18 @@ def reasons(of_operator: Iterable[str]) -> Iterator[Item]:
 
 
 def draplugin_metrics() -> Iterator[Item]:
-    """Yield the metrics that each driver has."""
+    """Yield the metrics that draplugin exports for every driver, with their labels."""
     registry = CollectorRegistry()
     PrometheusRecorder(names.DRIVER, registry)
     return _of_registry(registry)
 
 
 def operator_metrics() -> Iterator[Item]:
-    """Yield the operator's metrics. Those that describe the World have no value without one."""
+    """Yield the operator's metrics with their labels.
+
+    The metrics that describe the `World` have no value without a `World`, so they are read from the
+    table `METRICS` and not from the registry.
+    """
     from bluetooth_operator.metrics.collector import METRICS
     from bluetooth_operator.metrics.exporter import Metrics
 

@@ -28,7 +28,8 @@ def _of_command(command: str, main: Callable[[], object]) -> Iterator[Item]:
     parser = _parser_of(main)
     yield from _of_parser(command, parser)
     for name, subparser in _subcommands(parser).items():
-        if len(subparser._actions) == 1:  # draplugin adds only the flags of the one that is called
+        # Draplugin adds a subcommand's flags only when that subcommand is called.
+        if len(subparser._actions) == 1:
             subparser = _subcommands(_parser_of(main, name))[name]
         yield Item("command", f"{command} {name}")
         yield from _of_parser(f"{command} {name}", subparser)
@@ -44,7 +45,8 @@ def _parser_of(main: Callable[[], object], *arguments: str) -> argparse.Argument
     stop = mock.patch.object(
         argparse.ArgumentParser, "parse_known_args", autospec=True, side_effect=SystemExit
     )
-    # The relay's command blocks the import of ssl for the rest of the process.
+    # Save these modules, because the relay's command blocks the import of ssl for the rest of the
+    # process.
     protected = {name: sys.modules.get(name) for name in ("ssl", "_hashlib")}
     with stop as parse, mock.patch.object(sys, "argv", ["command", *arguments]):
         try:

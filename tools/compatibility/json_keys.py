@@ -43,7 +43,7 @@ _OBJECTS = [
     },
 ]  # fmt: skip
 _INVALID = {**_GROUP, "kind": "DeviceClass", "spec": {"unknown": 1}}
-# The members of these objects are data, such as the names of files.
+# The keys of these JSON objects are data, such as file names, so they are not listed.
 _MAPS = ("extra", "facts", "files", "properties", "parameters", "types", "abs")
 
 
@@ -54,7 +54,10 @@ def json_keys() -> list[Item]:
 
 
 def doctor_keys() -> Iterator[Item]:
-    """Yield the keys of both commands `doctor`, which need a cluster and print a dataclass."""
+    """Yield the JSON keys of the `doctor` commands of the operator and of the plugin.
+
+    These commands need a cluster, so the keys are read from the dataclasses that they print.
+    """
     from bluetooth_operator.doctor.checks import Finding as OfNode
     from kubectl_bluetooth.shared.finding import Finding as OfCluster
 
@@ -79,7 +82,10 @@ async def _all(folder: Path, bus: str) -> list[Item]:
 
 
 async def _relay(folder: Path) -> list[Item]:
-    """`mirror --json` prints one of the `nodes` of `status --json`."""
+    """Return the JSON keys of `uinputrelay status`, by running it against a fake relay.
+
+    They also cover `uinputrelay mirror --json`, which prints one entry of the status's `nodes`.
+    """
     peripheral = {
         "address": values.PAD.colons,
         "nodes": [{"snapshot": values.GAMEPAD.to_mapping()}],

@@ -1,7 +1,7 @@
-"""The file api.txt of a release: one line for each thing that a program may use.
+"""Read and write a release's api.txt, which lists each thing that a program may rely on.
 
-A line has a kind, a name and for some kinds a detail, separated by tabs. A leading `!` marks an
-exception: the thing cannot be kept, and docs/how-to/upgrading.md has a row for it.
+A line consists of a kind, a name and for some kinds a detail, separated by tabs. A leading `!`
+marks an exception: later releases cannot keep that thing, and docs/how-to/upgrading.md lists it.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ class Listing(NamedTuple):
 
 
 def read(path: Path) -> Listing:
-    """Read a listing."""
+    """Parse the api.txt at `path` into the promised items and the exceptions."""
     listing = Listing([], [])
     for line in path.read_text().splitlines():
         items = listing.exceptions if line.startswith(EXCEPTION) else listing.promised
@@ -41,6 +41,6 @@ def read(path: Path) -> Listing:
 
 
 def write(path: Path, items: Iterable[Item]) -> None:
-    """Write a listing without exceptions."""
+    """Write the items to the api.txt at `path`, sorted, and mark none of them as an exception."""
     ordered = sorted(set(items), key=lambda item: (item.name, item))
     path.write_text("".join(f"{item}\n" for item in ordered))

@@ -78,7 +78,10 @@ def _scraped(*, liken: bool) -> Iterator[Item]:
 
 
 async def _count_actions(metrics: Metrics) -> None:
-    """Let each kind of action fail in each way, and let the writes of statuses succeed."""
+    """Make the metrics count every kind of action with every kind of failure.
+
+    Status writes are also counted as successes.
+    """
     # IfAbandoned counts as the action that it contains.
     for kind in set(get_args(Action)) - {IfAbandoned}:
         for error in (NoAnswer(), Conflict("changed"), OSError()):
@@ -89,7 +92,10 @@ async def _count_actions(metrics: Metrics) -> None:
 
 
 def _status_writes() -> Iterator[WriteStatus]:
-    """Yield a write for each kind, with the event whose reason is not the reason of a condition."""
+    """Yield a status write for an Adapter, a Peripheral and a PairingRequest.
+
+    Each write carries the Kubernetes Event whose reason is not also the reason of a condition.
+    """
     metadata = mock.Mock()
     moved = AdapterStatus(node="attic")
     changes = events.adapter_events(AdapterStatus(node="den"), moved)
@@ -103,14 +109,17 @@ def _status_writes() -> Iterator[WriteStatus]:
 
 
 def _worlds() -> Iterator[World]:
-    """Yield the sample node while a pairing fails and succeeds, and after bluetoothd has stopped."""
+    """Yield the sample node's `World` after a failed pairing, a successful one, and an outage.
+
+    In the outage, neither bluetoothd nor the relay is available.
+    """
     world = samples.world()
     status = next(
         action.status
         for action in plan(world).actions
         if isinstance(action, WriteStatus) and isinstance(action.status, PeripheralStatus)
     )
-    # The planned conditions are all true, so two more are added for the other statuses.
+    # The planned conditions are all true, so add a false condition and an unknown condition.
     others = (
         condition("BondStored", False, Reason.SAVING_BOND),
         condition("Connected", None, Reason.BLUETOOTH_UNAVAILABLE),

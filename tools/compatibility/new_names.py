@@ -1,4 +1,7 @@
-"""A public name that no release has must be exported and documented, because it stays for ever."""
+"""Check that each public name that is not yet released is exported and documented.
+
+Once it is released, a public name has to stay forever.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,11 @@ _CODE = re.compile(r"^```.*?^```$|`[^`\n]+`", re.MULTILINE | re.DOTALL)
 
 
 def exported() -> Iterator[str]:
-    """Yield each module with an `__all__`, and each path to a value that is in any `__all__`."""
+    """Yield "MODULE:" for each module with an `__all__`, and "MODULE:NAME" for each exported name.
+
+    A name counts as exported in every module that contains it if any `__all__` lists the same
+    object under that name.
+    """
     modules = list(public_modules())
     listed = {(n, id(getattr(m, n))) for m in modules for n in getattr(m, "__all__", ())}
     for module in modules:
@@ -24,10 +31,10 @@ def exported() -> Iterator[str]:
 
 
 def objection(path: str, exports: Collection[str], pages: Iterable[str]) -> str:
-    """Return why a new module, name or member may not be public, or nothing.
+    """Return why the new module, name or member `path` may not be public, or "" if it may.
 
-    `exports` has the form MODULE:NAME. One page has to show the name in code, and a member together
-    with its class.
+    The entries of `exports` have the form MODULE:NAME. One of `pages` has to show the name as code.
+    For a member, the same page has to show its class too.
     """
     parts = path.split(".")
     for depth, module in enumerate(accumulate(parts, "{}.{}".format), 1):
@@ -40,5 +47,5 @@ def objection(path: str, exports: Collection[str], pages: Iterable[str]) -> str:
 
 
 def _has(code: str, word: str) -> bool:
-    # Python calls these, so a page shows `async with` instead.
+    # Special methods need not be shown. Python calls them, so a page shows `async with` instead.
     return word.startswith("__") or bool(re.search(rf"\b{re.escape(word)}\b", code))

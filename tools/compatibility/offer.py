@@ -1,4 +1,4 @@
-"""Everything except Python names that the packages, the CRDs, the chart and ./install offer."""
+"""List the public interface of the packages, CRDs, chart and ./install, except Python names."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from .listing import Item
 
 
 def offer(repository: Path) -> set[Item]:
-    """Return the items. The packages of `repository` have to be those that Python imports."""
+    """Return every public command, flag, field, key and metric of `repository` as an item.
+
+    The packages that Python imports have to come from `repository`.
+    """
     return {
         *commands.commands(repository),
         *commands.variables(repository),

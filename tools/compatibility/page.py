@@ -24,7 +24,11 @@ def page_names() -> Iterator[Item]:
 
 
 def paths(pattern: str) -> list[str]:
-    """Return one path for each word of `{action:a|b}`, so that a route can gain words."""
+    """Expand a route pattern into one path for each alternative of a part like `{action:a|b}`.
+
+    A later release can then add alternatives without changing the recorded paths. A variable
+    without alternatives becomes `*`.
+    """
     choices = []
     for segment in pattern.split("/"):
         variable = re.fullmatch(r"\{\w+(?::(.+))?\}", segment)

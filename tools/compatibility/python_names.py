@@ -23,7 +23,8 @@ from .signatures import accepts, as_text
 LIBRARIES = ("inputid", "bluezclient", "uinputrelay", "draplugin")
 # A library for ctypes, which pkgutil takes for a module because of its suffix.
 _C_LIBRARY = "uinputrelay.forwarding.forward"
-# Python calls these for the program, as in `async with`.
+# The special methods that count as public, because Python calls them for a program, as in `async
+# with`.
 _PROTOCOLS = frozenset(
     f"__{name}__"
     for name in "aenter aexit aiter call contains enter exit getitem iter len lt str".split()  # noqa: SIM905
@@ -31,7 +32,7 @@ _PROTOCOLS = frozenset(
 
 
 def public_modules() -> Iterator[ModuleType]:
-    """Import and yield each module of the libraries whose path has no leading underscore."""
+    """Import and yield each public module of the libraries: no part of its name begins with `_`."""
     for library in LIBRARIES:
         package = importlib.import_module(library)
         yield package
@@ -42,19 +43,20 @@ def public_modules() -> Iterator[ModuleType]:
 
 
 def all_names() -> Iterator[Item]:
-    """Yield each name that a public module defines or has in its `__all__`."""
+    """Yield each name that a public module defines or lists in its `__all__`."""
     for module in public_modules():
         yield from _module(module, {*_exported(module), *_defined(module)})
 
 
 def resolve(path: str) -> Any:
-    """Return what a dotted name refers to. Raises LookupError.
+    """Return the object that a dotted name refers to. Raises LookupError if there is none.
 
-    An attribute that only instances have is None.
+    The result is None for an attribute that exists only on instances of a class.
     """
     parent, _, name = path.rpartition(".")
     if parent:
-        # An attribute can hide a module: bluezclient.storage.restore is both.
+        # Try the parent as a module first, because an attribute can hide a module of the same name,
+        # as with bluezclient.storage.restore.
         owner = _import(parent) or resolve(parent)
         if hasattr(owner, name):
             return getattr(owner, name)
@@ -78,7 +80,7 @@ def _exported(module: ModuleType) -> list[str]:
 
 
 def _defined(module: ModuleType) -> list[str]:
-    """List the names that the module assigns itself. Those that it imports are not its own."""
+    """Return the public names that the module defines itself, without the imported names."""
     names = []
     for statement in ast.parse(inspect.getsource(module)).body:
         if isinstance(statement, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
@@ -114,11 +116,12 @@ def _value(path: str, value: object) -> Iterator[Item]:
 
 
 def describe(path: str, value: object) -> Item:
-    """Return the item for a value: with its parameters if it can be called."""
+    """Return the api.txt item for the object at `path`, with its parameters if it is callable."""
     if isinstance(value, enum.Enum):
         return Item("value", path, repr(value.value))
     if callable(value) and hasattr(value, "__qualname__"):
-        with suppress(ValueError):  # the constructor is that of a built-in class
+        # ValueError means that a class inherits its constructor from a built-in class.
+        with suppress(ValueError):
             kind = "async" if inspect.iscoroutinefunction(value) else "call"
             return Item(kind, path, as_text(inspect.signature(value)))
     return Item("name", path)
@@ -153,7 +156,7 @@ def _classes(module: str) -> dict[str, list[ast.ClassDef]]:
 
 
 def problem(item: Item) -> str:
-    """Return why a program that uses a listed name fails with today's code; empty if it works."""
+    """Return why a program that uses a recorded name fails with today's code, or "" if it works."""
     try:
         value = importlib.import_module(item.name) if item.kind == "module" else resolve(item.name)
     except (LookupError, ModuleNotFoundError):
@@ -174,7 +177,7 @@ def problem(item: Item) -> str:
 
 
 def _forms(value: Any) -> Iterator[inspect.Signature]:
-    """Yield the signature of a function or class, and the one that `_deprecated` adds to it."""
+    """Yield the signature of a function or class, and its deprecated signature if it keeps one."""
     yield inspect.signature(value)
     function = value.__init__ if inspect.isclass(value) else value
     if hasattr(function, "_old_arguments"):
@@ -182,7 +185,7 @@ def _forms(value: Any) -> Iterator[inspect.Signature]:
 
 
 def old_parameters(function: Any) -> list[inspect.Parameter]:
-    """Return the other arguments that a function accepts because of its row in `_deprecated`."""
+    """Return the deprecated parameter list of a function, from its entry in `_deprecated`."""
     row = function._old_arguments
     if not isinstance(row, dict):
         return list(inspect.signature(pkgutil.resolve_name(row.place)).parameters.values())[1:]

@@ -16,9 +16,11 @@ def as_text(signature: Signature) -> str:
 
 
 def accepts(new: Signature, text: str) -> bool:
-    """Whether each call of the signature `text` gives every argument to the same parameter.
+    """Return whether the signature `new` accepts every call that the old signature `text` accepts.
 
-    Three calls decide it: with only what is required, with all positions, and with all keywords.
+    Each argument also has to reach the same parameter as before. Three calls decide this: one with
+    only the required arguments, one with as many positional arguments as possible, and one with as
+    many keywords as possible.
     """
     function = ast.parse(f"def old{text}: ...").body[0]
     assert isinstance(function, ast.FunctionDef)
@@ -43,7 +45,10 @@ def accepts(new: Signature, text: str) -> bool:
 
 
 def _binds(new: Signature, args: list[str], kwargs: list[str], named: list[str]) -> bool:
-    """Pass each argument its own name, and see where it arrives."""
+    """Return whether `new` accepts a call and binds each `named` argument to its own parameter.
+
+    The value of each argument is its old name, which shows where the argument arrives.
+    """
     try:
         bound = new.bind(*args, **{name: name for name in kwargs})
     except TypeError:

@@ -45,7 +45,8 @@ IDENTITY_FILE = b"[General]\nIdentityResolvingKey=101112131415161718191a1b1c1d1e
 KEY_FILE = "# The first key encrypts.\nnew " + "B" * 42 + "A=\nold " + "C" * 42 + "A=\n"
 
 _RADIO = Adapter(path="/org/bluez/hci0", address=RADIO, powered=True)
-# It has all service bits and all profiles, so that its device has every attribute.
+# This gamepad sets all service bits and lists all profiles, so that its device in the ResourceSlice
+# carries every attribute.
 _PAD = Device(
     path=f"{_RADIO.path}/pad",
     adapter=_RADIO.path,

@@ -1,1 +1,1 @@
-"""`./dev`. It starts before anything is installed, so it uses only the standard library."""
+"""The code of `./dev`. It runs before anything is installed, so it uses only the stdlib."""

@@ -1,4 +1,4 @@
-"""Get what is missing from Debian's or Ubuntu's packages: installed, or unpacked into the cache."""
+"""Get missing programs from Debian's or Ubuntu's packages, by installing or unpacking them."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def root_prefix() -> list[str] | None:
 
 
 def install(wanted: Iterable[Need]) -> None:
-    """Install what is missing, or exit with the command if that needs a password."""
+    """Install the missing packages with apt. If sudo needs a password, exit with the command."""
     missing = _missing(wanted)
     if not missing:
         return
@@ -47,18 +47,21 @@ def install(wanted: Iterable[Need]) -> None:
 
 
 def programs() -> Path:
-    """Return the folder for the PATH that has the unpacked programs."""
+    """Return the folder, meant for PATH, with the scripts that start the unpacked programs."""
     return cache.home() / "bin"
 
 
 def unpack(wanted: Iterable[Need]) -> None:
-    """Put the missing programs into `programs()`, each with the libraries that this machine lacks."""
+    """Unpack each missing program into the cache, with the libraries that this machine lacks.
+
+    A script in `programs()` starts the program.
+    """
     missing = _missing(need for need in wanted if not (programs() / need.name).exists())
     if not missing:
         return
     programs().mkdir(exist_ok=True)
     with TemporaryDirectory() as state:
-        # With lists of its own apt needs no root, and no `apt-get update` from the user.
+        # With its own package lists, apt needs neither root nor an `apt-get update` by the user.
         Path(state, "partial").mkdir()
         options = [f"-oDir::State::lists={state}", f"-oDir::Cache={state}", "-oDebug::NoLocking=1"]
         run("downloading the package lists", ["apt-get", *options, "update"])
@@ -101,7 +104,7 @@ def _known(need: Need, options: Sequence[str] = ()) -> str | None:
     """Return the first of the need's packages that apt can install."""
     for package in need.candidates:
         policy = capture(["apt-cache", *options, "policy", package]).stdout
-        # apt takes a name that it does not know for a pattern, and lists other packages.
+        # Match the exact name. apt treats an unknown name as a pattern, and lists other packages.
         if re.search(rf"^{re.escape(package)}:\n.*\n +Candidate: \d", policy, re.MULTILINE):
             return package
     return None

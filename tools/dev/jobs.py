@@ -18,7 +18,10 @@ _REPEATED_LINES = 80
 
 
 def _run_job(nox: Path, label: str, arguments: list[str], last_lines: deque[str] | None) -> bool:
-    """Run nox and return whether it passed. With `last_lines`, its lines get the label."""
+    """Run nox with these arguments, and return whether it passed.
+
+    If `last_lines` is given, each line of output is printed with `label` and appended to it.
+    """
     if last_lines is None:
         return subprocess.run([nox, *arguments], check=False).returncode == 0
     with subprocess.Popen(

@@ -1,7 +1,7 @@
 """Choose how the guests of `./dev test` run, and which Kubernetes they get.
 
-The harness knows both. It runs in the environment that nox creates, so this module asks it through
-sessions of nox, and passes the choices to the tests in environment variables.
+Only the harness can find this out, and it runs in the environment that nox creates. So this module
+asks the harness through nox sessions, and passes the choices to the tests in environment variables.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ NO_COMPILE = "KUBERNETES_WITHOUT_COMPILING"
 
 
 def may_use_uml(request: Request) -> bool:
-    """Return whether User-Mode Linux may be needed, which depends on the request and on the user."""
+    """Return whether the tests may run under User-Mode Linux, given the request and LAB_ACCEL."""
     chosen = os.environ.get(ACCEL)
     return chosen == UML if chosen else request.prefers_uml
 

@@ -36,7 +36,7 @@ _COMMANDS = {
 
 
 def main() -> int:
-    """Return the exit status, unless nox replaces this process."""
+    """Run the command of `./dev` and return the exit status, unless nox replaces this process."""
     command = _command()
     options = sys.argv[2:]
     if command == "shards":
@@ -112,7 +112,8 @@ def _set_up(command: str, options: list[str], request: plan.Request | None) -> P
             apt.install(needs.UML)
         except SystemExit as failure:  # the guests can still run in QEMU
             log(f"User-Mode Linux will not work: {str(failure).removeprefix('dev: ')}")
-    if command != "demo":  # its first run starts sooner without them
+    # The first demo starts sooner without these programs.
+    if command != "demo":
         apt.unpack(needs.UNPACKED)
     tools = _install_nox()
     os.environ["PATH"] = f"{tools}:{os.environ['PATH']}:{apt.programs()}"
@@ -128,16 +129,18 @@ def _for_the_lab(
         return []
     stages = plan.stages(request) if request else []
     words = [*options, *(word for stage in stages for job in stage.jobs.values() for word in job)]
-    # Without root many sessions still work, and the others say what they lack.
+    # Without root, skip the lab's packages. Many sessions still work, and the other sessions say
+    # what they lack.
     is_wanted = command == "setup" or apt.root_prefix() is not None
     return [*(needs.LAB if is_wanted else ()), *plan.extras(words)]
 
 
 def _install_nox() -> Path:
-    """Return the folder that has nox and uv, installed once for each lock file."""
+    """Return the folder with nox and uv, which are installed once for each lock file."""
     home = cache.home() / f"tools-{cache.key(sys.version, sys.prefix, lock.FILE)}"
     with cache.lock(cache.home() / ".tools.lock"):
-        # No entry of the cache, because the programs of an environment name its path.
+        # This cannot use `cache.entry`, which renames its folder, because the programs of a virtual
+        # environment contain its path.
         if not (home / "done").exists():
             shutil.rmtree(home, ignore_errors=True)
             run("creating an environment for nox", [sys.executable, "-m", "venv", str(home)])

@@ -15,24 +15,20 @@ ROOT = Path(__file__).parents[2]
 
 
 class Stage(NamedTuple):
-    """Jobs that may run at the same time.
+    """A group of nox jobs that may run at the same time."""
 
-    jobs: label in the output -> arguments of nox.
-    at_once: the largest number of jobs that run at the same time, or None for all.
-    """
-
+    # The label of each job in the output -> the arguments of nox.
     jobs: dict[str, list[str]]
+    # The largest number of jobs that run at the same time, or None for all.
     at_once: int | None = None
 
 
 class Request(NamedTuple):
-    """The arguments of `./dev test`: [TIER] [FOR NOX] [-- FOR PYTEST].
+    """The parsed arguments of `./dev test`: [TIER] [FOR NOX] [-- FOR PYTEST]."""
 
-    tier: units, quick, full or long; or ANY_TIER if tests are selected only by name or path.
-    shards: the shards to run, if the tier is long.
-    """
-
+    # units, quick, full or long; or ANY_TIER if tests are selected only by name or path.
     tier: str
+    # The shards to run, if the tier is long.
     shards: list[str]
     for_nox: list[str]
     for_pytest: list[str]
@@ -44,17 +40,17 @@ class Request(NamedTuple):
 
     @property
     def whole_shards(self) -> list[str]:
-        """The shards of which all tests will run. Any further argument might leave tests out."""
+        """The shards whose tests will all run; empty if further arguments might skip tests."""
         return [] if self.for_nox or self.for_pytest else self.shards
 
 
 ANY_TIER = "any"
 _UNITS = {"checks": ["-s", "lint", "types"], "units": ["-s", "units"]}
-# The API tests mostly wait. Each worker has a control plane of its own, and gets whole files, whose
-# tests share expensive fixtures.
+# The API tests mostly wait, so they run in parallel. Each worker starts its own control plane, and
+# gets whole files, because the tests of a file share expensive fixtures.
 _API_WORKERS = ("--numprocesses=3", "--dist=loadfile")
-# The virtual machine has a stage of its own, because on a busy host the guest is too slow: its
-# kernel gives up a Bluetooth radio that does not answer within 2 s.
+# The virtual machine runs in a stage of its own, because the guest is too slow on a busy host: its
+# kernel gives up on a Bluetooth radio that does not answer within 2 s.
 _STAGES = {
     "units": [Stage(_UNITS)],
     "quick": [
@@ -73,7 +69,8 @@ _STAGES = {
         Stage({"vm": ["-s", "e2e"]}),
     ],
 }
-# These replace the last stage of full. A guest under User-Mode Linux needs only one core.
+# Under User-Mode Linux, these stages replace the last stage of the tier full. Such a guest needs
+# only one core, so two can run at once.
 _FULL_UNDER_UML = [
     Stage({name: ["-s", name, "--", "--qemu-tests=without"] for name in ("lab", "cluster")}),
     Stage({"qemu": ["-s", "e2e", "--", "--qemu-tests=only"]}),
@@ -128,7 +125,7 @@ def stages(request: Request, *, uml: bool = False, cores: int = 2) -> list[Stage
 
 
 def _shard_stages(request: Request, *, uml: bool, cores: int) -> list[Stage]:
-    """Return one stage with the shards that need one core, and a stage for each other shard."""
+    """Return one stage for all shards that need a single core, and a stage for each other shard."""
     known = shards()
 
     def job(name: str) -> list[str]:
@@ -160,7 +157,10 @@ def _names_tests(argument: str) -> bool:
 
 
 def extras(words: Sequence[str]) -> list[needs.Need]:
-    """Return what these arguments of nox and pytest need beyond the lab."""
+    """Return the extra programs and files that these arguments of nox and pytest need.
+
+    `needs.LAB` is not included.
+    """
     named = [shard for name, shard in shards().items() if {name, f"--tier={name}"} & {*words}]
     keys = [key for shard in named for key in shard.needs]
     keys += [key for end, key in _EXTRAS.items() if any(word.endswith(end) for word in words)]

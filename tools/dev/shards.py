@@ -16,7 +16,7 @@ ALL_CORES = "all cores"
 
 
 class Shard(NamedTuple):
-    """One table of tests/shards.toml, whose first lines explain the fields."""
+    """One group of the long tests, from tests/shards.toml. That file explains the fields."""
 
     runs: str
     minutes: int

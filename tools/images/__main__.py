@@ -11,7 +11,7 @@ from tools.images.buildah import MACHINES, NATIVE, BuildError
 
 
 def main() -> int:
-    """Return the exit status."""
+    """Build the images that the command line names, and return the exit status."""
     parser = argparse.ArgumentParser(prog="nox -s images --", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(build.names()))
     parser.add_argument(

@@ -1,4 +1,4 @@
-"""Provide the base image: from the registry, or made from Debian's packages where none is reachable."""
+"""Provide the base image: pull it, or build it from Debian's packages if the pull fails."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ echo "deb {mirrors.DEBIAN} {SUITE} main" >"$1/etc/apt/sources.list"
 
 
 def provide(architecture: str = buildah.NATIVE) -> None:
-    """Make sure that buildah's storage for this architecture has the base image."""
+    """Make sure that buildah's storage for this architecture contains the base image."""
     if buildah.run("images", "--quiet", "--filter", f"reference={NAME}", architecture=architecture):
         return
     try:

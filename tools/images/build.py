@@ -55,7 +55,7 @@ def archive(name: str, architecture: str = NATIVE) -> Path:
 
 
 def archives() -> list[Path]:
-    """Return the archive of each image for this machine."""
+    """Return the OCI archive of each image, for this machine's architecture."""
     return [archive(name) for name in names()]
 
 
@@ -70,7 +70,10 @@ def copy_for_users(name: str, architecture: str = NATIVE) -> Path:
 
 
 def _content(name: str) -> Iterator[str | Path]:
-    """Yield the files that determine an image, each after its name."""
+    """Yield the inputs of an image's cache key: its name, its Containerfile and the copied files.
+
+    Each copied file follows its relative path.
+    """
     yield reference(name)
     recipe = RECIPES / name / "Containerfile"
     yield recipe
@@ -142,7 +145,7 @@ def image(
             "--pull-never",
             "--network=host",
             f"--arch={architecture}",
-            # The times of the files are part of the image.
+            # Use a fixed time, because the times of the files are part of the image.
             "--timestamp=0",
             *volumes,
             *options,

@@ -26,10 +26,9 @@ class BuildError(Exception):
 def run(*arguments: str | Path, architecture: str = NATIVE, silent: bool = False) -> str:
     """Run a buildah command and return its standard output. Its messages go to stderr.
 
-    `silent` is for a command whose failure is expected, and discards the messages.
-
-    Each architecture has a storage of its own, because their images have the same names.
-    The isolation `chroot` needs no container runtime. Raises BuildError.
+    `silent` discards the messages, for a command that is expected to fail. Each architecture uses a
+    separate storage, because the names of their images are the same. buildah runs with the
+    isolation `chroot`, which needs no container runtime. Raises BuildError.
     """
     environment = {**os.environ, "BUILDAH_ISOLATION": "chroot"}
     verb, *rest = map(str, arguments)
@@ -51,10 +50,11 @@ def run(*arguments: str | Path, architecture: str = NATIVE, silent: bool = False
 
 
 def _limits() -> Iterator[str]:
-    """Yield the options with limits that a process without CAP_SYS_RESOURCE can set.
+    """Yield --ulimit options for buildah that a process without CAP_SYS_RESOURCE can set.
 
-    buildah 1.39 raises them for each step, which fails in many containers. 1.28 first lowers its own
-    number of processes to the kernel's pid_max, which is 32768 by default.
+    Without them, buildah 1.39 raises the limits for each step, which fails in many containers.
+    buildah 1.28 first lowers its own limit of processes to the kernel's pid_max, which is 32768 by
+    default.
     """
     for name, kind in (("nofile", resource.RLIMIT_NOFILE), ("nproc", resource.RLIMIT_NPROC)):
         limit = min(most for most in (resource.getrlimit(kind)[1], 32768) if most >= 0)
@@ -69,7 +69,10 @@ def _command(architecture: str, driver: str) -> list[str]:
 
 @cache
 def _driver() -> str:
-    """Return `overlay` if it works here, or else `vfs`, which copies all files for each layer."""
+    """Return buildah's storage driver: `overlay` if it works here, or else `vfs`.
+
+    `vfs` copies all files for each layer.
+    """
     command = [*_command(NATIVE, "overlay"), "info"]
     result = subprocess.run(command, capture_output=True, check=False)
     return "vfs" if result.returncode else "overlay"

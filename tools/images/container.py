@@ -27,9 +27,9 @@ class Container:
         return next(self.root.glob("opt/venv/lib/python*/site-packages"), self.root / "none")
 
     def run(self, *command: str, options: Sequence[str] = ()) -> str:
-        """Return the output of a command. Raises BuildError if it fails.
+        """Run a command in the container and return its output. Raises BuildError if it fails.
 
-        `options` are those of `buildah run`.
+        `options` are passed to `buildah run`.
         """
         arguments = (*options, self.name, "--", *command)
         return buildah.run("run", *arguments, architecture=self.architecture)
@@ -39,7 +39,8 @@ class Container:
 def create(image: str, architecture: str = buildah.NATIVE) -> Iterator[Container]:
     """Yield a container made from the image with this name, and delete it afterwards."""
     run = partial(buildah.run, architecture=architecture)
-    # Not by its name in buildah's storage, which the last build of any checkout has.
+    # Use the archive and not the image's name in buildah's storage. That name refers to the last
+    # build of any checkout.
     archive = f"oci-archive:{build.archive(image, architecture)}"
     name = run("from", "--quiet", f"--arch={architecture}", f"--name={uuid4().hex}", archive)
     try:

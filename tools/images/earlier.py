@@ -12,7 +12,8 @@ from tempfile import TemporaryDirectory
 from tools import cache
 from tools.images import build
 
-# Not the version, which an earlier commit can share with this checkout.
+# The images get this tag and not their version, because an earlier commit can have the same version
+# as this checkout.
 TAG = "earlier"
 _UNTAGGED_RELEASE = "8b932600"  # 0.3.0
 
@@ -37,12 +38,12 @@ def _make(commit: str, folder: Path) -> None:
 
 
 def with_tag(manifests: str) -> str:
-    """Return the manifests with the names under which the images are exported."""
+    """Return the manifests with each image renamed to NAME:earlier, the tag of the built images."""
     return re.sub(r"( image: )(?:\S+/)?([\w-]+)[:@]\S+", rf"\1\2:{TAG}", manifests)
 
 
 def newest_release() -> str:
-    """Return the tag of the newest release, or the commit of the last one that had no tag."""
+    """Return the git tag of the operator's newest release, or the commit of 0.3.0 without a tag."""
     tags = _git("tag", "--list", "operator-*", "--sort=-version:refname")
     return tags.partition("\n")[0] or _UNTAGGED_RELEASE
 

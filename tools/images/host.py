@@ -1,7 +1,7 @@
-"""Give the steps of a build this machine's settings for apt, pip and certificates.
+"""Give the steps of an image build this machine's settings for apt, pip and certificates.
 
-They are mounted during the build, over files that the base image has: buildah would leave an empty
-file in the image for a path that does not exist.
+The settings are mounted during the build, over paths that exist in the base image. For a path that
+does not exist, buildah would leave an empty file in the image.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _SOURCES = (
 
 @contextmanager
 def volumes() -> Iterator[list[str]]:
-    """Write the settings to files; yields the options of `buildah build` that mount them."""
+    """Write the host's settings to files, and yield the `buildah build` options that mount them."""
     with files() as paths:
         yield [
             f"--volume={source}:{target}{':ro' * source.is_file()}"
@@ -38,7 +38,10 @@ def volumes() -> Iterator[list[str]]:
 
 @contextmanager
 def files() -> Iterator[dict[str, Path]]:
-    """Write the settings to files; yields the file or folder for each path in an image."""
+    """Write the host's settings to temporary files, and yield where each has to be mounted.
+
+    The result maps a path in the image to a file or folder on the host.
+    """
     with TemporaryDirectory() as folder:
         apt = Path(folder, "apt.conf")
         home = Path(folder, "home")

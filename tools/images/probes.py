@@ -1,4 +1,4 @@
-"""Print how many probes the kubelet runs on an idle node, beside those of the last release."""
+"""Print how many probes the kubelet runs on an idle node, compared with the last release."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ _DEFAULT_PERIOD = 10  # seconds, in the API of pods
 
 
 def per_minute(manifests: str) -> float:
-    """Return the number of probes that start a process in a minute, once the pods have started."""
+    """Return how many exec probes the DaemonSets in these manifests cause per minute on a node.
+
+    Startup probes are not counted.
+    """
     objects = yaml.safe_load_all(manifests)
     pods = [item["spec"]["template"]["spec"] for item in objects if item["kind"] == "DaemonSet"]
     containers = [
@@ -27,7 +30,11 @@ def per_minute(manifests: str) -> float:
 
 
 def main() -> None:
-    """Print both numbers. The cost of a probe is nearly all that of `runc exec`, whatever it runs."""
+    """Print the exec probes per minute of this checkout, and their ratio to the last release.
+
+    Counting them is enough, because `runc exec` causes nearly all of a probe's cost, whatever it
+    runs.
+    """
     release = earlier.newest_release()
     show = ["git", "-C", str(build.ROOT), "show", f"{release}:deploy/install.yaml"]
     before = per_minute(subprocess.check_output(show, text=True))

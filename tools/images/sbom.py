@@ -16,14 +16,14 @@ from tools.images import build, container
 from tools.images.buildah import NATIVE
 from tools.images.container import Container
 
-# The field of machine-readable copyright files, which begin with their format.
+# The licence field of a machine-readable copyright file. Such a file begins with "Format".
 _LICENCE = re.compile(r"^License: *(\S.*)", re.MULTILINE)
 # Other copyright files refer to Debian's copies of the usual licences.
 _COMMON_LICENCE = re.compile(r"/usr/share/common-licenses/([\w.+-]*\w)")
 
 
 def write(name: str, architecture: str = NATIVE) -> Path:
-    """Write the list of an image; returns its path.
+    """Write the software bill of materials (CycloneDX) of an image, and return its path.
 
     The same image gives the same bytes.
     """
@@ -39,7 +39,7 @@ def write(name: str, architecture: str = NATIVE) -> Path:
 
 def _validate(text: str, version: str) -> None:
     """Raise ValueError if this is not a valid document of this CycloneDX version."""
-    # Only the session `sbom` has this package.
+    # Import here, because this package is installed only in the nox session `sbom`.
     from cyclonedx.schema import SchemaVersion
     from cyclonedx.validation.json import JsonStrictValidator
 
@@ -63,7 +63,7 @@ def _debian_packages(created: Container) -> dict[str, Any]:
             f"--cdx-serialnumber={identifier}",
             "--timestamp=1970-01-01T00:00:00+00:00",
         ]
-        # Its warnings are about packages without a maintainer's name.
+        # Hide debsbom's warnings, which are about packages without a maintainer's name.
         subprocess.run(command, stderr=subprocess.DEVNULL, check=True)
         document: dict[str, Any] = json.loads(Path(folder, "sbom.cdx.json").read_text())
     for component in document["components"]:
@@ -81,9 +81,10 @@ def debian_licences(package: str, text: str) -> list[dict[str, Any]]:
 
 
 def _collect(root: Path, folder: Path) -> None:
-    """Write what debsbom reads: one list of all packages, and their copyright files.
+    """Write the input of debsbom to `folder`: a dpkg status file, and the copyright files.
 
-    The images have single files of packages, and status.d has the entries of these packages.
+    The images contain only single files of Debian packages. status.d in the image lists these
+    packages.
     """
     entries = sorted(root.glob("var/lib/dpkg/status.d/*"))
     status = folder / "var/lib/dpkg/status"
@@ -122,7 +123,7 @@ def _licences(wheel: Distribution) -> Iterator[dict[str, Any]]:
 
 
 def main() -> None:
-    """Write the lists of all images and print their paths."""
+    """Write the software bill of materials of each image, and print the paths."""
     for name in build.names():
         print(write(name))
 

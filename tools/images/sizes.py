@@ -21,10 +21,11 @@ _FOLDER = re.compile(
 
 @dataclass(frozen=True)
 class Layer:
-    """One layer of an image. `compressed` is its size in bytes, `folders` the sizes unpacked."""
+    """One layer of an image, with its sizes in bytes."""
 
     digest: str
     compressed: int
+    # The unpacked size of the files in each folder.
     folders: Counter[str]
 
 

@@ -16,7 +16,7 @@ DIST = ROOT / "dist"
 
 
 def main() -> int:
-    """Return the exit status."""
+    """Build or upload the release that the command line names, and return the exit status."""
     parser = argparse.ArgumentParser(prog="./dev nox -s package|publish --", description=__doc__)
     parser.add_argument("step", choices=("package", "publish"), help=argparse.SUPPRESS)
     tags = [f"{name}-{version}" for name, version in release.versions().items()]

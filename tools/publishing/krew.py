@@ -14,12 +14,12 @@ import yaml
 from tools.publishing.locations import ROOT, Locations
 
 PROGRAM = "kubectl-bluetooth"
-# zipapp's own would drop the exit status.
+# The content of __main__.py. The file that zipapp generates would drop the exit status.
 _MAIN = "from kubectl_bluetooth.__main__ import main\nraise SystemExit(main())\n"
 
 
 def build(wheel: Path, version: str, folder: Path, locations: Locations) -> None:
-    """Write the archive and bluetooth.yaml to `folder`."""
+    """Write the plugin's archive and its krew manifest, bluetooth.yaml, to `folder`."""
     with TemporaryDirectory() as modules, TemporaryDirectory() as content:
         install = ["uv", "pip", "install", "--quiet", "--python-version=3.11"]
         subprocess.run([*install, f"--target={modules}", wheel], check=True)

@@ -11,7 +11,10 @@ ROOT = Path(__file__).parents[2]
 
 @dataclass(frozen=True)
 class Locations:
-    """Each is empty until the project controls such a place."""
+    """The addresses of the project's public git repository, image registry and manual.
+
+    A field is empty until the project controls such a place.
+    """
 
     repository: str
     registry: str
@@ -19,16 +22,16 @@ class Locations:
 
     @staticmethod
     def read() -> Locations:
-        """Return the setting of this repository."""
+        """Return the locations from `[tool.publishing]` in pyproject.toml."""
         project = tomllib.loads((ROOT / "pyproject.toml").read_text())
         return Locations(**project["tool"]["publishing"])
 
     @property
     def is_local(self) -> bool:
-        """Whether the registry is on this computer, and so has no TLS."""
+        """Whether the registry is on this computer, and therefore uses no TLS."""
         return self.registry.startswith("localhost:")
 
     def problems(self) -> list[str]:
-        """Return what has to be set before a release."""
+        """Return a message for each location that still has to be set before a release."""
         unset = (name for name, value in asdict(self).items() if not value)
         return [f"Set {name} in [tool.publishing] of pyproject.toml." for name in unset]

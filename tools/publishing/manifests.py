@@ -1,6 +1,6 @@
 """Make the manifests and the chart of a release, which name the public locations.
 
-Those in the repository name the images that `./install` builds.
+The manifests and the chart in the repository name the images that `./install` builds instead.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from tools.render_manifests import CHART, DEPLOY, SOURCES
 
 
 def with_locations(text: str, locations: Locations) -> str:
-    """Return a manifest or the chart's values with the registry, and with links to the manual."""
+    """Return a manifest or the chart's values, changed to use the public registry and manual."""
     text = re.sub(
         r"( (?:image|registry): )docker\.io/library\b", rf"\g<1>{locations.registry}", text
     )

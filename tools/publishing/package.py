@@ -1,4 +1,7 @@
-"""Build everything that a tag releases, without credentials. Each part of `uploads` has a folder."""
+"""Build everything that a git tag releases. This needs no credentials.
+
+The result contains one folder for each entry of `uploads.PARTS` that the tag needs.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ from tools.publishing.locations import ROOT, Locations
 
 
 def package(tag: str, dist: Path, locations: Locations, architectures: Sequence[str]) -> None:
-    """Fill `dist`, which must not exist."""
+    """Build the files of the release `tag` into the folder `dist`, which must not exist yet."""
     name, _, version = tag.rpartition("-")
     (dist / "files").mkdir(parents=True)
     with tempfile.TemporaryDirectory() as folder:
@@ -36,10 +39,14 @@ def package(tag: str, dist: Path, locations: Locations, architectures: Sequence[
 
 
 def for_index(tag: str, folder: Path, locations: Locations) -> Path:
-    """Copy the tag's package into the folder, with a README whose links lead to the repository."""
+    """Copy the tag's package to `folder` for PyPI, and return `folder`.
+
+    The links in the copied README lead to the public repository.
+    """
     source = Path("packages", tag.rpartition("-")[0])
     shutil.copytree(ROOT / source, folder, dirs_exist_ok=True)
-    shutil.copy(ROOT / ".gitignore", folder)  # hatch leaves these files out
+    # Hatch leaves out the files that .gitignore lists.
+    shutil.copy(ROOT / ".gitignore", folder)
     text = manual.with_absolute_links(source / "README.md", f"{locations.repository}/blob/{tag}")
     (folder / "README.md").write_text(text)
     return folder

@@ -40,13 +40,13 @@ def images(tag: str, dist: Path, locations: Locations) -> None:
 
 
 def wheels(_tag: str, dist: Path, _locations: Locations) -> None:
-    """Upload to PyPI, which trusts the workflow and needs no stored token."""
+    """Upload the wheels to PyPI, which trusts the workflow and needs no stored token."""
     check = "--check-url=https://pypi.org/simple"
     _run("uv", "publish", "--trusted-publishing=always", check, *(dist / "wheels").iterdir())
 
 
 def files(tag: str, dist: Path, locations: Locations) -> None:
-    """Attach manifests, lists of packages, and the plugin for krew to a release on GitHub."""
+    """Attach the manifests, the bills of materials and the krew plugin to a GitHub release."""
     where = (f"--repo={locations.repository}", tag)
     if subprocess.run(["gh", "release", "view", *where], capture_output=True).returncode:
         _run("gh", "release", "create", "--verify-tag", "--notes=", *where)
@@ -54,12 +54,12 @@ def files(tag: str, dist: Path, locations: Locations) -> None:
 
 
 def manual(_tag: str, dist: Path, _locations: Locations) -> None:
-    """Replace the branch gh-pages."""
+    """Publish the built manual by replacing the branch gh-pages."""
     _run("gh", "auth", "setup-git")
     _run("ghp-import", "--no-jekyll", "--no-history", "--push", "--force", dist / "manual")
 
 
-# In the order of the upload: nothing names an image that is not there yet.
+# The parts are uploaded in this order, so that nothing names an image that is not there yet.
 PARTS: dict[str, Callable[[str, Path, Locations], None]] = {
     part.__name__: part for part in (images, wheels, files, manual)
 }

@@ -1,4 +1,4 @@
-"""Samples of `kubectl bluetooth migrate`: its backup, and its copies of the Go operator's Secrets."""
+"""Samples of `kubectl bluetooth migrate`: its backup, and its copies of liken's Secrets."""
 
 from __future__ import annotations
 

@@ -40,7 +40,8 @@ from .files import write_json
 
 MIRROR = replace(gamepad.MIRROR, frames=4, rumble=True, can_rumble=True, joystick=2)
 OBSERVED = replace(gamepad.OBSERVED, peripherals=(PeripheralState(PAD.colons, (MIRROR,)),))
-# The first and the last slot. No two values are equal, so that a reader cannot confuse them.
+# The effects use the first and the last slot. No two values are equal, so that a test notices a
+# reader that confuses them.
 EFFECTS = Effects(
     {
         0: Effect(strong=40_000, weak=2000, delay=250, length=500),
@@ -75,7 +76,10 @@ def _prepared(cdi_folder: Path) -> Prepared:
 
 
 def _with_a_place(folder: Path) -> Prepared:
-    """A lone pad of a request for several, in a pod with a user namespace."""
+    """Return a prepared device that takes the first place of a request for several gamepads.
+
+    It is the only gamepad of that request, and its pod uses a user namespace.
+    """
     asked = {"discovery": ["names", "joydev"], "order": "connected", "hostUsers": False}
     parameters = decode(Parameters, asked)
     kind = input_kind_of(gamepad.world(), PAD)
@@ -86,7 +90,7 @@ def _with_a_place(folder: Path) -> Prepared:
 
 
 def _handover() -> Iterator[tuple[str, dict[str, str]]]:
-    """Yield each packet for a mirror that rumbles, and the content of its descriptor in hex."""
+    """Yield each handover packet for a mirror with rumble, with its descriptor's content in hex."""
     mirror_id = MirrorId(PAD.colons, MIRROR.snapshot.fingerprint)
     parent, child = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with parent, child, TemporaryFile() as file:
@@ -103,6 +107,7 @@ def _handover() -> Iterator[tuple[str, dict[str, str]]]:
         child.close()
         while (received := socket.recv_fds(parent, 1 << 16, 1))[0]:
             packet = received[0].decode()
-            for fd in received[1]:  # a packet without one only removes an earlier descriptor
+            # A packet without a descriptor only removes an earlier descriptor.
+            for fd in received[1]:
                 yield packet.split()[0], {"packet": packet, "hex": os.pread(fd, 1 << 16, 0).hex()}
                 os.close(fd)

@@ -1,4 +1,4 @@
-"""The file of a sample that the product sends to another program instead of writing it to disk."""
+"""Write a sample of a document that the product sends to another program and not to a file."""
 
 from __future__ import annotations
 

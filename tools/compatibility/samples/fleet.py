@@ -1,4 +1,4 @@
-"""Samples of what several nodes agree by: the leader's Lease, and the number of a pairing."""
+"""Samples of the data that coordinates nodes: the leader's Lease, and a Secret's pairing number."""
 
 from __future__ import annotations
 
@@ -17,5 +17,6 @@ def write(folder: Path) -> None:
     """Write the samples to a folder."""
     write_json(folder, "lease-leader", leader_manifest(NODE_REFERENCE, NAMESPACE, NOW, None))
     secret = secret_manifest(replace(BOND, pairing=7), NAMESPACE)
-    secret["metadata"]["resourceVersion"] = "8"  # from the API server; the reader compares the two
+    # The API server would set this. The reader compares it with the pairing number.
+    secret["metadata"]["resourceVersion"] = "8"
     write_json(folder, "secret-numbered", secret)

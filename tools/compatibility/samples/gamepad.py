@@ -63,7 +63,7 @@ def _prepared() -> Prepared:
 
 
 def world() -> World:
-    """Return a node with a claimed gamepad, on which a keyboard shows its passkey."""
+    """Return the `World` of a node with a claimed gamepad, and a keyboard that needs a passkey."""
     raws = values.api_objects()
     raws["PairingRequest"]["status"] = {"phase": "Open", "windowClosesAt": "2026-09-21T14:18:20Z"}
     objects = {kind: RawObject(raw) for kind, raw in raws.items()}
@@ -124,7 +124,7 @@ def write(folder: Path) -> None:
 
 
 def _handover(desired: DesiredState) -> Iterator[tuple[str, dict[str, str]]]:
-    """Yield what the relay sends to its parent: each packet, and the content of its descriptor."""
+    """Yield each packet that the relay sends to its parent, with its descriptor's content."""
     mirror_id = MirrorId(PAD.colons, SNAPSHOT.fingerprint)
     parent, child = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with parent, child, TemporaryFile() as device:

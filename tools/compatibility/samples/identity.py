@@ -16,7 +16,7 @@ from .files import write_json
 
 
 def write(folder: Path) -> None:
-    """Write the samples to a folder that has the key file."""
+    """Write the samples to `folder`, which must already contain the key file `keys`."""
     keyrings = {"identity": NO_KEYS, "identity-encrypted": Keyring.read(folder / "keys")}
     for name, keyring in keyrings.items():
         api = mock.AsyncMock()
@@ -24,5 +24,6 @@ def write(folder: Path) -> None:
         with mock.patch.object(identity, "os", urandom=lambda _: IDENTITY_KEY):
             asyncio.run(identity.stored_identity(api, NAMESPACE, keyring, RADIO))
         write_json(folder, name, api.create.call_args.args[1])
-    # Without the keys: their files have BlueZ's format, and Windows cannot check their paths out.
+    # Leave the identity keys out. Their files use BlueZ's format, and git cannot check out their
+    # paths on Windows.
     identity.write_privacy(folder, Privacy("device", frozenset({RADIO, SECOND_RADIO})), {})

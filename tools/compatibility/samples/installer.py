@@ -1,4 +1,4 @@
-"""Samples of what `./install` remembers: its ConfigMap, and the files `found` and `tags` of a node."""
+"""Samples of what `./install` stores: its ConfigMap, and a node's files `found` and `tags`."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _ROOT = Path(__file__).parents[3]
 _PREPARE = _ROOT / "deploy/components/prepare-node/prepare-node.sh"
 STATE = "var/lib/bluetooth.liken.sh"
 SWITCH = "sys/class/rfkill/rfkill0"
-TAGS = ("0.3.0-0123456789-r20260921141320", "0.3.0-0123456789")  # the last one first
+TAGS = ("0.3.0-0123456789-r20260921141320", "0.3.0-0123456789")  # the most recent first
 CHOICES = {
     "encrypted-keys": "on",
     "web": "on",
@@ -31,9 +31,9 @@ def run_steps(state: Path, commands: str) -> str:
 
 
 def run_prepare_node(root: Path, verb: str) -> str:
-    """Run prepare-node.sh on the files below `root`, and return what it has told systemd.
+    """Run prepare-node.sh on the files below `root`; return its output and its systemctl calls.
 
-    The Bluetooth service of that node is masked and stopped.
+    The fake systemctl reports the node's Bluetooth service as masked and stopped.
     """
     script = re.sub(r"(?<=[ =])/(?=(etc|run|sys|var)/)", "./", _PREPARE.read_text())
     programs = """
@@ -48,7 +48,7 @@ def _shell(script: str, *arguments: str | Path) -> str:
 
 
 def add_radio(root: Path, *, is_blocked: bool) -> None:
-    """Create the switch of a radio below `root`."""
+    """Create the sysfs files of a Bluetooth rfkill switch below `root`."""
     (root / SWITCH).mkdir(parents=True)
     (root / SWITCH / "type").write_text("bluetooth\n")
     (root / SWITCH / "soft").write_text(f"{is_blocked:d}\n")

@@ -1,4 +1,8 @@
-"""Samples of what protects a key through a restore: held keys, receipts, and `backup`'s file."""
+"""Samples of the formats that protect keys when the datastore is restored.
+
+These are the Secret of a held key, the receipts in a node's Lease, and the file that `kubectl
+bluetooth backup` writes.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +27,7 @@ from .gamepad import BOND
 
 
 def write(folder: Path) -> None:
-    """Write the samples to a folder that has the key file."""
+    """Write the samples to `folder`, which must already contain the key file `keys`."""
     own, of_held = (receipt((RADIO, PAD), digests(BOND.files), is_held=it) for it in (False, True))
     held = replace(BOND, held=of_held)
     write_json(folder, "secret-held", _secret(held))
@@ -39,7 +43,7 @@ def write(folder: Path) -> None:
         backup.backup(mock.Mock(), mock.Mock(), str(folder / "backup-keys.json"), force=False)
     (folder / "backup-keys.json").chmod(0o644)
     saved = stored.Objects(peripherals={PAD.dashes: stored.portable(blocked)})
-    (step,) = Restore(saved, stored.Objects(), has_kinds=False).plan()
+    (step,) = Restore(saved, stored.Objects(), has_crds=False).plan()
     assert isinstance(step, Step)
     write_json(folder, "secret-spec", step.body)
     found_bonds(folder, [(RADIO, PAD)])

@@ -27,7 +27,7 @@ def write(folder: Path) -> None:
 
 
 def cluster_with(secret: dict[str, Any]) -> mock.AsyncMock:
-    """Return a stand-in for the page's cluster, which lists the Secret if its type is selected."""
+    """Return a mock of the page's cluster, which lists `secret` if the selector names its type."""
     cluster = mock.AsyncMock(clock=lambda: NOW)
     cluster.settings.url = ""
     cluster.settings.has_own_tls = False

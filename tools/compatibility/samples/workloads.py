@@ -99,7 +99,10 @@ def run_use(objects: Iterable[Object], options: Options) -> list[Object]:
 
 
 def _cluster_objects() -> list[Object]:
-    """Return the gamepad, the DeviceClass, and the policies of the page and of the annotation."""
+    """Return the fixed objects that `use` reads: a gamepad, a DeviceClass and admission policies.
+
+    The policies belong to the web page and to the component claim-by-annotation.
+    """
 
     def admission(kind: str, name: str, **spec: object) -> Object:
         metadata = {"name": f"{name}.bluetooth.liken.sh", "uid": f"uid-of-{kind}"}

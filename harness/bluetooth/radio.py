@@ -144,7 +144,9 @@ class VirtualRadios(_Service):
         self.daemon.launch({"LD_PRELOAD": WITHOUT_FREE})
         # btvirt creates its other sockets only after the socket for controllers listens.
         self.daemon.wait_until(lambda: len(_sockets()) > 1, "socket for controllers")
-        self.dongles = [self._plugged.enter_context(Dongle(index=i)) for i in range(self.count)]
+        self.dongles = [
+            self._plugged.enter_context(Dongle(index=index)) for index in range(self.count)
+        ]
 
 
 def _sockets() -> list[Path]:

@@ -56,8 +56,13 @@ class Recording:
         for node in self._nodes:
             with suppress(BlockingIOError):
                 while True:
-                    queued = [Event(node.name, e.type, e.code, e.value) for e in node.read()]
-                    assert (ecodes.EV_SYN, ecodes.SYN_DROPPED) not in [e[1:3] for e in queued]
+                    queued = [
+                        Event(node.name, event.type, event.code, event.value)
+                        for event in node.read()
+                    ]
+                    assert (ecodes.EV_SYN, ecodes.SYN_DROPPED) not in [
+                        event[1:3] for event in queued
+                    ]
                     self.events += [event for event in queued if event.counts]
         return self.events[before:]
 
@@ -81,9 +86,9 @@ class Recording:
             for code in codes
             if kind == ecodes.EV_ABS or (kind == ecodes.EV_KEY and code in ecodes.BTN)
         }
-        of_media_keys = ((ecodes.EV_ABS, ecodes.ABS_VOLUME), (ecodes.EV_KEY, ecodes.BTN_0))
+        media_key_codes = ((ecodes.EV_ABS, ecodes.ABS_VOLUME), (ecodes.EV_KEY, ecodes.BTN_0))
         unused = declared - {event[:3] for event in self.events}
-        return {each for each in unused if each[1:] not in of_media_keys}
+        return {control for control in unused if control[1:] not in media_key_codes}
 
 
 async def sweep(controller: Modelled, recording: Recording) -> AsyncIterator[None]:

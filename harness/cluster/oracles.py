@@ -29,7 +29,9 @@ _NEW_APIS = {f"resource.k8s.io/{version}": True for version in ("v1", "v1beta2",
 def ask_cel(pairs: Iterable[tuple[str, Mapping[str, Any]]]) -> list[dict[str, Any]]:
     """Evaluate pairs of expression and device with Kubernetes' CEL library; see oracle/main.go."""
     program = build.program(_HERE / "oracle", "oracle", ("-trimpath", "-ldflags=-s -w"))
-    lines = (json.dumps({"expression": e, "device": device}) for e, device in pairs)
+    lines = (
+        json.dumps({"expression": expression, "device": device}) for expression, device in pairs
+    )
     done = subprocess.run(
         [program], input="\n".join(lines), capture_output=True, text=True, check=True
     )

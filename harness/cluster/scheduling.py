@@ -141,7 +141,9 @@ class Scheduling:
         condition = wait_until(
             lambda: self._condition(pod, namespace),
             f"a decision on pod {pod}",
-            accept=lambda it: it.get("status") == "True" or reason in it.get("message", ""),
+            accept=lambda scheduled: (
+                scheduled.get("status") == "True" or reason in scheduled.get("message", "")
+            ),
             seconds=_TIMEOUT,
         )
         return bool(condition.get("status") == "True")

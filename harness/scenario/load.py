@@ -145,8 +145,15 @@ async def _add_controller(api: Api, node: str, radio: Address, pad: Address) -> 
 async def _create(
     api: Api, resource: Resource, metadata: Object, status: Object, conditions: list[str]
 ) -> None:
-    holds = {"status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z", "message": "x" * 50}
-    status = {**status, "conditions": [{"type": t, "reason": t, **holds} for t in conditions]}
+    true_condition = {
+        "status": "True",
+        "lastTransitionTime": "2026-01-01T00:00:00Z",
+        "message": "x" * 50,
+    }
+    status = {
+        **status,
+        "conditions": [{"type": name, "reason": name, **true_condition} for name in conditions],
+    }
     await api.apply(resource, {"metadata": metadata, "spec": {}})
     await api.apply_status(resource, {"metadata": {"name": metadata["name"]}, "status": status})
 

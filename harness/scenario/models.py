@@ -82,7 +82,13 @@ async def compare_every_control(scenario: Scenario) -> None:
 
         async def compare() -> None:
             expected = "the same events in the pod and on the input nodes"
-            await until(expected, both, lambda e: e[0] == e[1], logs=scenario.logs, seconds=30)
+            await until(
+                expected,
+                both,
+                lambda events: events[0] == events[1],
+                logs=scenario.logs,
+                seconds=30,
+            )
 
         async for _ in sweep(modelled(scenario), recording):
             if len(recording.events) >= compared + _AHEAD:

@@ -19,7 +19,7 @@ def traefik(kubeconfig: Path, namespace: str, log: Path) -> Iterator[dict[int, i
     """
     with ExitStack() as stack:
         free = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(2)]
-        plain, secure = (it.getsockname()[1] for it in free)
+        plain, secure = (listener.getsockname()[1] for listener in free)
     options = (
         "--global.checkNewVersion=false",
         "--global.sendAnonymousUsage=false",

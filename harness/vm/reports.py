@@ -75,7 +75,9 @@ class Receiver:
     def running(self) -> str | None:
         """Return the test that has begun and not ended, if any."""
         with self._changed:
-            running = (name for name, it in self._items.items() if it.begun and not it.ended)
+            running = (
+                name for name, state in self._items.items() if state.begun and not state.ended
+            )
             return next(running, None)
 
     def _take(self, message: dict[str, Any]) -> None:

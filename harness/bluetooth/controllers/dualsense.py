@@ -93,7 +93,9 @@ class DualSensePeer(ClassicHidPeer):
     # -- reports
 
     def _button(self, name: str, down: bool) -> None:
-        number = next((n for n, known in self.pad.buttons_map.items() if known == name), None)
+        number = next(
+            (index for index, button in self.pad.buttons_map.items() if button == name), None
+        )
         if number is None:
             raise RefusedError(f"no button {name}")
         channel = self.hid.l2cap_intr_channel

@@ -145,7 +145,7 @@ def descriptor(reports: Sequence[Report]) -> bytes:
     """Return the report descriptor, with a collection for each report."""
     return b"".join(
         _collection(
-            report.application, _item(_ID, report.number), *(f.items for f in report.fields)
+            report.application, _item(_ID, report.number), *(field.items for field in report.fields)
         )
         for report in reports
     )
@@ -185,5 +185,5 @@ def _items(*parts: tuple[int, int]) -> bytes:
 def _item(tag: int, value: int) -> bytes:
     """Encode a short item of a report descriptor. Logical minimum and maximum are signed."""
     bits = value.bit_length() + (tag in (_LOW, _HIGH))
-    code, size = next(each for each in ((1, 1), (2, 2), (3, 4)) if bits <= 8 * each[1])
+    code, size = next(encoding for encoding in ((1, 1), (2, 2), (3, 4)) if bits <= 8 * encoding[1])
     return bytes([tag | code]) + value.to_bytes(size, "little")

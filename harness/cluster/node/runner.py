@@ -301,7 +301,7 @@ class Node:
         wait_until(
             look,
             expected,
-            accept=lambda it: it is True,
+            accept=lambda result: result is True,
             seconds=timeout,
             interval=_POLL,
             error=failure,

@@ -20,7 +20,9 @@ def rows(files: Mapping[str, Any]) -> Iterator[str]:
     """
     totals: defaultdict[str, Counter[str]] = defaultdict(Counter)
     for path, file in files.items():
-        totals[Path(path).parts[1]].update({n: file["summary"][n] for c in _COLUMNS for n in c})
+        totals[Path(path).parts[1]].update(
+            {key: file["summary"][key] for column in _COLUMNS for key in column}
+        )
     yield f"{'package':18}{'lines':>20}{'branches':>20}"
     for package, total in sorted(totals.items()):
         cells = (

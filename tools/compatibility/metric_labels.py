@@ -58,7 +58,10 @@ def label_values() -> set[Item]:
         *_scraped(liken=False),
         *_scraped(liken=True),
         *(Item("label", name, value) for name, values in unscraped.items() for value in values),
-        *(Item("liken-label", "bluetooth_disconnects_total{reason}", it) for it in disconnects),
+        *(
+            Item("liken-label", "bluetooth_disconnects_total{reason}", reason)
+            for reason in disconnects
+        ),
     }
 
 
@@ -69,7 +72,9 @@ def _scraped(*, liken: bool) -> Iterator[Item]:
         asyncio.run(_count_actions(metrics))
         for world in _worlds():
             metrics.observing(mock.Mock(return_value=world))()
-            for sample in (it for family in metrics.registry.collect() for it in family.samples):
+            for sample in (
+                sample for family in metrics.registry.collect() for sample in family.samples
+            ):
                 yield from (
                     Item(kind, f"{sample.name}{{{label}}}", str(value))
                     for label, value in sample.labels.items()

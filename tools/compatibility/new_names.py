@@ -21,7 +21,11 @@ def exported() -> Iterator[str]:
     object under that name.
     """
     modules = list(public_modules())
-    listed = {(n, id(getattr(m, n))) for m in modules for n in getattr(m, "__all__", ())}
+    listed = {
+        (name, id(getattr(module, name)))
+        for module in modules
+        for name in getattr(module, "__all__", ())
+    }
     for module in modules:
         own = getattr(module, "__all__", None)
         if own is not None:

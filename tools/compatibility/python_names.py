@@ -193,4 +193,10 @@ def old_parameters(function: Any) -> list[inspect.Parameter]:
     present = inspect.signature(function).parameters.values()
     keyword = inspect.Parameter.KEYWORD_ONLY
     ignored = (inspect.Parameter(old, keyword, default=None) for old in row if not row[old])
-    return [*(it.replace(name=names.get(it.name, it.name)) for it in present), *ignored]
+    return [
+        *(
+            parameter.replace(name=names.get(parameter.name, parameter.name))
+            for parameter in present
+        ),
+        *ignored,
+    ]

@@ -9,8 +9,11 @@ from inspect import Parameter, Signature
 def as_text(signature: Signature) -> str:
     """Return a signature without types, and with `...` for each default value."""
     bare = [
-        each.replace(annotation=each.empty, default=each.empty if each.default is each.empty else 0)
-        for each in signature.parameters.values()
+        parameter.replace(
+            annotation=parameter.empty,
+            default=parameter.empty if parameter.default is parameter.empty else 0,
+        )
+        for parameter in signature.parameters.values()
     ]
     return str(Signature(bare)).replace("=0", "=...")
 
@@ -25,13 +28,15 @@ def accepts(new: Signature, text: str) -> bool:
     function = ast.parse(f"def old{text}: ...").body[0]
     assert isinstance(function, ast.FunctionDef)
     old = function.args
-    nameless, named = ([each.arg for each in part] for part in (old.posonlyargs, old.args))
-    keywords = [each.arg for each in old.kwonlyargs]
+    nameless, named = (
+        [parameter.arg for parameter in part] for part in (old.posonlyargs, old.args)
+    )
+    keywords = [parameter.arg for parameter in old.kwonlyargs]
     required = [
         name for name, default in zip(keywords, old.kw_defaults, strict=True) if not default
     ]
     positions = nameless + named
-    kinds = {each.kind for each in new.parameters.values()}
+    kinds = {parameter.kind for parameter in new.parameters.values()}
     if (old.vararg and Parameter.VAR_POSITIONAL not in kinds) or (
         old.kwarg and Parameter.VAR_KEYWORD not in kinds
     ):

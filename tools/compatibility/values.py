@@ -15,7 +15,7 @@ CREATED = "2026-09-21T14:13:00Z"
 NODE = "den"
 NAMESPACE = "bluetooth-system"
 NODE_REFERENCE = {"apiVersion": "v1", "kind": "Node", "name": NODE, "uid": "node-uid"}
-RADIO, PAD, KEYBOARD = (Address(f"02:00:00:00:00:0{n}") for n in (1, 2, 3))
+RADIO, PAD, KEYBOARD = (Address(f"02:00:00:00:00:0{digit}") for digit in (1, 2, 3))
 SECOND_RADIO = Address("02:00:00:00:00:0A")
 CLAIM = ClaimRef("games", "pad", "11111111-1111-4111-8111-111111111111")
 ENDING_CLAIM = ClaimRef("games", "ending", "22222222-2222-4222-8222-222222222222")
@@ -58,7 +58,9 @@ _PAD = Device(
     appearance=0x03C4,
     icon="input-gaming",
     modalias="usb:v1209p0001d8100",
-    uuids=frozenset(f"0000{n:04x}-0000-1000-8000-00805f9b34fb" for n in range(0x1100, 0x1900)),
+    uuids=frozenset(
+        f"0000{profile:04x}-0000-1000-8000-00805f9b34fb" for profile in range(0x1100, 0x1900)
+    ),
     paired=True,
     bonded=True,
     trusted=True,

@@ -28,12 +28,14 @@ from .gamepad import BOND
 
 def write(folder: Path) -> None:
     """Write the samples to `folder`, which must already contain the key file `keys`."""
-    own, of_held = (receipt((RADIO, PAD), digests(BOND.files), is_held=it) for it in (False, True))
-    held = replace(BOND, held=of_held)
+    own_receipt, held_receipt = (
+        receipt((RADIO, PAD), digests(BOND.files), is_held=is_held) for is_held in (False, True)
+    )
+    held = replace(BOND, held=held_receipt)
     write_json(folder, "secret-held", _secret(held))
     encrypted = Keyring.read(folder / "keys").encrypt(held, _secret(held))
     write_json(folder, "secret-held-encrypted", encrypted)
-    write_json(folder, "lease-receipts", _lease(frozenset({own, of_held})))
+    write_json(folder, "lease-receipts", _lease(frozenset({own_receipt, held_receipt})))
     adapter = api_objects()["Adapter"]
     peripheral = api_objects()["Peripheral"]
     blocked = {**peripheral, "spec": {"alias": "Sofa Pad", "trusted": False}}

@@ -85,7 +85,10 @@ class LeHidPeer(Peer):
         self.lost_keys = False
         self.described_on: Any = None  # the last link on which the report map was read
         self.advertising: asyncio.Task[None] | None = None
-        self.advertised, self.battery_read = asyncio.Event(), asyncio.Event()
+        # Set each time the advertising starts.
+        self.advertised = asyncio.Event()
+        # Set when the host reads the battery level.
+        self.battery_read = asyncio.Event()
         self.reports = {report[0]: _report(report[0], report[1:]) for report in self.at_rest()}
         next(iter(self.reports.values())).on("subscription", self._subscribed)
         device.add_services(self._services())
@@ -177,7 +180,10 @@ class LeHidPeer(Peer):
     async def hold_key(self) -> None:
         host = self.device.host
         usual_provider = host.long_term_key_provider
-        self.key_asked, self.key_refused = asyncio.Event(), asyncio.Event()
+        # Set when the host asks for the key.
+        self.key_asked = asyncio.Event()
+        # Set by `refuse_key`, which lets the answer go out.
+        self.key_refused = asyncio.Event()
 
         async def refuse_once(*_: Any) -> None:
             host.long_term_key_provider = usual_provider

@@ -43,7 +43,10 @@ def indented(text: str) -> str:
     For GitHub, that content is aligned with the first word of the item.
     """
     lines = []
-    width, fenced = 0, False  # width of the marker of the current list item, such as 3 for "1. "
+    # The width of the marker of the current list item, such as 3 for "1. ".
+    width = 0
+    # Whether the current line is in a fenced code block.
+    fenced = False
     for line in text.split("\n"):
         marker = re.match(r"(?:[*-]|\d+\.) +", line)
         if line.startswith("```"):

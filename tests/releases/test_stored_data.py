@@ -190,7 +190,7 @@ def test_a_lease_names_the_radios_of_its_node(since_format_2) -> None:
     lease = parse_lease(since_format_2.json("lease"))
     assert (lease.name, lease.radios) == (NODE, {RADIO})
     assert lease.renewed == "2026-09-21T14:13:20.000000Z"
-    assert lease.elects == (since_format_2.release != "9ec6a35")
+    assert lease.joins_election == (since_format_2.release != "9ec6a35")
 
 
 def test_a_ledger_has_its_pairings_and_its_tickets(data) -> None:

@@ -15,7 +15,7 @@ from tools.compatibility.values import NODE
 def test_the_leaders_lease_has_its_name_and_its_holder(stored) -> None:
     lease = parse_lease(stored.json("lease-leader"))
     assert (lease.name, lease.holder, lease.radios) == (names.LEADER_LEASE, NODE, set())
-    assert (lease.renewed, lease.elects) == ("2026-09-21T14:13:20.000000Z", True)
+    assert (lease.renewed, lease.joins_election) == ("2026-09-21T14:13:20.000000Z", True)
 
 
 def test_a_secret_has_the_number_of_its_pairing(stored) -> None:

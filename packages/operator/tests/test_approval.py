@@ -7,7 +7,7 @@ from bluetooth_operator import names
 from bluetooth_operator.plan.actions import Adopt, FinishUnpairing, SetBlocked, SetPowered
 from bluetooth_operator.plan.claims.relay import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
-from bluetooth_operator.plan.controllers.blocking import unwanted
+from bluetooth_operator.plan.controllers.blocking import devices_to_block
 from bluetooth_operator.plan.pairing.approval import approved_device
 from bluetooth_operator.plan.pairing.window import MAX_OPEN, desired_windows, has_to_wait
 from bluetooth_operator.plan.peripherals import peripherals
@@ -59,7 +59,7 @@ def test_a_blocked_controller_is_not_offered_to_the_scheduler(build):
 def test_a_radio_is_switched_on_only_after_the_device_is_blocked(build, is_blocked, action):
     world = blocked(build, device=build.pad(blocked=is_blocked), adapter=build.radio(powered=False))
     assert [it for it in adapters(world) if isinstance(it, SetBlocked | SetPowered)] == [action]
-    assert list(unwanted(world, OTHER_RADIO)) == []
+    assert list(devices_to_block(world, OTHER_RADIO)) == []
 
 
 @pytest.mark.parametrize(

@@ -21,12 +21,12 @@ from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.observe.restores import Restores
 from bluetooth_operator.plan.actions import Adopt, HoldBond, SetBlocked, WriteStatus
-from bluetooth_operator.plan.controllers.blocking import unwanted
+from bluetooth_operator.plan.controllers.blocking import devices_to_block
 from bluetooth_operator.plan.controllers.trust import is_untrusted
 from bluetooth_operator.plan.leader import leader
 from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.plan.storage.ledger_and_receipts import storage
-from bluetooth_operator.plan.storage.loading_and_removal import local_bonds
+from bluetooth_operator.plan.storage.loading_and_removal import key_actions
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluezclient import BluezError
 
@@ -67,7 +67,7 @@ def stored_world(build, trusted, is_marked):
 def test_the_peripheral_decides_and_without_it_the_secret(build, trusted, is_marked, is_blocked):
     world = stored_world(build, trusted, is_marked)
     assert is_untrusted(world, PAD) is is_blocked
-    assert [device.address for device in unwanted(world, RADIO)] == [PAD] * is_blocked
+    assert [device.address for device in devices_to_block(world, RADIO)] == [PAD] * is_blocked
 
 
 @each_block
@@ -107,7 +107,7 @@ def test_the_next_process_reads_the_block_from_the_ledger(tmp_path, is_blocked):
 def test_a_held_key_is_held_with_its_block(build, is_blocked):
     ledger = Ledger({KEY: StoredPairing(digests(ON_DISK), 5, is_blocked=is_blocked)})
     world = replace(world_with(build), ledger=ledger)
-    (action,) = (action for action in local_bonds(world) if isinstance(action, HoldBond))
+    (action,) = (action for action in key_actions(world) if isinstance(action, HoldBond))
     assert parse_secret(secret_manifest(action.bond, "system")).is_blocked is is_blocked
 
 

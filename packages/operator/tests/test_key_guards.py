@@ -27,7 +27,7 @@ from bluetooth_operator.plan.keys.identity_keys import (
     identity_steps,
     ledger_entries,
 )
-from bluetooth_operator.plan.storage.loading_and_removal import local_bonds
+from bluetooth_operator.plan.storage.loading_and_removal import key_actions
 from bluetooth_operator.plan.storage.removed_bonds import removed_bonds
 from bluetooth_operator.world import Privacy
 from bluezclient import Address
@@ -84,7 +84,7 @@ IDENTITIES = {
 
 @pytest.mark.parametrize(("facts", "expected"), IDENTITIES.values(), ids=IDENTITIES)
 def test_what_happens_to_the_identity_key_of_this_node(build, facts, expected):
-    actions = list(local_bonds(identity_world(build, **facts)))
+    actions = list(key_actions(identity_world(build, **facts)))
     assert [type(action) for action in actions] == expected
     for action in actions:
         if isinstance(action, SetPrivacy):
@@ -198,7 +198,7 @@ def test_an_unpairing_removes_only_the_key_that_the_user_has_meant(build, facts,
     device = build.pad(trusted=False, connected=False)
     world = world_with(build, device=device, peripheral=RADIO, deleting=True, **facts)
     actions = [
-        *local_bonds(world),
+        *key_actions(world),
         *unpair(world, world.objects.peripherals[PAD], *controllers(world)),
     ]
     assert [type(action) for action in actions] == expected
@@ -233,7 +233,7 @@ def test_a_secret_with_another_key_is_not_a_removed_bond(build):
 def test_a_held_key_leaves_the_disk_only_if_its_radio_has_left_the_node(build, node, is_removed):
     world = world_with(build, shared=(ON_DISK, 5), receipts=[])
     cluster = build.cluster(adapters=[build.adapter_object(node=node)], peripherals=[])
-    (action,) = local_bonds(replace(world, cluster=cluster))
+    (action,) = key_actions(replace(world, cluster=cluster))
     assert (type(action), action.is_removed) == (HoldBond, is_removed)
 
 

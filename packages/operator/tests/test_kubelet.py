@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator.act.kubelet.prepare import ControllerHandler
-from bluetooth_operator.plan.claims.cdi_updates import claim_nodes, reason_to_evict
+from bluetooth_operator.plan.claims.cdi_updates import claims_to_update, reason_to_evict
 from draplugin import (
     Allocation,
     Claim,
@@ -108,7 +108,7 @@ REFUSALS: dict[str, tuple[dict[str, Any], Claim, str]] = {
     "an unknown device": ({}, claim("pad0"), "'pad0' is not a device of this driver"),
     "a radio of another node": ({}, claim("11-22-33-44-55-66-media"), "Node node-1 has no radio for '11-22-33-44-55-66-media'"),
     "with an unreadable record, where the server drops taints": (
-        {"taints_kept": False, "corrupt_files": ("a.json",)}, claim(),
+        {"taints_supported": False, "corrupt_files": ("a.json",)}, claim(),
         'tainted bluetooth.liken.sh/node-moved:NoExecute. Run "kubectl describe peripheral',
     ),
 }  # fmt: skip
@@ -132,19 +132,19 @@ async def test_refusals(build: Any, facts: dict[str, Any], claim: Claim, message
 async def test_a_sleeping_controller_is_prepared_where_taints_and_tolerations_are_dropped(
     build: Any,
 ) -> None:
-    world = build.world(device=build.pad(connected=False), taints_kept=False)
+    world = build.world(device=build.pad(connected=False), taints_supported=False)
     assert (await prepared(world, claim())).device == PAD
 
 
 @pytest.mark.parametrize(
-    ("taints_kept", "advice"),
+    ("taints_supported", "advice"),
     [(True, "have the old ones and are evicted"), (False, "Delete the pods with these claims")],
 )
-def test_a_pod_is_only_said_to_be_evicted_where_taints_exist(build: Any, taints_kept, advice):
+def test_a_pod_is_only_said_to_be_evicted_where_taints_exist(build: Any, taints_supported, advice):
     moved = build.claim(nodes=[build.mirror(number=9)])
-    world = build.world(device=build.pad(), prepared=(moved,), taints_kept=taints_kept)
+    world = build.world(device=build.pad(), prepared=(moved,), taints_supported=taints_supported)
     assert f"{advice}: games/claim-c1." in reason_to_evict(world, build.pad_address)
-    assert [action.is_evicted for action in claim_nodes(world)] == [taints_kept]
+    assert [action.is_evicted for action in claims_to_update(world)] == [taints_supported]
 
 
 async def test_a_blocked_controller_goes_to_no_new_pod_but_a_pod_that_has_it_can_restart(build):

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.kinds.peripheral import LastBattery, PeripheralStatus
-from bluetooth_operator.plan.controllers.battery import WAKING
+from bluetooth_operator.plan.controllers.battery import IGNORE_ZERO_FOR
 from bluetooth_operator.plan.controllers.connected_condition import connected_condition
 from bluetooth_operator.plan.controllers.controller import controllers
 from bluetooth_operator.plan.events import peripheral_events
@@ -30,7 +30,7 @@ STEPS = {
     "it has a new battery": (KEPT, 20, 1, 20, LastBattery(20), False),
     "it is being charged": (KEPT, CHARGING, 1, 5, LastBattery(5), False),
     "0 as it wakes": (LastBattery(80, False, EARLIER), 0, 1, None, LastBattery(80, False, EARLIER), False),
-    "0 that lasts": (LastBattery(80, False, EARLIER), 0, WAKING, 0, LastBattery(0, True), True),
+    "0 that lasts": (LastBattery(80, False, EARLIER), 0, IGNORE_ZERO_FOR, 0, LastBattery(0, True), True),
 }  # fmt: skip
 
 
@@ -58,7 +58,7 @@ def test_the_last_charge_stays_and_a_low_one_warns_once(
 
 def test_a_reading_of_0_is_looked_at_again(build):
     world = world_of(build, PeripheralStatus(address=PAD.colons), 0, 5)
-    assert plan(world).next_deadline == NOW + WAKING - 5
+    assert plan(world).next_deadline == NOW + IGNORE_ZERO_FOR - 5
 
 
 def test_the_charge_in_a_status_of_0_2_0_is_kept(build):

@@ -4,24 +4,26 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.kinds.form import render
-from bluetooth_operator.kinds.liken_status import joined
+from bluetooth_operator.kinds.liken_status import with_liken_members
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.metrics.exporter import Metrics
 from bluetooth_operator.metrics.liken import METRICS
-from bluetooth_operator.plan.liken_status import shaped_plan
+from bluetooth_operator.plan.liken_status import plan_with_status_format
 from bluezclient import Battery, Reason
 
 
 def writes(world, is_on):
-    actions = shaped_plan(world, is_on=is_on).actions
+    actions = plan_with_status_format(world, is_on=is_on).actions
     return [
         action for action in actions if action.target.startswith(f"status of {PERIPHERALS.kind}")
     ]
 
 
 def after(build, world, write):
-    raw = build.peripheral_object() | {"status": joined(render(write.status), write.liken)}
+    raw = build.peripheral_object() | {
+        "status": with_liken_members(render(write.status), write.liken)
+    }
     stored = Peripheral.parse(raw)
     return replace(
         world, cluster=replace(world.cluster, peripherals={stored.address: stored})

@@ -15,7 +15,7 @@ from bluetooth_operator.plan.actions import (
 )
 from bluetooth_operator.plan.plan import Plan, plan
 from bluetooth_operator.plan.storage.ledger_and_receipts import receipts, storage
-from bluetooth_operator.plan.storage.loading_and_removal import local_bonds
+from bluetooth_operator.plan.storage.loading_and_removal import key_actions
 from bluetooth_operator.plan.storage.radio_readiness import RadioState, radio_states
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluetooth_operator.world import Privacy
@@ -62,7 +62,7 @@ ACTIONS = {
 
 @pytest.mark.parametrize(("facts", "action"), ACTIONS.values(), ids=ACTIONS)
 def test_what_is_done_with_the_bond_of_bluetoothd(build, facts, action):
-    assert [type(it) for it in local_bonds(world_with(build, **facts))] == [action] * bool(action)
+    assert [type(it) for it in key_actions(world_with(build, **facts))] == [action] * bool(action)
 
 
 def test_only_the_radio_with_a_missing_key_waits_for_it(build):

@@ -34,7 +34,7 @@ HUNG = RadioFaults(unresponsive=frozenset({RADIO}), to_reset=frozenset({RADIO}))
 
 def watch(looks, radio=lambda _: UP, answers_after=None, has_devices=True, state=None):
     """Look at these times until a reset is due. Return the times of the probes and of the reset."""
-    state = state or Liveness(radio=radio(0), heard_at=0)
+    state = state or Liveness(radio=radio(0), silent_since=0)
     probes, waiting = [], []
     for now in looks:
         is_answered = answers_after is not None and any(at + answers_after <= now for at in waiting)

@@ -10,7 +10,7 @@ from bluetooth_operator.claims.demand import event_types
 from bluetooth_operator.claims.parameters import AxisFilter, Parameters
 from bluetooth_operator.plan.actions import UpdateClaimNodes
 from bluetooth_operator.plan.claims import relay
-from bluetooth_operator.plan.claims.cdi_updates import claim_nodes, reason_to_evict
+from bluetooth_operator.plan.claims.cdi_updates import claims_to_update, reason_to_evict
 from bluetooth_operator.plan.claims.relay import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.plan import plan
@@ -145,7 +145,7 @@ def test_a_controller_that_returns_as_something_else_gets_new_nodes(build: Any) 
     # The pod that has the old node is evicted, and the next one gets the new node.
     pad, _ = devices(world)
     assert pad.taints == (Taint("bluetooth.liken.sh/node-moved", "NoExecute"),)
-    assert [update.mirrors for update in claim_nodes(world)] == [(new,)]
+    assert [update.mirrors for update in claims_to_update(world)] == [(new,)]
     assert reason_to_evict(world, build.pad_address) == (
         "The device has other input nodes now, as after a firmware update or a remapped key."
         " Pods with these claims have the old ones and are evicted: games/claim-c1."
@@ -195,7 +195,7 @@ def test_the_cdi_files_of_claims_whose_mirrors_changed_are_updated(
     )
     why = "The relay had to create the input nodes again."
     update = UpdateClaimNodes(claim, world.mirrors(build.pad_address), why)
-    assert list(claim_nodes(world)) == ([update] if moved else [])
+    assert list(claims_to_update(world)) == ([update] if moved else [])
     assert claim.moved(world.mirrors(build.pad_address)) == moved
 
 

@@ -14,7 +14,7 @@ from bluetooth_operator.plan.actions import HoldBond, WriteStatus
 from bluetooth_operator.plan.pairing.phases import step
 from bluetooth_operator.plan.pairing.window import DesiredWindow
 from bluetooth_operator.plan.storage.ledger_and_receipts import storage
-from bluetooth_operator.plan.storage.loading_and_removal import local_bonds
+from bluetooth_operator.plan.storage.loading_and_removal import key_actions
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from draplugin.kube import Conflict
 
@@ -35,7 +35,7 @@ HELD_KEYS = {
 @pytest.mark.parametrize(("ledger", "facts", "namespace"), HELD_KEYS.values(), ids=HELD_KEYS)
 def test_a_held_key_keeps_the_namespace_that_has_paired_it(build, ledger, facts, namespace):
     world = replace(world_with(build, **facts), ledger=ledger)
-    (action,) = (action for action in local_bonds(world) if isinstance(action, HoldBond))
+    (action,) = (action for action in key_actions(world) if isinstance(action, HoldBond))
     assert parse_secret(secret_manifest(action.bond, "system")).namespace == namespace
 
 

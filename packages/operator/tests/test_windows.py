@@ -9,7 +9,7 @@ from typing import Any
 from unittest.mock import AsyncMock, Mock
 
 import pytest
-from bluetooth_operator.act.bluez.pairing_windows import Windows
+from bluetooth_operator.act.bluez.pairing_windows import PairingWindows
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.plan.pairing.window import DesiredWindow
 from bluetooth_operator.world import WindowState
@@ -42,8 +42,8 @@ async def agent(client: Client) -> AsyncIterator[AgentRegistration]:
 
 
 @pytest.fixture
-async def windows(client: Client, agent: AgentRegistration) -> AsyncIterator[Windows]:
-    windows = Windows(client, agent, TICKETS, lambda: None)
+async def windows(client: Client, agent: AgentRegistration) -> AsyncIterator[PairingWindows]:
+    windows = PairingWindows(client, agent, TICKETS, lambda: None)
     yield windows
     await windows.stop()
 
@@ -53,7 +53,7 @@ def calls(fake: FakeBluez, member: str) -> int:
 
 
 async def test_an_open_window_lists_what_is_seen_and_pairs_nothing(
-    windows: Windows, fake_bluez: FakeBluez
+    windows: PairingWindows, fake_bluez: FakeBluez
 ) -> None:
     fake_bluez.peers.append(Peer(PAD))
     windows.set_desired([OPEN])
@@ -66,7 +66,7 @@ async def test_an_open_window_lists_what_is_seen_and_pairs_nothing(
 
 
 async def test_the_approved_device_is_paired_and_no_other(
-    windows: Windows, fake_bluez: FakeBluez
+    windows: PairingWindows, fake_bluez: FakeBluez
 ) -> None:
     fake_bluez.peers += [Peer(OTHER), Peer(PAD)]
     windows.set_desired([OPEN])
@@ -88,7 +88,7 @@ async def test_the_approved_device_is_paired_and_no_other(
 
 
 async def test_a_private_address_is_reported_by_its_identity(
-    windows: Windows, fake_bluez: FakeBluez
+    windows: PairingWindows, fake_bluez: FakeBluez
 ) -> None:
     private, identity = Address("5A:11:22:33:44:55"), Address("C4:11:22:33:44:55")
     fake_bluez.peers.append(
@@ -116,7 +116,9 @@ async def test_a_failed_pairing_has_a_reason_and_is_tried_again(
     client: Client, agent: Any, fake_bluez: FakeBluez, outcomes: list[str], reason: Reason
 ) -> None:
     states: list[WindowState] = []
-    observed = Windows(client, agent, TICKETS, lambda: states.append(observed.states()["uid-1"]))
+    observed = PairingWindows(
+        client, agent, TICKETS, lambda: states.append(observed.states()["uid-1"])
+    )
     fake_bluez.peers.append(Peer(PAD, outcomes=list(outcomes)))
     observed.set_desired([replace(OPEN, device=PAD)])
     await asyncio.sleep(90)
@@ -141,7 +143,7 @@ async def test_a_private_address_is_still_recognised_after_a_failure_that_remove
         Client.open(connect=broker.connect, storage_root=tmp_path) as client,
         client.pairing_agent() as agent,
     ):
-        windows = Windows(client, agent, TICKETS, lambda: None)
+        windows = PairingWindows(client, agent, TICKETS, lambda: None)
         windows.set_desired([replace(OPEN, device=PAD)])
         await asyncio.sleep(5)
         fake_bluez.change(path, "org.bluez.Device1", RSSI=-50)
@@ -170,7 +172,12 @@ ANSWERS: dict[str, tuple[Call, str, str, PromptKind]] = {
 
 @pytest.mark.parametrize(("call", "before", "after", "kind"), ANSWERS.values(), ids=ANSWERS)
 async def test_a_device_is_paired_only_after_the_user_has_answered(
-    windows: Windows, fake_bluez: FakeBluez, call: Call, before: str, after: str, kind: PromptKind
+    windows: PairingWindows,
+    fake_bluez: FakeBluez,
+    call: Call,
+    before: str,
+    after: str,
+    kind: PromptKind,
 ) -> None:
     fake_bluez.peers.append(Peer(PAD, class_of_device=KEYBOARD, agent_calls=[call]))
     approved = replace(OPEN, device=PAD, confirm=before)
@@ -208,7 +215,7 @@ async def test_a_device_that_asks_nothing_is_paired_at_once(
         prompt = observed.states()["uid-1"].prompt
         prompts.extend([prompt.code] if prompt else [])
 
-    observed = Windows(client, agent, TICKETS, changed)
+    observed = PairingWindows(client, agent, TICKETS, changed)
     fake_bluez.peers.append(Peer(PAD, class_of_device=class_, agent_calls=calls))
     observed.set_desired([replace(OPEN, device=PAD)])
     await asyncio.sleep(20)
@@ -217,7 +224,7 @@ async def test_a_device_that_asks_nothing_is_paired_at_once(
 
 
 async def test_the_requests_for_a_radio_share_one_window(
-    windows: Windows, fake_bluez: FakeBluez
+    windows: PairingWindows, fake_bluez: FakeBluez
 ) -> None:
     """Each is told what was seen, and the state of its own device only."""
     fake_bluez.peers += [Peer(OTHER), Peer(PAD)]
@@ -239,7 +246,7 @@ async def test_the_requests_for_a_radio_share_one_window(
 
 
 async def test_a_device_that_is_not_there_does_not_hold_up_another(
-    windows: Windows, fake_bluez: FakeBluez
+    windows: PairingWindows, fake_bluez: FakeBluez
 ) -> None:
     fake_bluez.peers += [Peer(OTHER, seen_after=20.0), Peer(PAD)]
     windows.set_desired([replace(OPEN, device=OTHER), DesiredWindow("uid-2", "games", RADIO, PAD)])
@@ -250,7 +257,7 @@ async def test_a_device_that_is_not_there_does_not_hold_up_another(
     assert windows.states()["uid-1"].paired == OTHER
 
 
-async def test_the_namespaces_take_turns(windows: Windows, fake_bluez: FakeBluez) -> None:
+async def test_the_namespaces_take_turns(windows: PairingWindows, fake_bluez: FakeBluez) -> None:
     """Devices that never answer the pairing of one namespace do not hold up the others for long."""
     silent = [Address(f"A0:AB:51:33:B7:2{number}") for number in range(4)]
     fake_bluez.peers += [Peer(address, outcomes=["silent"]) for address in silent]
@@ -262,7 +269,7 @@ async def test_the_namespaces_take_turns(windows: Windows, fake_bluez: FakeBluez
 
 
 async def test_a_connected_device_is_not_paired_again_before_it_has_left(
-    windows: Windows, fake_bluez: FakeBluez
+    windows: PairingWindows, fake_bluez: FakeBluez
 ) -> None:
     """Pairing removes its bond first, and would end the game that it is used for."""
     fake_bluez.peers.append(Peer(PAD))
@@ -275,7 +282,7 @@ async def test_a_connected_device_is_not_paired_again_before_it_has_left(
 
 
 async def test_a_request_that_is_deleted_during_its_pairing_ends_the_pairing_and_no_window(
-    windows: Windows, fake_bluez: FakeBluez
+    windows: PairingWindows, fake_bluez: FakeBluez
 ) -> None:
     fake_bluez.peers += [Peer(PAD, bond_after=20.0), Peer(OTHER)]
     other = DesiredWindow("uid-2", "games", RADIO, OTHER)
@@ -290,7 +297,7 @@ async def test_a_request_that_is_deleted_during_its_pairing_ends_the_pairing_and
 
 
 async def test_a_window_that_is_no_longer_desired_stops_listening(
-    windows: Windows, fake_bluez: FakeBluez
+    windows: PairingWindows, fake_bluez: FakeBluez
 ) -> None:
     windows.set_desired([OPEN])
     await asyncio.sleep(5)
@@ -302,7 +309,7 @@ async def test_a_window_that_is_no_longer_desired_stops_listening(
 
 
 async def test_a_window_without_its_radio_is_opened_when_the_radio_is_back(
-    windows: Windows, client: Client, fake_bluez: FakeBluez
+    windows: PairingWindows, client: Client, fake_bluez: FakeBluez
 ) -> None:
     fake_bluez.unplug(HCI0)
     await client.until(lambda state: not state.adapters, 1)
@@ -318,7 +325,9 @@ async def test_each_change_wakes_the_loop(
     client: Client, agent: Any, fake_bluez: FakeBluez
 ) -> None:
     states: list[WindowState] = []
-    announced = Windows(client, agent, TICKETS, lambda: states.append(announced.states()["uid-1"]))
+    announced = PairingWindows(
+        client, agent, TICKETS, lambda: states.append(announced.states()["uid-1"])
+    )
     fake_bluez.peers.append(Peer(PAD))
     announced.set_desired([replace(OPEN, device=PAD)])
     await asyncio.sleep(30)

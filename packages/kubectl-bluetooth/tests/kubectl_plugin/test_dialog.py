@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from kubectl_bluetooth.pair.dialog import Declined, Dialog, Question, news, question
+from kubectl_bluetooth.pair.dialog import Declined, Dialog, Question, progress_lines, question
 from kubectl_bluetooth.pair.digits import large
 from kubectl_bluetooth.shared.objects import Request, SeenDevice
 
@@ -84,8 +84,8 @@ def test_a_pattern_approves_the_first_device_with_such_a_name(pattern: str, devi
 
 def test_a_terminal_shows_the_devices_and_questions_itself() -> None:
     heard = replace(HEARD, message="Approve a device: set spec.device to one of the addresses.")
-    assert list(news(OPEN, heard, interactive=True)) == []
-    assert list(news(OPEN, heard, interactive=False)) == [
+    assert list(progress_lines(OPEN, heard, interactive=True)) == []
+    assert list(progress_lines(OPEN, heard, interactive=False)) == [
         "Found 11:22:33:44:55:66 TV",
         "Found A0:AB:51:33:B7:12 gamepad Pad",
         "Approve a device: set spec.device to one of the addresses.",
@@ -94,7 +94,7 @@ def test_a_terminal_shows_the_devices_and_questions_itself() -> None:
 
 def test_nobody_is_told_to_approve_a_device_that_a_pattern_approves():
     heard = replace(HEARD, message="Approve a device: set spec.device to one of the addresses.")
-    *_, last = news(OPEN, heard, interactive=False, pattern="Pad*")
+    *_, last = progress_lines(OPEN, heard, interactive=False, pattern="Pad*")
     assert last == "Looking for a device whose name matches Pad*."
 
 
@@ -102,7 +102,7 @@ def test_nobody_is_told_to_approve_a_device_that_a_pattern_approves():
 @pytest.mark.parametrize("interactive", [False, True])
 def test_a_radio_that_stops_searching_is_reported_although_devices_were_heard(interactive, pattern):
     failed = replace(HEARD, reason="DiscoveryFailed", message="The radio cannot search.")
-    assert list(news(HEARD, failed, interactive, pattern)) == ["The radio cannot search."]
+    assert list(progress_lines(HEARD, failed, interactive, pattern)) == ["The radio cannot search."]
 
 
 def test_names_cannot_control_the_terminal() -> None:
@@ -131,5 +131,5 @@ def test_digits_that_cannot_be_drawn_are_printed(digits: str, width: int) -> Non
 @pytest.mark.parametrize("interactive", [True, False])
 def test_a_likely_cause_is_shown_once_even_where_the_message_is_not(known, interactive):
     request = replace(known, message="Wait. Switch it off.", likely_cause="Switch it off.")
-    assert " ".join(news(known, request, interactive)).count("Switch it off.") == 1
-    assert list(news(request, request, interactive)) == []
+    assert " ".join(progress_lines(known, request, interactive)).count("Switch it off.") == 1
+    assert list(progress_lines(request, request, interactive)) == []

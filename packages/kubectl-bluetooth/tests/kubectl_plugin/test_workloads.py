@@ -126,5 +126,5 @@ def test_an_annotation_that_a_user_has_written_is_neither_replaced_nor_removed()
         "spec": {"template": pod},
     }
     with pytest.raises(Problem, match="from mine already"):
-        patch.giving(item, "game-0123abcd", "main", by_annotation=True)
-    assert patch.taking(item) == {}
+        patch.patch_to_add_claim(item, "game-0123abcd", "main", by_annotation=True)
+    assert patch.patch_to_remove_claim(item) == {}

@@ -24,7 +24,7 @@ from .act.api.node_events import NodeEvents
 from .act.api.node_lease import NodeLease
 from .act.bluez.le_commands import LeCommands
 from .act.bluez.pairing_recorder import PairingRecorder
-from .act.bluez.pairing_windows import Windows
+from .act.bluez.pairing_windows import PairingWindows
 from .act.bluez.storage import BondStorage
 from .act.kubelet.health import HealthReports
 from .act.kubelet.prepare import ControllerHandler
@@ -122,7 +122,7 @@ class Components:
         return replace(
             self.sources.observe(),
             allocated=self._clients.allocations.claims(),
-            requested_devices=self._kubelet.requested_devices(),
+            refused_devices=self._kubelet.refused_devices(),
             awaiting_rumble=self._kubelet.awaiting_rumble(),
             batteries=self.batteries.charge,
             bond_key=self._keyring.current,
@@ -165,7 +165,7 @@ class Components:
         recorder = PairingRecorder(clients.api, self._storage.ledger, self.observe, self._relist)
         return PlanDispatcher(
             runner=RetryingRunner(execute, self._wakeup, self._relist),
-            windows=Windows(clients.bluez, clients.agent, recorder, self._wakeup),
+            windows=PairingWindows(clients.bluez, clients.agent, recorder, self._wakeup),
             relay=RelayConnection(str(self._config.relay), self._wakeup),
             slices=clients.slices,
             storage=self._storage,

@@ -79,7 +79,7 @@ class Cluster:
     # not included.
     unread: frozenset[Address] = frozenset()
     # Whether the objects of all other nodes are included too, except for their Secrets.
-    is_whole: bool = True
+    includes_all_nodes: bool = True
     # Whether the copies may be outdated, because a watch is listing its objects again.
     is_stale: bool = False
     # The radios that still belong to liken's Go operator. Their objects are not included.
@@ -298,7 +298,7 @@ class World:
     # Whether the operator is being uninstalled.
     uninstall: Uninstall = Uninstall()
     # Whether the API server stores device taints. It drops them if their feature gate is off.
-    taints_kept: bool = True
+    taints_supported: bool = True
     # The taints in this node's slices as the API server has stored them, by device name.
     published_taints: Mapping[str, Sequence[Taint]] = field(default_factory=dict)
     # The claims to which devices of this node are allocated; None while they are not known.
@@ -311,7 +311,7 @@ class World:
     # The radios whose media bus is in a prepared claim.
     claimed_buses: frozenset[Address] = frozenset()
     # The names of the devices in the claims that the operator has refused to prepare.
-    requested_devices: frozenset[str] = frozenset()
+    refused_devices: frozenset[str] = frozenset()
     # The controllers for which a claim with rumble is being prepared. A controller can stay listed
     # until that claim is unprepared.
     awaiting_rumble: frozenset[Address] = frozenset()
@@ -359,12 +359,12 @@ class World:
 
         The leader acts for the radios that no operator serves.
         """
-        return self.operators is not None and self.objects.is_whole
+        return self.operators is not None and self.objects.includes_all_nodes
 
     @derived
     def radios(self) -> Mapping[Address, Adapter]:
         """Return the radios that bluetoothd shows now and that this operator serves, by address."""
-        unserved = self.radios_in_use() | self.unread_radios()
+        unserved = self.duplicate_radios() | self.unread_radios()
         return {
             radio.address: radio
             for radio in self.bluez.adapters.values()
@@ -379,7 +379,7 @@ class World:
         present = frozenset(radio.address for radio in self.bluez.adapters.values())
         return present - (present if self.objects.radios is None else self.objects.radios)
 
-    def radios_in_use(self) -> frozenset[Address]:
+    def duplicate_radios(self) -> frozenset[Address]:
         """Return the radios of this node whose address is already in use on another node.
 
         Some cheap radios all have the same address. Only the first of them is served, until it is

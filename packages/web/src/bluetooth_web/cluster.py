@@ -47,7 +47,7 @@ class Cluster:
         self._copies = (self.adapters, self.peripherals, self.requests, self.logins)
         #: A handler holds this lock from reading the cached PairingRequests until the cache
         #: contains the write that it has based on them.
-        self.deciding = asyncio.Lock()
+        self.requests_lock = asyncio.Lock()
         self._changed = asyncio.Event()
         self._is_silent = False
         self._seen_at: dict[tuple[str, int], float] = {}

@@ -56,7 +56,7 @@ def _matching(logins: Iterable[Object], key: str, value: str) -> Object | None:
     return None
 
 
-def mark_of(login: Object | None) -> str:
+def label_of(login: Object | None) -> str:
     """Return the label value that marks a PairingRequest as created by this login.
 
     The value is a short hash of the name of the login's Secret.

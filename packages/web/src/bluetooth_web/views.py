@@ -161,7 +161,7 @@ def _seconds(text: str) -> float:
 
 
 @dataclass(frozen=True)
-class Heard:
+class DiscoveredDevice:
     """A device in pairing mode that the radio has discovered, as the web page lists it."""
 
     address: str
@@ -177,7 +177,7 @@ class Heard:
     is_taken: bool = False
 
     @classmethod
-    def of(cls, seen: SeenDevice, taken: Collection[str] = ()) -> Heard:
+    def of(cls, seen: SeenDevice, taken: Collection[str] = ()) -> DiscoveredDevice:
         """Return the values to show for one device in `status.seen` of a PairingRequest.
 
         `taken` contains the addresses of the devices that other requests have chosen.
@@ -200,7 +200,7 @@ class Pairing:
     step: str
     message: str
     # The devices that the radio has discovered.
-    heard: tuple[Heard, ...]
+    heard: tuple[DiscoveredDevice, ...]
     # The name or else the address of the approved device; empty before the approval.
     chosen: str
     # The passkey or PIN to show.
@@ -224,7 +224,7 @@ class Pairing:
         `taken` contains the addresses of the devices that other requests have chosen.
         """
         known = Request.parse(item)
-        seen = tuple(Heard.of(device, taken) for device in known.seen)
+        seen = tuple(DiscoveredDevice.of(device, taken) for device in known.seen)
         closes = known.closes_at
         seconds = max(0, round(_seconds(closes) - now)) if closes else None
         return cls(

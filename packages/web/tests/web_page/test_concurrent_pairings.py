@@ -5,7 +5,7 @@ import re
 
 import pytest
 from bluetooth_web.cluster import PERIPHERALS, REQUESTS
-from bluetooth_web.views import Controller, Heard
+from bluetooth_web.views import Controller, DiscoveredDevice
 from bluetooth_web.words import for_household
 from draplugin.kube import SECRETS
 from kubectl_bluetooth.shared.objects import DISCONNECT, SeenDevice
@@ -67,7 +67,7 @@ async def test_an_ended_request_takes_only_a_pad_that_it_has_just_paired(
      *((it, False) for it in ("", "headset", "phone", "video-display"))],
 )  # fmt: skip
 def test_which_devices_come_first(kind, comes_first):
-    assert Heard.of(SeenDevice(HEARD, kind=kind)).is_controller is comes_first
+    assert DiscoveredDevice.of(SeenDevice(HEARD, kind=kind)).is_controller is comes_first
 
 
 async def test_a_name_that_is_taken_on_any_radio_leads_to_a_warning(closed, api):

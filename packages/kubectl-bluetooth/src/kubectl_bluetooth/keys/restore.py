@@ -34,7 +34,7 @@ def restore(
     if unknown := ", ".join(sorted(replaced - set(map(stored.address, backup.secrets)))):
         raise Problem(f"The backup has no key of {unknown}.", USAGE)
     target = Target.read(kubectl)
-    work = Restore(backup, target.objects, target.has_kinds, replaced)
+    work = Restore(backup, target.objects, target.has_crds, replaced)
     plan = [*work.plan(), *_notes(work, others)]
     return target.write(terminal, plan, "Restore", dry_run=dry_run, yes=yes)
 

@@ -50,7 +50,7 @@ class Restore:
     cluster: Objects
     # Whether the CRDs are installed. Without them, Adapters and Peripherals are stored in Secrets,
     # from which the operator creates them later.
-    has_kinds: bool = True
+    has_crds: bool = True
     # The addresses of the devices and radios whose keys in the cluster may be replaced.
     replaced: Collection[str] = ()
     # The word that begins the description of a step that creates a key.
@@ -78,7 +78,7 @@ class Restore:
                 item = {**item, "spec": item["spec"] | {"trusted": False}}
             waiting = _spec_secret(item)
             left = self.cluster.secrets.get(waiting["metadata"]["name"])
-            if self.has_kinds:
+            if self.has_crds:
                 yield from _object(item, present.get(name))
                 if left is not None:
                     yield Step(f"Delete the waiting settings of {name}", "delete", left)

@@ -27,7 +27,7 @@ class Target:
     # The Adapters, Peripherals and Secrets that exist in the cluster.
     objects: Objects
     # Whether the CRDs of Adapter and Peripheral are installed.
-    has_kinds: bool
+    has_crds: bool
 
     @classmethod
     def read(cls, kubectl: Kubectl) -> Self:
@@ -73,7 +73,7 @@ class Target:
                 message = f"{step.text}: {error}\nNo key is lost. Run the command again."
                 raise Problem(message) from None
         then = "Press a button on each device"
-        if not self.has_kinds:
+        if not self.has_crds:
             then = "The devices connect once the operator runs in that namespace"
         terminal.say(f"{verb.removesuffix('e')}ed into {namespace}. {then}.")
         return OK

@@ -32,7 +32,7 @@ from ..shared.objects import (
 from ..terminal import Terminal
 from ..terminal.operator_timeout import OperatorTimeout
 from ..terminal.output import write
-from .dialog import Declined, Dialog, in_use, news
+from .dialog import Declined, Dialog, in_use, progress_lines
 
 if TYPE_CHECKING:
     from .view import PairingView
@@ -100,8 +100,8 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         return OK
     if sys.stdout.isatty() and not is_speaker:
         terminal.say(f"{paired.label} is paired.")
-        known = next_step.when_known(kubectl, paired)
-        return next_step.lead_on(kubectl, terminal, known, may_ask=may_ask)
+        known = next_step.wait_for_inputs(kubectl, paired)
+        return next_step.suggest_next_step(kubectl, terminal, known, may_ask=may_ask)
     manifest = claims.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     claims.print_yaml(kubectl, terminal, manifest)
@@ -263,7 +263,9 @@ class _Pairing:
 
     def _report(self, known: Request, request: Request) -> None:
         """Print the changes of the request, and record when its window and devices appeared."""
-        for line in news(known, request, self._terminal.interactive, self._dialog.pattern):
+        for line in progress_lines(
+            known, request, self._terminal.interactive, self._dialog.pattern
+        ):
             self._terminal.say(line)
         now = time.monotonic()
         if request.phase == OPEN and self._opened_at is None:

@@ -55,7 +55,9 @@ def in_use(address: str, node: str) -> str:
     return f"A pod on node {node} is using {address}. A pairing here takes the device from it."
 
 
-def news(known: Request, request: Request, interactive: bool, pattern: str = "") -> Iterator[str]:
+def progress_lines(
+    known: Request, request: Request, interactive: bool, pattern: str = ""
+) -> Iterator[str]:
     """Yield the lines to print after a PairingRequest has changed from `known` to `request`.
 
     If the terminal is `interactive`, the devices and the current question are left out, because the

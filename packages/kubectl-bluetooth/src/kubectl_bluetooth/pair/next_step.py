@@ -13,7 +13,7 @@ from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED
 from ..shared.diagnosis.changes import can_restart, controller_of, wants, with_room_for
 from ..shared.diagnosis.cluster import Cluster, Controller
-from ..shared.diagnosis.programs import Program, held_by, program_of, programs
+from ..shared.diagnosis.programs import Program, allocated_to, program_of, programs
 from ..shared.diagnosis.selection import Selection
 from ..shared.objects import Peripheral
 from ..terminal import Terminal
@@ -25,7 +25,7 @@ _INTERVAL = 1.0  # seconds
 _RESTART_TIMEOUT = 120  # seconds
 
 
-def when_known(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
+def wait_for_inputs(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
     """Wait until the operator reports the input classes of a device, and return the device.
 
     The wait ends after ten seconds, or as soon as the device is not connected.
@@ -37,7 +37,9 @@ def when_known(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
     return paired
 
 
-def lead_on(kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask: bool) -> int:
+def suggest_next_step(
+    kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask: bool
+) -> int:
     """Tell the user how a workload gets a newly paired device. Return the exit status.
 
     If a running workload would take the device at its next start and `may_ask` is set, the function
@@ -48,7 +50,7 @@ def lead_on(kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask
     controller = controller_of(cluster, paired.name)
     if controller is not None and controller.claim:
         users = [
-            program for program in programs(cluster) if controller in held_by(cluster, program)
+            program for program in programs(cluster) if controller in allocated_to(cluster, program)
         ]
         terminal.say(f"It belongs to {users[0].workload if users else controller.claim}.")
         return OK
@@ -89,7 +91,7 @@ def _suggest_use(
         if not (program.templates and program.item and controller):
             continue
         before = Selection.of(program.templates[0])
-        if wants(cluster, program, controller) and not held_by(cluster, program):
+        if wants(cluster, program, controller) and not allocated_to(cluster, program):
             terminal.say(f"{program.workload} takes it when its pod starts.")
             continue
         after = replace(before, named=(paired.address,), players=0, any_other="")
@@ -119,7 +121,7 @@ def _restart(kubectl: Kubectl, terminal: Terminal, program: Program, paired: Per
     cluster = reading.read(place, workload.namespace)
     if all(
         controller.name != paired.name
-        for controller in held_by(cluster, program_of(cluster, workload))
+        for controller in allocated_to(cluster, program_of(cluster, workload))
     ):
         terminal.say(
             f"It has not taken {paired.label}. Keep that switched on, and restart it again."

@@ -210,7 +210,7 @@ def still_privileged(program: Program, container: Object) -> Iterator[Finding]:
     )
     source = source_of(program.item) if program.item is not None else ""
     change = {"name": container["name"], "securityContext": {"privileged": None}}
-    command = program.workload.patching({"spec": {"containers": [change]}})
+    command = program.workload.patch_command({"spec": {"containers": [change]}})
     if source or not command:
         yield Finding("warning", f"{text} from {source or 'its manifest'}.")
     else:

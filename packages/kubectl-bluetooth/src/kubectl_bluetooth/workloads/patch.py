@@ -72,7 +72,9 @@ def changes_claims(patch: Object) -> bool:
     return "metadata" in pod or "resourceClaims" in spec or in_container
 
 
-def giving(item: Object, template: str, container: str, *, by_annotation: bool) -> Object:
+def patch_to_add_claim(
+    item: Object, template: str, container: str, *, by_annotation: bool
+) -> Object:
     """Return the patch that makes the pods of a workload claim controllers from a template.
 
     `item` is the workload, and `container` gets the claim. With `by_annotation`, the pods name the
@@ -97,7 +99,7 @@ def giving(item: Object, template: str, container: str, *, by_annotation: bool) 
     return _pruned(patch)
 
 
-def taking(item: Object) -> Object:
+def patch_to_remove_claim(item: Object) -> Object:
     """Return the patch that removes the claim which `use` added, and restores the old strategy.
 
     The patch is empty if `use` has not changed the workload `item`.
@@ -117,8 +119,8 @@ def taking(item: Object) -> Object:
 def without_use(item: Object) -> Object:
     """Return a reduced copy of a workload without the claim and the strategy that `use` sets.
 
-    For this copy, `giving` returns the complete patch and not only the missing parts, so that the
-    patch can be printed for a manifest.
+    For this copy, `patch_to_add_claim` returns the complete patch and not only the missing parts,
+    so that the patch can be printed for a manifest.
     """
     pod = item["spec"]["template"]["spec"]
     containers = [

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from ..shared.diagnosis.cluster import Cluster
-from ..shared.diagnosis.programs import Program, held_by
+from ..shared.diagnosis.programs import Program, allocated_to
 from ..shared.diagnosis.selection import Selection
 from ..shared.diagnosis.wants import REMOTE, fits
 from ..shared.objects import address_of
@@ -44,7 +44,7 @@ def combined(
         taken = {_device(now, text) for text in named}
         candidates = (
             controller
-            for controller in (*held_by(now, program), *now.controllers)
+            for controller in (*allocated_to(now, program), *now.controllers)
             if controller.name not in taken and "input" in controller.attributes
             if fits([REMOTE] if any_other == "kiosk" else [], controller.attributes)
         )

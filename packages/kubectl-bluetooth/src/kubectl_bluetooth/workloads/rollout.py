@@ -88,7 +88,7 @@ def has_template(template: str, container: str, removed: list[str], pod: Object)
     return bool(holders) and is_same and mounted.isdisjoint(removed)
 
 
-def left_behind(now: Cluster, item: Object) -> Iterator[str]:
+def pods_not_replaced(now: Cluster, item: Object) -> Iterator[str]:
     """Yield the names of the pods that a StatefulSet will not replace after a change.
 
     With the strategy OnDelete these are all its pods, and otherwise the pods that are not Ready:

@@ -85,7 +85,7 @@ class _Goal:
     def patch_for(self, item: Object) -> Object:
         """Return the patch that makes the pods of the workload `item` use the goal's template."""
         names = self.template["metadata"]["name"], self.container["name"]
-        return patch.giving(item, *names, by_annotation=self.by_annotation)
+        return patch.patch_to_add_claim(item, *names, by_annotation=self.by_annotation)
 
 
 def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
@@ -273,7 +273,7 @@ def _changes(
         listed = ", ".join(text for text, is_due in parts.items() if is_due) or "mark it"
         arguments = (f"{workload.kind}s.apps", workload.name, f"--patch={json.dumps(change)}")
         yield f"Change {workload}: {listed}", partial(kubectl.run, "patch", *arguments)
-    for pod in rollout.left_behind(now, item) if "template" in spec else ():
+    for pod in rollout.pods_not_replaced(now, item) if "template" in spec else ():
         text = f"Delete the pod {pod}, which the StatefulSet would not replace"
         yield text, partial(kubectl.delete, "pod", pod)
 
@@ -347,7 +347,7 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
     """
     workload = Workload.of(item)
     cluster = reading.read(kubectl, workload.namespace)
-    change = patch.merged(patch.taking(item), conversion.restoring(item))
+    change = patch.merged(patch.patch_to_remove_claim(item), conversion.restoring(item))
     paths = conversion.restored_paths(item)
     of_mounts = f"mount {' and '.join(paths)} again" if paths else ""
     steps = [

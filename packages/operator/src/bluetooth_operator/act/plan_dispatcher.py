@@ -13,7 +13,7 @@ from ..plan.plan import Plan
 from .api.node_events import NodeEvents
 from .api.slice_publication import Publication
 from .bluez.le_commands import LeCommands
-from .bluez.pairing_windows import Windows
+from .bluez.pairing_windows import PairingWindows
 from .bluez.storage import BondStorage
 from .relay import RelayConnection
 from .retrying_runner import RetryingRunner
@@ -27,7 +27,7 @@ class PlanDispatcher:
     """
 
     runner: RetryingRunner
-    windows: Windows
+    windows: PairingWindows
     relay: RelayConnection
     slices: SlicePublisher
     storage: BondStorage

@@ -24,7 +24,7 @@ LONGEST_WAIT = 60.0
 LONGEST_RETRY_AFTER = 120.0
 # The seconds for which a successful action is not repeated. After a write it takes milliseconds
 # until the watch reports the changed object. Until then each plan still contains the action.
-ECHO = 2.0
+WATCH_DELAY = 2.0
 
 
 @dataclass(slots=True)
@@ -107,7 +107,7 @@ class RetryingRunner:
             attempt = self._failed(action, error, before)
         else:
             earliest = before.limiter.next(loop.time())
-            attempt = _Attempt(action, max(loop.time() + ECHO, earliest), before.limiter)
+            attempt = _Attempt(action, max(loop.time() + WATCH_DELAY, earliest), before.limiter)
         finally:
             self._running.pop(action.target, None)
         self._attempts[action.target] = attempt

@@ -42,7 +42,7 @@ class OperatorLease:
     # The text of `spec.renewTime`. Each renewal changes it, and it is never compared with a clock.
     renewed: str
     # Whether the operator takes part in the leader election. Release 0.1.0 does not.
-    elects: bool
+    joins_election: bool
     version: Version
     # The hashes of the keys that the node has seen in Secrets; see `kinds.ledger.receipt`.
     receipts: frozenset[str] = frozenset()
@@ -55,10 +55,16 @@ def parse_lease(raw: RawObject) -> OperatorLease:
     annotations = metadata.annotations or {}
     listed = annotations.get(names.ADAPTERS_ANNOTATION, "").split(",")
     radios = frozenset(address for text in listed if (address := parse_address(text)) is not None)
-    elects = names.FORMAT_ANNOTATION in annotations
+    joins_election = names.FORMAT_ANNOTATION in annotations
     receipts = frozenset(annotations.get(names.RECEIPTS_ANNOTATION, "").split())
     return OperatorLease(
-        metadata.name, spec.holder, radios, spec.renew_time, elects, metadata.version, receipts
+        metadata.name,
+        spec.holder,
+        radios,
+        spec.renew_time,
+        joins_election,
+        metadata.version,
+        receipts,
     )
 
 

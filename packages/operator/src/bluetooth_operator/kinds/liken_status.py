@@ -133,7 +133,7 @@ def _own(status: Mapping[str, Any], liken: LikenPeripheral) -> dict[str, Any]:
     return own | ({"battery": liken.battery.percentage} if liken.battery else {})
 
 
-def joined(
+def with_liken_members(
     status: Mapping[str, Any], liken: LikenAdapter | LikenPeripheral | None
 ) -> dict[str, Any]:
     """Return the JSON of a status with the members of liken's Go operator added.

@@ -65,7 +65,7 @@ class Metadata:
         return bool(self.deleted_at)
 
     @property
-    def is_synced(self) -> bool:
+    def is_managed_by_gitops(self) -> bool:
         """Whether a GitOps tool manages the object, and would recreate it after its deletion."""
         marks = {*(self.labels or ()), *(self.annotations or ())}
         return not marks.isdisjoint(names.SYNC_MARKS)

@@ -171,7 +171,7 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
         "bluetooth_device_taints_supported",
         "0 if the API server drops the taints of devices",
         (),
-        _unlabelled(lambda world: world.taints_kept),
+        _unlabelled(lambda world: world.taints_supported),
     ),
     (
         "bluetooth_node_problem",

@@ -35,7 +35,7 @@ STUCK_AFTER = 5.0  # a device that has just advertised answers sooner
 STALLED_AFTER = 45.0
 # STALLED_AFTER doubles each time that a radio recovers from a stall, at most this often.
 MOST_DOUBLINGS = 6
-LOOK_EVERY = 1.0
+CHECK_EVERY = 1.0
 
 
 class LeFaultWatch:
@@ -108,7 +108,7 @@ class LeFaultWatch:
                 radio: kernel.cancelled + self._ended_stale_links[radio]
                 for radio, kernel in links.items()
             },
-            next_check_at=now + LOOK_EVERY if is_unresolved or self._lost or waits else None,
+            next_check_at=now + CHECK_EVERY if is_unresolved or self._lost or waits else None,
             returns_after_refusal=self._count_returns(bluez, devices),
         )
         return self._last

@@ -36,7 +36,7 @@ class Liveness:
     # The radio and its counters at the last check.
     radio: KernelRadio
     # When the current period of silence began.
-    heard_at: float
+    silent_since: float
     # When the last probe was sent; None unless a probe is waiting for its answer.
     probed_at: float | None = None
     # How many probes in a row have stayed unanswered.
@@ -71,10 +71,10 @@ def next_liveness(
         # Events do not count as answers, because a line without framing delivers random ones.
         return state if now < state.probed_at + ANSWER_WITHIN else _probe_again(state, now)
     if radio.events != before.radio.events:
-        return replace(state, heard_at=now)
-    silence = SILENCE_WITH_DEVICES if has_devices else SILENCE_WHEN_IDLE
+        return replace(state, silent_since=now)
+    nothing_found_hint = SILENCE_WITH_DEVICES if has_devices else SILENCE_WHEN_IDLE
     is_command_waiting = radio.commands != before.radio.commands
-    if is_command_waiting or now >= state.heard_at + silence:
+    if is_command_waiting or now >= state.silent_since + nothing_found_hint:
         return replace(state, probed_at=now)
     return state
 
@@ -85,7 +85,7 @@ def _with_probes_cleared(state: Liveness, now: float) -> Liveness:
         state = replace(state, recent_resets=state.recent_resets + 1, reset_at=now)
     elif now >= state.reset_at + FORGET_RESETS_AFTER:
         state = replace(state, recent_resets=0)
-    return replace(state, heard_at=now, probed_at=None, unanswered=0)
+    return replace(state, silent_since=now, probed_at=None, unanswered=0)
 
 
 def _probe_again(state: Liveness, now: float) -> Liveness:

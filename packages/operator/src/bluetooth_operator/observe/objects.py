@@ -126,7 +126,7 @@ class Objects:
             read_identities=frozenset(
                 radio for radio in identities if self._are_synced(of_identity(radio))
             ),
-            is_whole=whole and is_current,
+            includes_all_nodes=whole and is_current,
             is_stale=any(
                 reflector.synced and not reflector.current
                 for reflector in (self._watches[selection][0] for selection in mine)
@@ -233,7 +233,7 @@ def _cluster(
     radios: frozenset[Address],
     unread: frozenset[Address],
     read_identities: frozenset[Address],
-    is_whole: bool,
+    includes_all_nodes: bool,
     is_stale: bool,
 ) -> Cluster:
     unmigrated = frozenset(
@@ -257,7 +257,7 @@ def _cluster(
         radios=radios - unmigrated,
         unmigrated=unmigrated,
         unread=unread,
-        is_whole=is_whole,
+        includes_all_nodes=includes_all_nodes,
         is_stale=is_stale,
     )
 

@@ -18,7 +18,7 @@ from .liveness import ANSWER_WITHIN, Liveness, next_liveness
 
 _log = logging.getLogger(__name__)
 
-LOOK_EVERY = ANSWER_WITHIN
+CHECK_EVERY = ANSWER_WITHIN
 
 
 class RadioWatch:
@@ -49,14 +49,14 @@ class RadioWatch:
         return self._faults
 
     async def run(self) -> None:
-        """Check the radios every `LOOK_EVERY` seconds until cancelled."""
+        """Check the radios every `CHECK_EVERY` seconds until cancelled."""
         try:
             while True:
                 before = self._faults
                 self._look()
                 if self._faults != before:
                     self._changed()
-                await asyncio.sleep(LOOK_EVERY)
+                await asyncio.sleep(CHECK_EVERY)
         finally:
             self._close()
 
@@ -94,7 +94,7 @@ class RadioWatch:
     def _follow(self, radio: KernelRadio, bluez: State) -> Liveness:
         """Return the next state of a radio, and send the probe that this state calls for."""
         now = asyncio.get_running_loop().time()
-        fresh = Liveness(radio=radio, heard_at=now)
+        fresh = Liveness(radio=radio, silent_since=now)
         before = self._states.get(radio.index, fresh)
         devices = bluez.devices_of(radio.address or Address.ZERO)
         probe = self._probes.get(radio.index)

@@ -21,7 +21,7 @@ from ..kinds.resources import ADAPTERS
 from ..world import World
 from . import peripherals
 from .actions import Action, Annotate, FinishUnpairing, IfAbandoned
-from .controllers.battery import kept_battery
+from .controllers.battery import recorded_battery
 from .controllers.unpairing import is_being_unpaired
 from .pairing import phases
 from .radios import adapters
@@ -93,7 +93,7 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
     if peripheral.metadata.deleting:
         # Wait for such a request to end. While it is open, the node could store the key again.
         is_pairing = any(
-            request.adapter == radio and phases.is_revoked(world, request)
+            request.adapter == radio and phases.is_unpaired_while_abandoned(world, request)
             for request in world.objects.requests
         )
         if is_being_unpaired(world, peripheral.address) and not is_pairing:
@@ -107,7 +107,7 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
         # disconnection is still true, and the wake press depends on the reason Asleep.
         changed["Connected"] = condition("Connected", None, *problem)
         known = replace(known, connected=False, last_connected_at=rfc3339(world.now))
-        known = replace(known, last_battery=kept_battery(known, world.now))
+        known = replace(known, last_battery=recorded_battery(known, world.now))
     conditions = [changed.get(old.type, old) for old in known.conditions]
     for write in peripherals.write(world, peripheral, known, conditions):
         yield replace(write, marks_block=not peripheral.spec.trusted)

@@ -24,7 +24,7 @@ from .actions import Action, IfAbandoned, WriteStatus
 from .plan import Plan, plan
 
 
-def shaped_plan(world: World, *, is_on: bool) -> Plan:
+def plan_with_status_format(world: World, *, is_on: bool) -> Plan:
     """Return the whole plan, with each status in the format that `--liken-status` selects.
 
     If `is_on` is true, each status also contains the fields of liken's Go operator.

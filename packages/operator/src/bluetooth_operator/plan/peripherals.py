@@ -32,7 +32,7 @@ from .actions import (
 from .claims.cdi_updates import reason_to_evict
 from .claims.input_ready import input_ready
 from .claims.tolerations import has_expired
-from .controllers.battery import battery, kept_battery, last_battery
+from .controllers.battery import battery, last_battery, recorded_battery
 from .controllers.blocking import awaits_restart
 from .controllers.connected_condition import connected_condition
 from .controllers.controller import Controller, controllers, is_connected, last_connected_at
@@ -132,7 +132,7 @@ def _unpairing(world: World, controller: Controller) -> str:
     )
     if not claims:
         return "The device is being unpaired."
-    if world.taints_kept:
+    if world.taints_supported:
         return f"The device is in use. The pods that use these claims have to end: {claims}."
     return f"The device is in use. Delete the pods that use these claims: {claims}."
 
@@ -301,7 +301,7 @@ def _radio_fault(world: World, controller: Controller) -> tuple[Reason, str] | N
 
 def _when_claimable(world: World, controller: Controller) -> str:
     """Return the message for a Ready device, which says when a pod can claim it."""
-    if is_connected(world, controller) or not world.taints_kept:
+    if is_connected(world, controller) or not world.taints_supported:
         return "A pod can claim the device."
     if has_expired(world, controller.address.dashes):
         return "A pod can claim the device when it is connected. A claim's toleration has run out."
@@ -387,7 +387,7 @@ def _without_bond(world: World, peripheral: Peripheral) -> Iterator[Action]:
         device_name=known.device_name,
         adapter=known.adapter,
         node=known.node,
-        last_battery=kept_battery(known, world.now),
+        last_battery=recorded_battery(known, world.now),
         paired_at=known.paired_at,
         request=known.request,
     )

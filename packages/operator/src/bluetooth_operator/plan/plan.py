@@ -27,7 +27,7 @@ from .pairing import hints, phases, retention, window
 from .pairing.window import DesiredWindow
 from .radios import adapters, faults, node_problem
 from .storage import ledger_and_receipts, loading_and_removal, removed_bonds, saving_to_secrets
-from .storage.ledger_and_receipts import Storage
+from .storage.ledger_and_receipts import DesiredStorage
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +44,7 @@ class Plan:
     # The desired state of the relay; None leaves it as it is.
     relay: DesiredState | None = None
     # The desired state of this node's bond storage, including the ledger; None leaves it as it is.
-    storage: Storage | None = None
+    storage: DesiredStorage | None = None
     # The next time at which the plan can change without any event, in seconds since the epoch.
     next_deadline: float | None = None
     # The reason and the message if the node has no radio, or a radio that cannot be used.
@@ -109,14 +109,14 @@ def _plan(world: World) -> Plan:
             *adapters.adapters(world),
             *privacy.records(world),
             *faults.resets(world),
-            *loading_and_removal.local_bonds(world),
+            *loading_and_removal.key_actions(world),
             *saving_to_secrets.secrets(world),
             *peripherals.peripherals(world),
             *connecting.connections(world),
             *switching_off.switching_off(world),
             *le_repairs.le_repairs(world),
             *phases.pairing_requests(world),
-            *cdi_updates.claim_nodes(world),
+            *cdi_updates.claims_to_update(world),
             *leader.leader(world),
         ),
         windows=tuple(window.desired_windows(world)),

@@ -8,7 +8,7 @@ from typing import Any
 from aiohttp import web
 
 from ..guard import login_of
-from ..logins import mark_of
+from ..logins import label_of
 from ..pages import CLUSTER, Refusal, household, live_parts, page
 from ..programs import PROGRAMS
 from ..streams import stream
@@ -46,7 +46,7 @@ async def field(request: web.Request, name: str) -> str:
 
 def visible(request: web.Request) -> dict[str, Any]:
     """Return the template variables with everything that the request's login may see."""
-    return household(request.app[CLUSTER], mark_of(login_of(request)))
+    return household(request.app[CLUSTER], label_of(login_of(request)))
 
 
 def named(request: web.Request, kind: str) -> Any:

@@ -13,7 +13,7 @@ from kubectl_bluetooth.shared.objects import GROUP
 
 from ..cluster import OWN, REQUESTS
 from ..guard import login_of
-from ..logins import mark_of
+from ..logins import label_of
 from ..pages import CLUSTER, Refusal
 from .common import field, go, named, routes, show, visible
 
@@ -27,7 +27,7 @@ async def _radios(request: web.Request) -> web.StreamResponse:
 async def _open_window(request: web.Request) -> web.Response:
     cluster = request.app[CLUSTER]
     radio = await field(request, "radio")
-    async with cluster.deciding:
+    async with cluster.requests_lock:
         known = visible(request)
         if radio not in known["radios"]:
             raise Refusal(404, "This radio is not there", "Go back, and choose another one.")
@@ -36,7 +36,7 @@ async def _open_window(request: web.Request) -> web.Response:
             if pairing.radio == radio and not pairing.has_ended:
                 return go(f"/pair/{pairing.name}")
         name = f"web-{secrets.token_hex(4)}"
-        labels = {OWN: mark_of(login_of(request))}
+        labels = {OWN: label_of(login_of(request))}
         body = {
             "apiVersion": f"{GROUP}/v1alpha1",
             "kind": REQUESTS.kind,
@@ -62,7 +62,7 @@ async def _answer(request: web.Request) -> web.Response:
     cluster = request.app[CLUSTER]
     key = request.match_info["field"]
     value = await field(request, "value")
-    async with cluster.deciding:
+    async with cluster.requests_lock:
         pairing = named(request, "pairings")
         device_seen = next((device for device in pairing.heard if device.address == value), None)
         if key == "device" and device_seen is None:

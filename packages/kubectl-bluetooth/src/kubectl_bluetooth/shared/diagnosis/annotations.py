@@ -17,7 +17,7 @@ def misplaced(item: Object) -> Iterator[Finding]:
     if template is not None and CLAIM_ANNOTATION not in annotations_of(item["spec"]["template"]):
         text = f"The annotation {CLAIM_ANNOTATION} belongs on its pods, in spec.template.metadata."
         patch = {"metadata": {"annotations": {CLAIM_ANNOTATION: template}}}
-        yield Finding("problem", text, Workload.of(item).patching(patch))
+        yield Finding("problem", text, Workload.of(item).patch_command(patch))
 
 
 def mistakes(pod: Object) -> Iterator[Finding]:

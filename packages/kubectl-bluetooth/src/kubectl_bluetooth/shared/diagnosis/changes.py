@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from ..text import readable
 from .cluster import Cluster, Controller, as_attribute, options, requests
-from .programs import Program, held_by, our_claims, programs
+from .programs import Program, allocated_to, our_claims, programs
 from .shortage import can_get
 from .wants import expressions, fits
 
@@ -53,7 +53,7 @@ def with_room_for(cluster: Cluster, controller: Controller) -> Iterator[Program]
     than its claim allows, or one of its controllers is off.
     """
     for program in programs(cluster):
-        held = held_by(cluster, program)
+        held = allocated_to(cluster, program)
         if program.next_pod is None or not any(
             allocated.node == controller.node for allocated in held
         ):

@@ -92,7 +92,7 @@ class Workload(NamedTuple):
         whole = f"{self.kind}.{self.name}"
         return whole if len(whole) <= 63 else f"{whole[:54]}.{digest(whole)}"
 
-    def patching(self, pod: Object) -> str:
+    def patch_command(self, pod: Object) -> str:
         """Return the kubectl command that applies the patch `pod` to the workload's pod template.
 
         The result is empty unless the workload is a Deployment, a StatefulSet or a DaemonSet.
@@ -316,7 +316,7 @@ def annotations_of(item: Object) -> dict[str, str]:
     return dict(item.get("metadata", {}).get("annotations", {}))
 
 
-def describing(pod: Object) -> str:
+def describe_command(pod: Object) -> str:
     """Return the `kubectl describe` command line for a pod, which shows the pod's events."""
     return f"kubectl describe pod {pod['metadata']['name']} -n {pod['metadata']['namespace']}"
 

@@ -6,7 +6,7 @@ from datetime import datetime
 
 from ..finding import Finding
 from ..objects import Object
-from .cluster import describing
+from .cluster import describe_command
 
 # The reasons with which the kubelet reports a container that it has not tried to start yet.
 _STARTING = ("", "ContainerCreating", "PodInitializing")
@@ -31,7 +31,7 @@ def not_running(pod: Object, name: str, now: float) -> Finding | None:
     for container in (own, *(entry for entry in init_statuses if not _has_succeeded(entry))):
         if failure := _failure(pod, container):
             return failure
-    return Finding("warning", "Its pod is starting.", describing(pod))
+    return Finding("warning", "Its pod is starting.", describe_command(pod))
 
 
 def _has_succeeded(container: Object) -> bool:
@@ -56,7 +56,7 @@ def _failure(pod: Object, container: Object) -> Finding | None:
     cause = ended if ended and is_crash else waiting
     message = cause.get("message", "")[:_LONGEST_MESSAGE]
     text = f"Its container {name} cannot start ({cause.get('reason')}). {message}"
-    return Finding("problem", text, describing(pod))
+    return Finding("problem", text, describe_command(pod))
 
 
 def _just_restarted(pod: Object, container: Object, now: float) -> Finding | None:

@@ -186,7 +186,7 @@ def our_claims(cluster: Cluster, pod: Object) -> Iterator[PodClaim]:
             yield PodClaim(entry, devices_of(source), claim)
 
 
-def held_by(cluster: Cluster, program: Program) -> list[Controller]:
+def allocated_to(cluster: Cluster, program: Program) -> list[Controller]:
     """Return the controllers that are allocated to the pods of a program."""
     if cluster.is_partial:
         return [

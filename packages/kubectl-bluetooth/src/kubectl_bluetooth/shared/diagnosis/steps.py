@@ -24,7 +24,7 @@ from .cluster import (
     Workload,
     annotations_of,
     claims_of,
-    describing,
+    describe_command,
     options,
     requests,
 )
@@ -34,9 +34,9 @@ from .programs import (
     DEFAULT_CONTAINER,
     PodClaim,
     Program,
+    allocated_to,
     container_named_after,
     containers_with,
-    held_by,
     is_for_media_bus,
     is_of_gitops,
     our_claims,
@@ -187,7 +187,7 @@ def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Fin
     meant = get_close_matches(name, ours, 1)
     if name in ours:
         text = "Its claim was not created yet. A quota can prevent that; the pod's events say it:"
-        yield Finding("warning", text, describing(pod))
+        yield Finding("warning", text, describe_command(pod))
     elif f"{namespace}/{name}" not in known and (meant or entry["name"] == OWN_CLAIM):
         text = f"It waits for the {kind} {name}, which does not exist."
         hint = f" Did you mean {meant[0]}?" if meant else ""
@@ -204,10 +204,10 @@ def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
                 "Its controller is not listed any more. It was unpaired, or its operator is away."
             )
             yield Finding("problem", text, "kubectl bluetooth list")
-    if cluster.is_partial and not held_by(cluster, program) and _wants_pods(program):
+    if cluster.is_partial and not allocated_to(cluster, program) and _wants_pods(program):
         for _, claim in _claims(cluster, program.all_pods):
             yield from filter(None, [unmatched(cluster, claim.devices)])
-    for controller in held_by(cluster, program):
+    for controller in allocated_to(cluster, program):
         yield from filter(None, [cluster.fault_of(controller)])
 
 
@@ -238,7 +238,7 @@ def _pending(cluster: Cluster, workload: Workload, pod: Object, claim: PodClaim)
         None,
     )
     text = f"Its pod is Pending. It has to run where its controllers are: {nodes}. {message or ''}"
-    return Finding("problem" if message else "warning", text, describing(pod))
+    return Finding("problem" if message else "warning", text, describe_command(pod))
 
 
 def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
@@ -272,7 +272,7 @@ def _sidecar(program: Program, pod: Object, holders: Sequence[str]) -> Iterator[
         return
     text = f"Its container {names[0]} has the controllers, and not the container {meant}."
     annotation = {"metadata": {"annotations": {CONTAINER_ANNOTATION: meant}}}
-    command = use_again(program, "--container", meant) or program.workload.patching(annotation)
+    command = use_again(program, "--container", meant) or program.workload.patch_command(annotation)
     yield Finding("problem", f"{text} If {names[0]} is right, name it in this command:", command)
 
 
@@ -309,7 +309,7 @@ def how_to_remove(
     text = f"Remove {paths} from your manifest too. {mounts.LOSS}"
     if claim.name == OWN_CLAIM and program.templates:
         return text, use_again(program, "--remove-mounts")
-    return text, program.workload.patching({"spec": mounts.removal(pod["spec"], found)})
+    return text, program.workload.patch_command({"spec": mounts.removal(pod["spec"], found)})
 
 
 def _is_for_user_namespace(claim: PodClaim) -> bool:
@@ -370,7 +370,7 @@ def _why_no_pod(item: Object) -> str:
 
 def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """Yield findings if the program's next pod would not start, or would get another controller."""
-    held = held_by(cluster, program)
+    held = allocated_to(cluster, program)
     pods = [program.next_pod] if program.next_pod else program.pods
     for pod in pods:
         for entry, key in claims_of(pod):
@@ -400,7 +400,7 @@ def _best_controllers(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 def _success(cluster: Cluster, program: Program) -> Finding:
     """Return the "ok" finding for a program that passed all steps, which lists its controllers."""
-    held = held_by(cluster, program)
+    held = allocated_to(cluster, program)
     if not held:
         return Finding("ok", "It is stopped. A controller matches for its next start.")
     listed = ", ".join(

@@ -31,7 +31,7 @@ from ...kinds.adapter import Adapter
 from ...kinds.bond_secret import StoredBond, parse_secret, secret_manifest, secret_name
 from ...kinds.form import MalformedObject, RawObject, render
 from ...kinds.lease import parse_lease
-from ...kinds.liken_status import joined
+from ...kinds.liken_status import with_liken_members
 from ...kinds.metadata import Metadata, Version, parse_metadata, version_precondition
 from ...kinds.resource_claim import marks_manifest
 from ...kinds.resources import ADAPTERS, PERIPHERALS
@@ -192,7 +192,7 @@ class ApiCalls:
     async def _write_status(self, action: WriteStatus) -> None:
         resource = action.resource
         known = action.metadata
-        status = joined(render(action.status), action.liken)
+        status = with_liken_members(render(action.status), action.liken)
         if action.marks_block:
             mark = {"metadata": {"annotations": {names.BLOCKED_ANNOTATION: "true"}}}
             with suppress(NotFound):

@@ -162,7 +162,7 @@ class Leadership:
         # so a new leader waits up to `GONE_AFTER` seconds while such an operator runs; see
         # `names.LEADER_LEASE`.
         is_new = self._held is None or now - self._held[0] < GONE_AFTER
-        has_to_wait = is_new and not all(lease.elects for lease in live)
+        has_to_wait = is_new and not all(lease.joins_election for lease in live)
         self._set(None if has_to_wait else {lease.name: lease.radios for lease in live})
 
     def _set(self, operators: Mapping[str, frozenset[Address]] | None) -> None:

@@ -47,7 +47,7 @@ RETRY_AFTER = 10.0
 MAX_SEEN = 64
 
 
-class Windows:
+class PairingWindows:
     """Opens and closes the pairing windows of this node's radios, and pairs the approved devices.
 
     `changed` is called whenever the state of a window changes.

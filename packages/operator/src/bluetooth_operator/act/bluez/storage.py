@@ -19,7 +19,7 @@ from ...bonds.ledger_file import LedgerFile
 from ...bonds.restore import write_bonds
 from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import BondKey
-from ...plan.storage.ledger_and_receipts import Storage
+from ...plan.storage.ledger_and_receipts import DesiredStorage
 from ...plan.storage.removed_bonds import FORGET_LOADS_AFTER
 from ...settings import files as settings
 from ...world import BondLoads, Privacy
@@ -56,7 +56,7 @@ class BondStorage:
                 settings.write(root, self.privacy.mode)
         bluetoothd.release(root)
 
-    def apply(self, storage: Storage) -> None:
+    def apply(self, storage: DesiredStorage) -> None:
         """Prune the cache, delete the leftover files of removed bonds, and write the ledger.
 
         An OSError is not raised, and is logged only once while it repeats. The next plan contains

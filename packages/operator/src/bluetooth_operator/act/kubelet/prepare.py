@@ -66,7 +66,7 @@ class _Preparation(NamedTuple):
 class ControllerHandler:
     """Handles the kubelet's calls to prepare and unprepare claims on controllers and media buses.
 
-    `observe` returns the current World. `changed` is called when the result of `requested_devices`
+    `observe` returns the current World. `changed` is called when the result of `refused_devices`
     or `awaiting_rumble` may have changed. `cdi` is the folder of the CDI files, and `warn` creates
     an event about a claim, with a reason and a note.
     """
@@ -91,7 +91,7 @@ class ControllerHandler:
         """Return the stream of health reports, which the kubelet shows in the status of pods."""
         return self._health.reports()
 
-    def requested_devices(self) -> frozenset[str]:
+    def refused_devices(self) -> frozenset[str]:
         """Return the names of the devices in the claims that this handler has refused to prepare.
 
         They are kept only in memory, because the kubelet soon asks for them again after a restart.
@@ -287,7 +287,7 @@ def _refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None
             Reason.NO_INPUT_NODE,
         )
     _refuse_silent(world, address, parameters)
-    if not world.taints_kept:
+    if not world.taints_supported:
         _refuse_untolerated(world, allocation)
 
 

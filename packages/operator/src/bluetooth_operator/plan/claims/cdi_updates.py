@@ -19,14 +19,14 @@ from ..actions import UpdateClaimNodes
 from ..controllers.descriptions import input_kind_of
 
 
-def claim_nodes(world: World) -> Iterator[UpdateClaimNodes]:
+def claims_to_update(world: World) -> Iterator[UpdateClaimNodes]:
     """Yield an update of the CDI file for each prepared claim that lists outdated mirrors."""
     for claimed in world.prepared:
         mirrors = world.mirrors(claimed.address)
         if claimed.outdated(mirrors):
             why = _why_moved([claimed], mirrors)
             kind = input_kind_of(world, claimed.address)
-            yield UpdateClaimNodes(claimed, mirrors, why, kind, world.taints_kept)
+            yield UpdateClaimNodes(claimed, mirrors, why, kind, world.taints_supported)
 
 
 def reason_to_evict(world: World, address: Address) -> str:
@@ -38,7 +38,7 @@ def reason_to_evict(world: World, address: Address) -> str:
     """
     mirrors = world.mirrors(address)
     prepared_claims = world.claims_on(address)
-    end = "the pod is evicted" if world.taints_kept else "delete its pod"
+    end = "the pod is evicted" if world.taints_supported else "delete its pod"
     if file := world.foreign_files.get(address.dashes):
         return f"The Go operator has given the device to a claim in {file}, so {end}."
     if world.corrupt_files and not prepared_claims:
@@ -58,7 +58,7 @@ def reason_to_evict(world: World, address: Address) -> str:
     else:
         why = _why_moved(moved, mirrors)
         fate = "have the old ones and are evicted"
-    if not world.taints_kept:
+    if not world.taints_supported:
         return f"{why} Delete the pods with these claims: {claims}."
     return f"{why} Pods with these claims {fate}: {claims}."
 

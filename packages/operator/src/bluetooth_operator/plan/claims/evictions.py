@@ -16,22 +16,22 @@ from draplugin import Device
 
 from ...world import World
 from ..actions import MarkClaim
-from .tolerations import LEAD, evicted_at
+from .tolerations import MARK_AHEAD, evicted_at
 
 
 def marks(world: World, devices: Sequence[Device]) -> Iterator[MarkClaim]:
     """Yield a status write for each claim in which the wrong devices are marked as Evicting.
 
-    A device has to be marked if one of its taints evicts the claim's pods now or within `LEAD`
-    seconds. `devices` are the desired devices of the ResourceSlice, with their taints.
+    A device has to be marked if one of its taints evicts the claim's pods now or within
+    `MARK_AHEAD` seconds. `devices` are the desired devices of the ResourceSlice, with their taints.
     """
-    taints = {device.name: device.taints for device in devices if world.taints_kept}
+    taints = {device.name: device.taints for device in devices if world.taints_supported}
     for claim in world.allocated or ():
         evicting = frozenset(
             allocation.device
             for allocation in claim.allocations
             for taint in taints.get(allocation.device, ())
-            if evicted_at(world, allocation, taint) <= world.now + LEAD
+            if evicted_at(world, allocation, taint) <= world.now + MARK_AHEAD
         )
         if evicting != claim.marked:
             yield MarkClaim(claim, evicting)

@@ -57,12 +57,12 @@ def devices(world: World) -> tuple[Device, ...]:
         known &= {*world.radios(), *(controller.adapter for controller in controllers(world))}
     suffix = names.MEDIA_SUFFIX
     awaited_buses = _addresses(
-        name.removesuffix(suffix) for name in world.requested_devices if name.endswith(suffix)
+        name.removesuffix(suffix) for name in world.refused_devices if name.endswith(suffix)
     )
     radios = sorted(known | world.claimed_buses | awaited_buses)
     buses = [_media_bus(world, adapter) for adapter in radios]
     listed = {controller.address for controller in controllers(world)}
-    claimed = {claimed.address for claimed in world.prepared} | _addresses(world.requested_devices)
+    claimed = {claimed.address for claimed in world.prepared} | _addresses(world.refused_devices)
     moved_away = sorted(claimed - listed)
     return (
         *(_controller(world, controller) for controller in preferred(world)),

@@ -25,7 +25,7 @@ EXPIRED = Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule", "toleration-expired")
 # A claim is marked as Evicting this many seconds before its toleration ends. The next pod is
 # created within milliseconds of an eviction, and the clock of Kubernetes' eviction controller can
 # differ from this node's clock.
-LEAD = 2.0
+MARK_AHEAD = 2.0
 
 
 def evicted_at(world: World, allocation: Allocation, taint: Taint) -> float:
@@ -73,12 +73,12 @@ def has_expired(world: World, device: str) -> bool:
 def deadlines(world: World) -> Iterator[float]:
     """Yield the times at which the tolerations for disconnected devices run out.
 
-    For each of them, also yield the time `LEAD` seconds earlier, at which the claim is marked as
-    Evicting. The times are in seconds since the epoch.
+    For each of them, also yield the time `MARK_AHEAD` seconds earlier, at which the claim is marked
+    as Evicting. The times are in seconds since the epoch.
     """
     for name, end in _ends(world):
         if any(taint.key == DISCONNECTED.key for taint in world.published_taints.get(name, ())):
-            yield from (end - LEAD, end)
+            yield from (end - MARK_AHEAD, end)
 
 
 def _ends(world: World) -> Iterator[tuple[str, float]]:
@@ -87,7 +87,7 @@ def _ends(world: World) -> Iterator[tuple[str, float]]:
     Only the taint `DISCONNECTED` is considered. Allocations that tolerate it forever, or not at
     all, are left out.
     """
-    for claim in world.allocated or () if world.taints_kept else ():
+    for claim in world.allocated or () if world.taints_supported else ():
         for allocation in claim.allocations:
             # This includes a toleration that names no effect. The scheduler honours such a
             # toleration, but it does not prevent the eviction.

@@ -19,13 +19,13 @@ LOW_BELOW = 15
 LOW_UNTIL = 20
 # For this many seconds after a device has connected, a charge of 0 is ignored. Some remotes report
 # 0 until they have measured their battery.
-WAKING = 15.0
+IGNORE_ZERO_FOR = 15.0
 
 
 def battery(world: World, device: Device | None) -> int | None:
     """Return the battery charge of a device in percent, or None if it is disconnected or unknown.
 
-    A charge of 0 counts as unknown during the first `WAKING` seconds of a connection.
+    A charge of 0 counts as unknown during the first `IGNORE_ZERO_FOR` seconds of a connection.
     """
     reading = _reading(world, device)
     if device is None or reading is None:
@@ -44,7 +44,7 @@ def _reading(world: World, device: Device | None) -> Battery | None:
 def _zero_counts_at(world: World, device: Device) -> float:
     """Return the time from which a reported charge of 0 counts, in seconds since the epoch."""
     link = world.bluez.link(device)
-    return link.since + WAKING if link else 0
+    return link.since + IGNORE_ZERO_FOR if link else 0
 
 
 def last_battery(world: World, controller: Controller) -> LastBattery | None:
@@ -61,13 +61,13 @@ def last_battery(world: World, controller: Controller) -> LastBattery | None:
     if percentage is None or reading is None:
         link = world.bluez.links.get((controller.adapter, controller.address))
         has_ended = link is not None and not link.connected
-        return kept_battery(status, (link.ended if link and has_ended else None) or world.now)
+        return recorded_battery(status, (link.ended if link and has_ended else None) or world.now)
     was_low = status.last_battery is not None and status.last_battery.low
     is_low = percentage < (LOW_UNTIL if was_low else LOW_BELOW) and not reading.charging
     return LastBattery(percentage, is_low)
 
 
-def kept_battery(status: PeripheralStatus, ended: float) -> LastBattery | None:
+def recorded_battery(status: PeripheralStatus, ended: float) -> LastBattery | None:
     """Return the battery charge recorded in a status, for a device that no longer reports one.
 
     If the recorded charge has no time yet, it gets the time `ended`, in seconds since the epoch.

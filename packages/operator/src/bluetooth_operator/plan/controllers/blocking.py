@@ -28,7 +28,7 @@ def awaits_restart(world: World, controller: Controller) -> bool:
     return is_blocked and not is_untrusted(world, controller.address)
 
 
-def unwanted(world: World, adapter: Address) -> Iterator[Device]:
+def devices_to_block(world: World, adapter: Address) -> Iterator[Device]:
     """Yield the devices of a radio that must be blocked.
 
     These are the devices with a foreign bond, and the devices whose `spec.trusted` is false.

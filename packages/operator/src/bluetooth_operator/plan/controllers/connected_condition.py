@@ -9,7 +9,7 @@ from ...kinds.reasons import Reason as OwnReason
 from ...world import World
 from .battery import last_battery
 from .controller import Controller
-from .switching_off import is_paused, why_off
+from .switching_off import is_paused, last_switch_off
 
 _MESSAGES = {
     Reason.CONNECTED: "The device is connected.",
@@ -97,7 +97,7 @@ def connected_condition(world: World, controller: Controller) -> Condition:
         message = f"{_MESSAGES[Reason.CONNECTED]}{flapping}"
         return condition("Connected", True, Reason.CONNECTED, message)
     if world.relay_state(controller.address).on_usb:
-        return condition("Connected", False, OwnReason.ON_USB_CABLE, on_cable(world))
+        return condition("Connected", False, OwnReason.ON_USB_CABLE, usb_cable_message(world))
     reason, _ = last_disconnection(world, controller)
     radio = world.radios().get(controller.adapter)
     if reason in _RADIO_PROBLEMS and radio is not None and radio.powered:
@@ -109,7 +109,7 @@ def connected_condition(world: World, controller: Controller) -> Condition:
     return condition("Connected", False, reason, f"{message}{flapping}")
 
 
-def on_cable(world: World) -> str:
+def usb_cable_message(world: World) -> str:
     """Return the message that tells a user to unplug a device from the node's USB port, and why."""
     return (
         f"The device is on a USB cable of node {world.node}, and pods get no input over USB. Unplug"
@@ -130,7 +130,7 @@ def _empty_battery(world: World, controller: Controller, reason: Reason) -> str:
 
 def _switched_off(world: World, controller: Controller) -> str:
     """Return the message for a device that was disconnected as idle or on request, or ""."""
-    switched_off = why_off(world, controller)
+    switched_off = last_switch_off(world, controller)
     device = controller.device
     if switched_off is None or device is None:
         return ""

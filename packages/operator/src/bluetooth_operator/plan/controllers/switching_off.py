@@ -130,7 +130,7 @@ def is_paused(world: World, controller: Controller) -> bool:
     return _is_requested(world, controller) or is_idle(world, controller)
 
 
-def why_off(world: World, controller: Controller) -> SwitchedOff | None:
+def last_switch_off(world: World, controller: Controller) -> SwitchedOff | None:
     """Return when and why the operator disconnected a controller as idle or on a user's request.
 
     The result is None if the controller's last connection ended in any other way.

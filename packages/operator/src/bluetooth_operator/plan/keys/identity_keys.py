@@ -17,7 +17,7 @@ from ...kinds.bond_secret import IDENTITY_FILE, StoredBond
 from ...kinds.ledger import Digests, StoredPairing, digests, receipt
 from ...world import World, derived
 from ..actions import HoldBond, ObservedVersions, SaveBond
-from .states import BondState, Copies, held_receipts, judge
+from .states import BondState, KeyFacts, held_receipts, judge
 
 # In these states the node may overwrite its own key with the key in the Secret.
 _REPLACEABLE = (BondState.SUPERSEDED, BondState.REVOKED, BondState.HELD)
@@ -35,7 +35,7 @@ def identity_states(world: World) -> Mapping[Address, BondState]:
 
 def _state(world: World, radio: Address) -> BondState:
     objects = world.objects
-    copies = Copies(
+    copies = KeyFacts(
         keys=_digests(world, radio),
         stored=objects.identities.get(radio),
         is_known=True,

@@ -82,7 +82,7 @@ def bond_states(world: World) -> Mapping[BondKey, BondState]:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Copies:
+class KeyFacts:
     """The facts from which `judge` derives the state of one key: the node's copy and the Secret."""
 
     # The digests of the key on this node.
@@ -105,7 +105,7 @@ def _state(world: World, key: BondKey) -> BondState:
     adapter, device = key
     peripheral = world.objects.peripherals.get(device)
     pairing_record = pairing_record_of(world, key)
-    copies = Copies(
+    copies = KeyFacts(
         keys=local_keys(world)[key],
         stored=world.objects.bonds.get(device),
         pairing_record=pairing_record,
@@ -128,7 +128,7 @@ def _state(world: World, key: BondKey) -> BondState:
     return state
 
 
-def judge(world: World, key: BondKey, copies: Copies) -> BondState:
+def judge(world: World, key: BondKey, copies: KeyFacts) -> BondState:
     """Return the state of a device's key or a radio's identity key by comparing it with its Secret.
 
     The first row of the decision table that applies gives the state. If no row applies, the state
@@ -160,7 +160,7 @@ def judge(world: World, key: BondKey, copies: Copies) -> BondState:
     return next((state for applies, state in rows if applies), BondState.DOUBTFUL)
 
 
-def _is_of_this_history(world: World, key: BondKey, copies: Copies) -> bool:
+def _is_of_this_history(world: World, key: BondKey, copies: KeyFacts) -> bool:
     """Return whether the present datastore provably knows about a key on this node.
 
     For a key with a pairing record, the proof is that its PairingRequest exists. For any other key,

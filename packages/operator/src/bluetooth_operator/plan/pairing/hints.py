@@ -16,10 +16,10 @@ from ...settings.keys import MAIN, Key
 from ...world import World
 
 # The seconds after which a window that has not found the device gets the hint about a busy radio.
-SILENT_AFTER = 30.0
+HINT_AFTER = 30.0
 
 
-def busy_radio(world: World, request: PairingRequest) -> str:
+def busy_radio_hint(world: World, request: PairingRequest) -> str:
     """Return a hint to switch off the other devices that are connected to the request's radio.
 
     The result is empty if no other device is connected.
@@ -51,11 +51,11 @@ def without_le(world: World, request: PairingRequest) -> str:
     return ""
 
 
-def silence(world: World, request: PairingRequest, status: PairingRequestStatus) -> str:
+def nothing_found_hint(world: World, request: PairingRequest, status: PairingRequestStatus) -> str:
     """Return a hint to switch off other connected devices, if a search finds nothing for too long.
 
-    The hint is the text of `busy_radio`. It is given if the approved device has not been seen
-    `SILENT_AFTER` seconds after the window opened; otherwise the result is empty. Before an
+    The hint is the text of `busy_radio_hint`. It is given if the approved device has not been seen
+    `HINT_AFTER` seconds after the window opened; otherwise the result is empty. Before an
     approval, any device of a known kind counts as found. Other devices do not count, because a busy
     radio may still receive beacons.
     """
@@ -64,17 +64,17 @@ def silence(world: World, request: PairingRequest, status: PairingRequestStatus)
     else:
         is_found = any(seen.address == request.device.colons for seen in status.seen)
     is_due = world.now >= _hint_due_at(world, request, status)
-    return busy_radio(world, request) if is_due and not is_found else ""
+    return busy_radio_hint(world, request) if is_due and not is_found else ""
 
 
 def _hint_due_at(world: World, request: PairingRequest, status: PairingRequestStatus) -> float:
     """Return when a search that has found nothing gets a hint, in seconds since the epoch."""
     window = request.spec.window_seconds
     opened_at = world.now if status.closes_at is None else status.closes_at - window
-    return opened_at + min(SILENT_AFTER, window)
+    return opened_at + min(HINT_AFTER, window)
 
 
-def next_address(world: World, request: PairingRequest, status: PairingRequestStatus) -> str:
+def next_address_hint(world: World, request: PairingRequest, status: PairingRequestStatus) -> str:
     """Return a hint that the approved device may have changed its address, or "" without evidence.
 
     Some devices have another address each time they enter pairing mode. The hint names a seen
@@ -111,10 +111,10 @@ def _is_next_to(address: Address, other: Address) -> bool:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """Yield the time at which each open request on a busy radio may get the hint of `silence`.
+    """Yield the time at which each open request on a busy radio may get `nothing_found_hint`.
 
     A radio is busy if other devices are connected to it. The times are in seconds since the epoch.
     """
     for request in world.objects.requests:
-        if request.status.phase == "Open" and busy_radio(world, request):
+        if request.status.phase == "Open" and busy_radio_hint(world, request):
             yield _hint_due_at(world, request, request.status)

@@ -131,7 +131,7 @@ def _is_served(world: World, request: PairingRequest) -> bool:
     return is_known and request.adapter in world.owned_adapters()
 
 
-def is_revoked(world: World, request: PairingRequest) -> bool:
+def is_unpaired_while_abandoned(world: World, request: PairingRequest) -> bool:
     """Return whether a user is unpairing the device of an open request whose node is gone.
 
     The request has approved the device, so the node may have paired it before its operator stopped
@@ -151,7 +151,7 @@ def is_revoked(world: World, request: PairingRequest) -> bool:
 def _next(world: World, request: PairingRequest) -> _Outcome:
     """Return the next phase, reason and message of an unfinished request."""
     status = replace(request.status, passkey=passkey(world.window_of(request).prompt))
-    if is_revoked(world, request):
+    if is_unpaired_while_abandoned(world, request):
         message = f"{request.device} was unpaired while its node did not answer. {_PAIR_AGAIN}"
         return _finish(world, status, "Failed", Reason.UNPAIRING, message)
     obstacle = None if has_expired(world, request) else _obstacle(world, request)
@@ -362,14 +362,14 @@ def _causes(world: World, request: PairingRequest, outcome: _Outcome) -> str:
     """Return hints on why a request makes no progress, to append to its message; "" without any."""
     if outcome.reason in _NOT_FOUND:
         radio_hints = hints.without_le(world, request)
-        radio_hints += hints.silence(world, request, outcome.status)
+        radio_hints += hints.nothing_found_hint(world, request, outcome.status)
     elif outcome.reason in _NOT_REACHED:
-        radio_hints = hints.busy_radio(world, request)
+        radio_hints = hints.busy_radio_hint(world, request)
     elif outcome.reason in (*_REFUSED, Reason.WINDOW_CLOSED):
         radio_hints = ""
     else:
         return ""
-    return hints.next_address(world, request, outcome.status) + radio_hints
+    return hints.next_address_hint(world, request, outcome.status) + radio_hints
 
 
 def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator[WriteStatus]:

@@ -25,7 +25,9 @@ def _might_be_recreated(request: PairingRequest) -> bool:
     spec = request.spec
     applied = (metadata.annotations or {}).get(_LAST_APPLIED, "")
     has_address = '"device":' in applied or (bool(spec.device) and metadata.generation == 1)
-    return metadata.is_synced or (has_address and spec.ttl_seconds_after_finished == DEFAULT_TTL)
+    return metadata.is_managed_by_gitops or (
+        has_address and spec.ttl_seconds_after_finished == DEFAULT_TTL
+    )
 
 
 def _delete_at(request: PairingRequest) -> float | None:

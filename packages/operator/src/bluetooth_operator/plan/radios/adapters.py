@@ -25,7 +25,7 @@ from ..actions import (
     SetPowered,
     WriteStatus,
 )
-from ..controllers.blocking import unwanted
+from ..controllers.blocking import devices_to_block
 from ..events import adapter_events
 from ..keys import privacy
 from ..storage.key_conditions import key_conditions, left_alone
@@ -68,7 +68,7 @@ def adapters(world: World) -> Iterator[Action]:
     for radio in world.bluez.adapters.values():
         # Another node serves a radio with this address. A device could connect to this radio
         # instead of that radio.
-        if radio.address in world.radios_in_use() and radio.powered:
+        if radio.address in world.duplicate_radios() and radio.powered:
             yield SetPowered(radio.address, False)
 
 
@@ -286,7 +286,7 @@ def _radio(world: World, adapter: Adapter, radio: bluezclient.Adapter) -> Iterat
     They block unwanted devices, switch the radio on, make it not pairable unless a pairing runs,
     and set its alias.
     """
-    unblocked = [device for device in unwanted(world, radio.address) if not device.blocked]
+    unblocked = [device for device in devices_to_block(world, radio.address) if not device.blocked]
     yield from (SetBlocked(radio.address, device.address, True) for device in unblocked)
     # bluetoothd leaves a radio off (AutoEnable=false), and the operator switches it on only after
     # the bonds are loaded and the unwanted devices are blocked. A device that connects before its

@@ -17,7 +17,7 @@ from ..keys.states import BondState, bond_states, held_receipts
 
 
 @dataclass(frozen=True, slots=True)
-class Storage:
+class DesiredStorage:
     """The desired state of bluetoothd's storage directory: the ledger, and leftovers to delete."""
 
     # The ledger to write.
@@ -26,7 +26,7 @@ class Storage:
     removed: frozenset[BondKey] = frozenset()
 
 
-def storage(world: World) -> Storage:
+def storage(world: World) -> DesiredStorage:
     """Return the desired ledger, and the bonds whose leftover files are to be deleted.
 
     The ledger records each bond whose key is also in its Secret. It drops finished pairing records,
@@ -52,7 +52,7 @@ def storage(world: World) -> Storage:
         for bond in secrets
     )
     stored_now = Ledger(stored).with_restored(shared).stored
-    return Storage(Ledger(stored_now, pairing_records, ledger_entries(world)), removed)
+    return DesiredStorage(Ledger(stored_now, pairing_records, ledger_entries(world)), removed)
 
 
 def receipts(world: World) -> frozenset[str]:

@@ -35,7 +35,7 @@ from ..keys.states import BondState, bond_states
 from .radio_readiness import to_load
 
 
-def local_bonds(world: World) -> Iterator[Action]:
+def key_actions(world: World) -> Iterator[Action]:
     """Yield the actions that load, remove or hold keys, so that bluetoothd has the right bonds.
 
     The actions also save identity keys, apply the privacy setting, and maintain the held Secrets.

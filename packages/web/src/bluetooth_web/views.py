@@ -16,7 +16,7 @@ from kubectl_bluetooth.shared.battery import ago
 from kubectl_bluetooth.shared.objects import Adapter, Peripheral, Request, SeenDevice, name_of
 from kubectl_bluetooth.shared.text import folded
 
-from .words import for_household
+from .words import problem_of_controller, problem_of_radio, state_of_pairing
 
 # The picture for each input class. It is used if the input kind that the operator reports is
 # missing or has no picture. The first class in this table that a device has decides.
@@ -37,7 +37,7 @@ _KINDS = {
 # The kinds of input devices that have no picture.
 _OTHER_INPUT = ("hid", "input", "peripheral", "barcode-scanner", "card-reader", "digit")
 # The step that the page shows for each reason of an open PairingRequest. For any other reason, the
-# page shows the operator's own message.
+# page shows the sentence from `words.state_of_pairing`.
 _STEPS = {
     "WindowOpen": "choose",
     "Pairing": "pairing",
@@ -62,7 +62,8 @@ class Radio:
     def of(cls, item: Object) -> Radio:
         """Return the values to show for an Adapter object."""
         known = Adapter.parse(item)
-        return cls(known.name, known.label, for_household(known.ready.reason, known.advice))
+        problem = problem_of_radio(known.ready.reason) if known.advice else ""
+        return cls(known.name, known.label, problem)
 
 
 @dataclass(frozen=True)
@@ -136,7 +137,7 @@ class Controller:
             is_low=known.charge is not None and known.charge.is_low,
             radio=name_of(known.radio),
             users=workloads if known.pods else known.claims,
-            problem=for_household(known.shown.reason, known.advice),
+            problem=problem_of_controller(known.shown.reason) if known.advice else "",
             last_seen="" if is_on or not seen else ago(now - _seconds(seen)) or "just now",
             pods=known.pods,
             own_name=known.own_name,
@@ -231,7 +232,7 @@ class Pairing:
             name=known.name,
             radio=known.adapter,
             step=_step(known),
-            message=for_household(known.reason, known.sentence),
+            message=state_of_pairing(known.reason),
             heard=seen,
             chosen=next(
                 (device.label for device in seen if device.address == known.device), known.device

@@ -1,30 +1,92 @@
-"""The operator writes for administrators. This chooses what the household reads instead."""
+"""The sentences that the page shows for each reason of the operator's conditions.
+
+The operator's own messages are written for administrators, and name fields, commands and files.
+The people who use the page can do nothing with those. The page therefore never shows a message,
+and chooses a sentence by the reason, which is part of the operator's API.
+"""
 
 from __future__ import annotations
 
-import re
-
-_TECHNICAL = re.compile(
-    r"\b(docs/|spec\.|status\.|kubectl|ConfigMap|DaemonSet|PairingRequest|Peripheral|Secret|Adapter"
-    r"|operator's pod|rfkill)"
-)
-_ADDRESSES = re.compile(r" Devices seen: [^.]*\.")
 _ASK = "Ask the administrator."
-_PLAIN = {
-    "DeviceNotOwned": f"It was paired for another room or person. {_ASK}",
-    "BondMissing": f"Its key is missing. Pair it again. If that is not possible: {_ASK.lower()}",
+_ASK_IF_IT_LASTS = "If this lasts, ask the administrator."
+_PAIR_AGAIN = "Pair it again."
+_HOLD_BUTTONS = "Hold its pairing buttons until its light blinks fast."
+
+# An Adapter has these reasons, and so do the Peripherals and the PairingRequests of its radio.
+_OF_RADIOS = {
+    "AdapterBlocked": f"Bluetooth is switched off on the computer with the radio. {_ASK}",
+    "AdapterNotResponding": f"The radio does not answer, and is being reset. {_ASK_IF_IT_LASTS}",
+    "AdapterPoweredOff": "The radio is off, and is being switched on.",
+    "AdapterRemoved": "The radio is not plugged in. Plug it in.",
+    "BluetoothUnavailable": f"Bluetooth is not running on its computer. {_ASK_IF_IT_LASTS}",
     "DevicesInUse": "It waits for the controllers that are in use. Switch them off for a moment.",
-    "PinRequired": "It needs the PIN in its manual. Cancel, pair it again, and type the PIN.",
-    "TooManyRequests": "Several people are pairing. Yours begins when one of them has finished.",
     "OperatorGone": f"The computer with the radio does not answer. Is it switched on? {_ASK}",
-    "RelayUnavailable": f"Its buttons reach no program now. If this lasts: {_ASK.lower()}",
+}
+_OF_CONTROLLERS = {
+    "AuthenticationFailed": "It has refused its key. If this happens again, pair it again.",
+    "BondInvalid": f"Its key is damaged. {_PAIR_AGAIN}",
+    "BondMissing": f"Its key is not loaded. {_ASK_IF_IT_LASTS}",
+    "BondRemoved": "Its key is missing. Pair it again, or ask the administrator for a backup.",
+    "ConnectionFailed": f"Its connection has failed, and is being repaired. {_ASK_IF_IT_LASTS}",
+    "InputNodeMissing": f"It is connected, but its buttons do not work yet. {_ASK_IF_IT_LASTS}",
+    "KeyMissing": f"It refuses its key. It was probably paired with another device. {_PAIR_AGAIN}",
+    "LinkLost": "It is out of range, or its battery is empty.",
+    "NeverConnected": "It has not connected yet. Switch it on.",
+    "NoEvents": f"It reports no buttons. {_PAIR_AGAIN}",
+    "NoInputNode": "Its buttons are not known yet. Switch it on. If this lasts, pair it again.",
+    "NodeMoved": f"Its program has to be restarted to get it again. {_ASK_IF_IT_LASTS}",
+    "NotTrusted": "It cannot connect until it is unblocked.",
+    "OnUsbCable": (
+        "Programs get no input over its USB cable. Unplug it, or plug it into a charger instead."
+        " Then press a button."
+    ),
+    "RelayUnavailable": f"Its buttons reach no program now. {_ASK_IF_IT_LASTS}",
+    "SavingBond": "Its key is being saved. This takes a few seconds.",
+    "TooManyDevices": f"Too many devices are paired with its computer. {_ASK}",
+    "Unpairing": "It is being unpaired. That waits until no program uses it.",
+}
+_REFUSED = (
+    "It has refused the pairing. If it is paired with another device, remove it there."
+    f" {_HOLD_BUTTONS}"
+)
+_OF_PAIRINGS = {
+    "AuthenticationFailed": _REFUSED,
+    "DeviceConnected": f"It is connected, and not in pairing mode. {_HOLD_BUTTONS}",
+    "DeviceNeverSeen": f"The radio did not find it in time. {_HOLD_BUTTONS}",
+    "DeviceNotOwned": f"It was paired for another room or person. {_ASK}",
+    "DeviceNotSeen": f"The radio is waiting for it. {_HOLD_BUTTONS}",
+    "DeviceUnreachable": f"It did not answer. Move it closer to the radio. {_HOLD_BUTTONS}",
+    "DiscoveryFailed": f"The radio cannot search for devices now. {_ASK_IF_IT_LASTS}",
+    "NotApproved": "The time was over before a device was chosen.",
+    "NotBonded": _REFUSED,
+    "PairingCanceled": f"The pairing was interrupted. {_HOLD_BUTTONS}",
+    "PairingFailed": f"The pairing has failed. {_HOLD_BUTTONS}",
+    "PairingRejected": _REFUSED,
+    "PairingTimedOut": f"The pairing took too long. {_HOLD_BUTTONS}",
+    "PinRequired": "The device needs the PIN in its manual. Pair it again, and type the PIN.",
+    "SavingBond": "It is paired, and its key is being saved.",
+    "TooManyRequests": "Several people are pairing. Your pairing begins when one has finished.",
+    "Unpairing": "Somebody has unpaired it in the meantime.",
+    "WindowClosed": "The time was over before it was paired.",
 }
 
 
-def for_household(reason: str, message: str) -> str:
-    """Return the message, unless it names a field, an object, a command or a file."""
-    if not _TECHNICAL.search(message):
-        return _ADDRESSES.sub("", message)
-    return _PLAIN.get(
-        reason, f"Something on the computer with the radio is wrong ({reason}). {_ASK}"
-    )
+def problem_of_radio(reason: str) -> str:
+    """Return what the page says about a radio that is not ready for this reason."""
+    return _OF_RADIOS.get(reason) or _for_the_administrator(reason)
+
+
+def problem_of_controller(reason: str) -> str:
+    """Return what the page says about a controller that needs attention for this reason."""
+    return _OF_CONTROLLERS.get(reason) or problem_of_radio(reason)
+
+
+def state_of_pairing(reason: str) -> str:
+    """Return why a pairing waits or has failed; empty before the operator has given a reason."""
+    return reason and (_OF_PAIRINGS.get(reason) or problem_of_radio(reason))
+
+
+def _for_the_administrator(reason: str) -> str:
+    """Return the sentence for a fault that the reader cannot repair, or for an unknown reason."""
+    detail = f" ({reason})" if reason else ""
+    return f"Something is wrong on the computer with the radio{detail}. {_ASK}"

@@ -1,14 +1,12 @@
 """Two children, twenty neighbours, and two pads that look the same."""
 
 import asyncio
-import re
 
 import pytest
 from bluetooth_web.cluster import PERIPHERALS, REQUESTS
-from bluetooth_web.views import Controller, DiscoveredDevice
-from bluetooth_web.words import for_household
+from bluetooth_web.views import DiscoveredDevice
 from draplugin.kube import SECRETS
-from kubectl_bluetooth.shared.objects import DISCONNECT, SeenDevice
+from kubectl_bluetooth.shared.objects import SeenDevice
 
 from .conftest import DEN, HEARD, OTHER_PAD, PAD, SESSION, login, request
 from .memory_api import CREATED
@@ -76,74 +74,3 @@ async def test_a_name_that_is_taken_on_any_radio_leads_to_a_warning(closed, api)
     for name, location in (("player 1", own), ("Player 2", "/")):
         assert (await browser.post(f"{own}/name", alias=name)).headers["Location"] == location
         assert ("has this name too" in (await browser.call("GET", own)).page) is (location == own)
-
-
-def pad(is_on, **spec):
-    connected = {
-        "type": "Connected",
-        "status": str(is_on),
-        "reason": "Connected" if is_on else "Asleep",
-    }
-    conditions = [{"type": "Ready", "status": "True"}, connected | {"lastTransitionTime": CREATED}]
-    status = {"adapter": DEN, "conditions": conditions, "lastConnectedAt": "1970-01-01T00:00:00Z"}
-    return {"metadata": {"name": PAD}, "spec": spec, "status": status}
-
-
-@pytest.mark.parametrize(
-    ("is_on", "now", "text"), [(False, 59, "just now"), (False, 7200, "2 h ago"), (True, 7200, "")]
-)
-def test_a_sleeping_controller_says_when_it_was_last_seen(is_on, now, text):
-    assert Controller.of(pad(is_on), now).last_seen == text
-
-
-@pytest.mark.parametrize(
-    ("item", "annotations"),
-    [
-        (pad(True), {DISCONNECT: CREATED}),
-        (pad(False), None),
-        (pad(True, sharedWithNode=True), None),
-    ],
-)
-async def test_switch_off_names_the_present_connection_and_spares_the_nodes_keyboard(
-    closed, api, item, annotations
-):
-    api.put(PERIPHERALS, item)
-    browser = await closed.open(allowed=frozenset())
-    assert ("Switch off" in (await browser.call("GET", f"/controllers/{PAD}")).page) is bool(
-        annotations
-    )
-    await browser.post(f"/controllers/{PAD}/switch-off")
-    assert (await api.get(PERIPHERALS, PAD))["metadata"].get("annotations") == annotations
-
-
-@pytest.mark.parametrize(
-    "message",
-    [
-        "Hand it over as docs/how-to/troubleshooting.md says.",
-        "Set spec.confirm.",
-        'Run "kubectl get adapters".',
-        "See the DaemonSet.",
-        "Restart the operator's pod, and start a new pairing.",
-        'Run "rfkill unblock bluetooth" on node den.',
-    ],
-)
-@pytest.mark.parametrize("reason", ["DeviceNotOwned", "OfALaterRelease"])
-def test_the_household_reads_no_field_file_or_command(reason, message):
-    assert not re.search(
-        r"docs/|spec\.|kubectl|DaemonSet|pod|rfkill", for_household(reason, message)
-    )
-    assert for_household(reason, "Hold its buttons.") == "Hold its buttons."
-
-
-def test_the_household_reads_no_list_of_its_neighbours_addresses():
-    message = "The window closed. Devices seen: 11:22:33:44:55:00, 11:22:33:44:55:02. Try again."
-    assert for_household("NotApproved", message) == "The window closed. Try again."
-
-
-async def test_the_manifest_and_its_icons_need_no_login(browser):
-    manifest = await (await browser.start("GET", "/static/manifest.json", session=None)).json()
-    for icon in manifest["icons"]:
-        data = await (await browser.start("GET", f"/static/{icon['src']}", session=None)).read()
-        assert (
-            "{}x{}".format(*(int.from_bytes(data[at : at + 4]) for at in (16, 20))) == icon["sizes"]
-        )

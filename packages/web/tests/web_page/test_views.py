@@ -1,5 +1,7 @@
 """What the page says in each state, and the settings that it refuses."""
 
+import re
+
 import pytest
 from bluetooth_web import __main__
 from bluetooth_web.pages import live_parts
@@ -21,7 +23,7 @@ def shown(template, **values):
 @pytest.mark.parametrize(
     ("phase", "reason", "device", "words"),
     [
-        ("Pending", "AdapterBlocked", "", "It says why."),
+        ("Pending", "AdapterBlocked", "", "Bluetooth is switched off"),
         ("Open", "WindowOpen", "", "Hold its pairing buttons"),
         ("Open", "WindowOpen", "", "1:05"),
         ("Open", "Pairing", PAD, "This takes a few seconds."),
@@ -29,9 +31,9 @@ def shown(template, **values):
         ("Open", "ConfirmationRequired", PAD, 'name="value" value="004711"'),
         ("Open", "PasskeyRequired", PAD, "The number that it shows"),
         ("Open", "PinRequired", PAD, "The PIN in its manual"),
-        ("Open", "AReasonOfALaterRelease", PAD, "It says why."),
+        ("Open", "AReasonOfALaterRelease", PAD, "(AReasonOfALaterRelease). Ask the administrator."),
         ("Paired", "Paired", PAD, "is paired"),
-        ("Expired", "WindowClosed", PAD, "It says why.</p>"),
+        ("Expired", "WindowClosed", PAD, "The time was over before it was paired.</p>"),
         ("Failed", "PinRequired", PAD, "Pair it again, and type the PIN.</p>"),
     ],
 )
@@ -47,40 +49,52 @@ def test_each_step_of_a_pairing_is_shown_with_names_as_text(phase, reason, devic
     }
     spec = {"adapter": "radio", "device": device}
     item = {"metadata": {"name": "it", "generation": 1}, "spec": spec, "status": status}
-    assert words in shown("pairing", pairings={"it": Pairing.of(item, 0)})
+    html = shown("pairing", pairings={"it": Pairing.of(item, 0)})
+    assert words in html
+    assert "It says why." not in html  # the operator's messages are for administrators
 
 
 @pytest.mark.parametrize("battery", [9, {"percentage": 9}])
 def test_a_controller_has_its_battery_its_users_and_the_words_of_its_condition(battery):
-    ready = {"type": "Ready", "status": "False", "message": "It has no driver."}
+    ready = {"type": "Ready", "status": "False", "reason": "NoEvents", "message": "Why."}
     status = {"deviceName": ATTACK, "battery": battery, "claims": ["a/b"], "conditions": [ready]}
     values = {"controllers": {"it": Controller.of({"metadata": {"name": "it"}, "status": status})}}
     for template in ("controllers", "controller"):
-        assert all(it in shown(template, **values) for it in ("9 %", "a/b", "It has no driver."))
+        assert all(
+            it in shown(template, **values) for it in ("9 %", "a/b", "It reports no buttons.")
+        )
     assert "Used by a/b" in shown("question", action="unpair", **values)
 
 
 @pytest.mark.parametrize(
-    ("metadata", "spec", "reason", "state", "has_message"),
+    ("metadata", "spec", "reason", "state", "problem"),
     [
-        ({}, {}, "Connected", "Connected", False),
-        ({}, {"trusted": True}, "Asleep", "Asleep", False),
-        ({}, {}, "DisconnectedByDevice", "Disconnected", False),
-        ({}, {}, "LinkLost", "Link lost", True),
-        ({}, {}, "AuthenticationFailed", "Key refused", True),
-        ({}, {}, "NeverConnected", "Never connected", True),
-        ({}, {}, "AReasonOfLater", "Areason of later", True),
-        ({}, {}, "", "Unknown", True),
-        ({}, {"trusted": False}, "Connected", "Blocked", False),
-        ({"deletionTimestamp": "now"}, {"trusted": False}, "Connected", "Unpairing", False),
+        ({}, {}, "Connected", "Connected", ""),
+        ({}, {"trusted": True}, "Asleep", "Asleep", ""),
+        ({}, {}, "DisconnectedByDevice", "Disconnected", ""),
+        ({}, {}, "LinkLost", "Link lost", "It is out of range, or its battery is empty"),
+        ({}, {}, "AuthenticationFailed", "Key refused", "It has refused its key"),
+        ({}, {}, "NeverConnected", "Never connected", "It has not connected yet"),
+        (
+            {},
+            {},
+            "AReasonOfLater",
+            "Areason of later",
+            "Something is wrong on the computer with the radio (AReasonOfLater)",
+        ),
+        ({}, {}, "", "Unknown", "Something is wrong on the computer with the radio"),
+        ({}, {"trusted": False}, "Connected", "Blocked", "It cannot connect until it is unblocked"),
+        ({"deletionTimestamp": "now"}, {"trusted": False}, "Connected", "Unpairing", ""),
     ],
 )
-def test_the_state_of_a_controller(metadata, spec, reason, state, has_message):
+def test_the_state_of_a_controller(metadata, spec, reason, state, problem):
     connected = {"type": "Connected", "status": "False", "reason": reason, "message": "Why."}
     status = {"conditions": [{"type": "Ready", "status": "True"}, connected]}
     item = {"metadata": {"name": "it"} | metadata, "spec": spec, "status": status}
     html = shown("controllers", controllers={"it": Controller.of(item)})
-    assert (f">{state}<" in html, "Why." in html) == (True, has_message)
+    assert f">{state}<" in html
+    assert "Why." not in html
+    assert re.findall('class="problem">([^<.]*)', html) == ([problem] if problem else [])
 
 
 def test_a_controller_is_used_by_a_workload_and_not_by_its_generated_claim():

@@ -1,0 +1,56 @@
+"""When a controller was last seen, its button to switch it off, and the icons of the page."""
+
+import pytest
+from bluetooth_web.cluster import PERIPHERALS
+from bluetooth_web.views import Controller
+from kubectl_bluetooth.shared.objects import DISCONNECT
+
+from .conftest import DEN, PAD
+from .memory_api import CREATED
+
+
+def pad(is_on, **spec):
+    connected = {
+        "type": "Connected",
+        "status": str(is_on),
+        "reason": "Connected" if is_on else "Asleep",
+    }
+    conditions = [{"type": "Ready", "status": "True"}, connected | {"lastTransitionTime": CREATED}]
+    status = {"adapter": DEN, "conditions": conditions, "lastConnectedAt": "1970-01-01T00:00:00Z"}
+    return {"metadata": {"name": PAD}, "spec": spec, "status": status}
+
+
+@pytest.mark.parametrize(
+    ("is_on", "now", "text"), [(False, 59, "just now"), (False, 7200, "2 h ago"), (True, 7200, "")]
+)
+def test_a_sleeping_controller_says_when_it_was_last_seen(is_on, now, text):
+    assert Controller.of(pad(is_on), now).last_seen == text
+
+
+@pytest.mark.parametrize(
+    ("item", "annotations"),
+    [
+        (pad(True), {DISCONNECT: CREATED}),
+        (pad(False), None),
+        (pad(True, sharedWithNode=True), None),
+    ],
+)
+async def test_switch_off_names_the_present_connection_and_spares_the_nodes_keyboard(
+    closed, api, item, annotations
+):
+    api.put(PERIPHERALS, item)
+    browser = await closed.open(allowed=frozenset())
+    assert ("Switch off" in (await browser.call("GET", f"/controllers/{PAD}")).page) is bool(
+        annotations
+    )
+    await browser.post(f"/controllers/{PAD}/switch-off")
+    assert (await api.get(PERIPHERALS, PAD))["metadata"].get("annotations") == annotations
+
+
+async def test_the_manifest_and_its_icons_need_no_login(browser):
+    manifest = await (await browser.start("GET", "/static/manifest.json", session=None)).json()
+    for icon in manifest["icons"]:
+        data = await (await browser.start("GET", f"/static/{icon['src']}", session=None)).read()
+        assert (
+            "{}x{}".format(*(int.from_bytes(data[at : at + 4]) for at in (16, 20))) == icon["sizes"]
+        )

@@ -49,7 +49,7 @@ async def _rename(request: web.Request) -> web.Response:
         if program.needs_name(controller, alias or controller.own_name)
     ]
     if affected and not await field(request, "confirmed"):
-        question = {"it": controller, "alias": alias, "affected": affected}
+        question = {"controller": controller, "alias": alias, "affected": affected}
         return page(request, "rename", visible(request) | question)
     await _change(request, name, {"spec": {"alias": alias or None}})
     # The controller's own page warns if the name is taken, and says how a program gets the

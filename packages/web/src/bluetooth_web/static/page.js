@@ -34,7 +34,7 @@ function swap(part, html) {
   if (part.id === "live_heard") return merge(part, fresh);
   if (fresh.innerHTML === part.innerHTML) return;
   const focused = part.contains(document.activeElement) && document.activeElement.id;
-  const typed = [...part.querySelectorAll("input")].filter((it) => it.value !== it.defaultValue);
+  const typed = [...part.querySelectorAll("input")].filter((input) => input.value !== input.defaultValue);
   part.replaceChildren(...fresh.childNodes);
   for (const input of typed) if (byId(input.id)) byId(input.id).value = input.value;
   if (focused) byId(focused)?.focus();

@@ -33,10 +33,10 @@ export function merge(list, fresh) {
 // ignore taps for a moment. Any change can move them, such as a notice at the top of the page.
 export function guarded(change) {
   const controls = () => [...document.querySelectorAll("#live_heard button, #cancel")];
-  const before = new Map(controls().map((it) => [it.id, it.getBoundingClientRect().top]));
+  const before = new Map(controls().map((button) => [button.id, button.getBoundingClientRect().top]));
   change();
-  for (const it of controls()) {
-    if (before.get(it.id) !== it.getBoundingClientRect().top) since.set(it, performance.now());
+  for (const button of controls()) {
+    if (before.get(button.id) !== button.getBoundingClientRect().top) since.set(button, performance.now());
   }
 }
 

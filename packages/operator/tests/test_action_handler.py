@@ -261,7 +261,7 @@ async def test_a_prepared_claim_gets_the_present_mirrors_and_keeps_its_parameter
     (claimed,) = prepared_controllers(store.prepared())
     now = (build.mirror(number=9), build.mirror(build.remote_node, 10))
     await handler.execute(UpdateClaimNodes(claimed, now, why="The relay was restarted."))
-    note = "The relay was restarted. The pod has the old ones and is evicted."
+    note = "The relay was restarted. The pod has the old device files and is evicted."
     assert api.events == [
         (claim.ref.name, {"reason": "NodeMoved", "note": note, "type": "Warning"})
     ]

@@ -68,7 +68,7 @@ async def test_a_claim_is_refused_until_the_relay_has_replaced_the_mirror(
     build, present, parameters
 ):
     node = Node(build, present)
-    with pytest.raises(Refused, match="has not replaced the input nodes for rumble"):
+    with pytest.raises(Refused, match="has not replaced the device files for rumble"):
         await node.handler.prepare(claim(PAD, parameters))
     assert not node.desired().rumble
 
@@ -100,19 +100,23 @@ async def test_an_observer_cannot_move_the_motors_or_set_the_lights(build):
     )
     assert [each.permissions for each in device.device_nodes] == ["r"]
     assert device.annotations["parameters"] == "{}"
-    assert "adminAccess gets no rumble or lights" in node.events[0]
+    assert "adminAccess cannot use the rumble or the lights" in node.events[0]
 
 
 @pytest.mark.parametrize(
     ("present", "parameters", "note"),
     [
         (mirror(), RUMBLE, "Controller A cannot rumble."),
-        (mirror(WITH_MOTORS), RUMBLE, "The relay has no rumble for controller A. Update it"),
+        (
+            mirror(WITH_MOTORS),
+            RUMBLE,
+            "The relay does not support rumble for controller A. Update the relay",
+        ),
         (mirror(), {"discovery": ["joydev"]}, 'Run "modprobe joydev" on its node'),
         (
             mirror(REMOTE_NODE),
             {**RUMBLE, "discovery": ["joydev"], "lights": {"player": 1, "color": "#000000"}},
-            "for joydev. Controller A cannot rumble. Controller A has no lights for player and color.",
+            "joydev device file. Controller A cannot rumble. Controller A has no lights for player and color.",
         ),
     ],
 )

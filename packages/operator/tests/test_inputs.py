@@ -54,5 +54,5 @@ def test_the_condition_says_what_a_mirror_omits(build) -> None:
     mirror = build.mirror(differences=tuple(f"ABS_{n}: omitted" for n in range(10)))
     world = build.world(device=build.pad(), relay=build.observed(mirror))
     (message,) = (c.message for c in status_of(world).conditions if c.type == "InputReady")
-    assert "differ from the device in this: ABS_0: omitted; " in message
+    assert "differ from the device as follows: ABS_0: omitted; " in message
     assert message.endswith("ABS_7: omitted; and 2 more.")

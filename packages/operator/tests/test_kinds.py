@@ -186,7 +186,7 @@ PROBLEMS: dict[str, tuple[dict[str, Any], str]] = {
     "snapshots are not JSON": ({"nodes.json": b"["}, "nodes.json: not JSON"),
     "more snapshots than the relay mirrors": (
         {"nodes.json": b"[" + b",".join([b"{}"] * 33) + b"]"},
-        "nodes.json: 33 snapshots, the relay mirrors at most 32",
+        "nodes.json: 33 snapshots, but the relay supports at most 32",
     ),
     "data that is not base64": ({"cache": "%"}, "cache: not base64"),
     "data that is a number": ({"cache": 7}, "cache: not base64"),

@@ -68,7 +68,7 @@ async def test_a_claim_waits_until_the_mirrors_of_the_last_claim_are_replaced(bu
 async def test_a_claim_is_refused_if_the_relay_does_not_replace_them(build: Any) -> None:
     world = build.world(device=build.pad(), relay=build.observed(build.mirror(reserved=True)))
     worlds = (build.at(world, build.now + second) for second in range(9))
-    with pytest.raises(Refused, match="has not replaced the input nodes"):
+    with pytest.raises(Refused, match="has not replaced the device files"):
         await ControllerHandler(lambda: next(worlds)).prepare(claim())
 
 
@@ -138,7 +138,10 @@ async def test_a_sleeping_controller_is_prepared_where_taints_and_tolerations_ar
 
 @pytest.mark.parametrize(
     ("taints_supported", "advice"),
-    [(True, "have the old ones and are evicted"), (False, "Delete the pods with these claims")],
+    [
+        (True, "have the old device files and are evicted"),
+        (False, "Delete the pods with these claims"),
+    ],
 )
 def test_a_pod_is_only_said_to_be_evicted_where_taints_exist(build: Any, taints_supported, advice):
     moved = build.claim(nodes=[build.mirror(number=9)])

@@ -148,7 +148,7 @@ def test_a_controller_that_returns_as_something_else_gets_new_nodes(build: Any) 
     assert [update.mirrors for update in claims_to_update(world)] == [(new,)]
     assert reason_to_evict(world, build.pad_address) == (
         "The device has other input nodes now, as after a firmware update or a remapped key."
-        " Pods with these claims have the old ones and are evicted: games/claim-c1."
+        " Pods with these claims have the old device files and are evicted: games/claim-c1."
     )
 
 
@@ -193,7 +193,7 @@ def test_the_cdi_files_of_claims_whose_mirrors_changed_are_updated(
         relay=build.observed(*(build.mirror(number=n) for n in now)),
         prepared=(claim,),
     )
-    why = "The relay had to create the input nodes again."
+    why = "The relay had to create the device files again."
     update = UpdateClaimNodes(claim, world.mirrors(build.pad_address), why)
     assert list(claims_to_update(world)) == ([update] if moved else [])
     assert claim.moved(world.mirrors(build.pad_address)) == moved

@@ -201,7 +201,7 @@ def test_a_radio_that_has_a_new_address_leaves_no_media_bus_and_no_wrong_advice(
     new = Address("04:4A:69:66:92:28")
     world = build.world(adapter=build.radio(address=new), cluster=build.cluster(peripherals=[]))
     assert [device.name for device in devices(world)] == [f"{new.dashes}-media"]
-    assert "has another address now" in radio_problem(world, build.radio_address)[1]
+    assert "the address of that radio has changed" in radio_problem(world, build.radio_address)[1]
 
 
 def test_an_unplugged_radio_with_a_bond_keeps_its_tainted_bus_beside_another_radio(build):

@@ -23,7 +23,7 @@ def problem(*, listed: bool, registration: Registration) -> str:
         return f"The driver cannot create its sockets: {registration.error}."
     if registration.state != "registered":
         return (
-            "The kubelet has not registered the driver yet. If this lasts, the kubelet uses another"
-            " directory than /var/lib/kubelet; change the paths of the volumes."
+            "The kubelet has not registered the driver yet. If this lasts, the kubelet uses a"
+            " directory other than /var/lib/kubelet; change the paths of the volumes."
         )
     return ""

@@ -67,6 +67,8 @@ SPELLING = Spelling(
     names.CLAIM_ANNOTATION,
     {
         names.TAINT_NO_INPUT_NODE: "switch the controller on, so that it connects once",
-        names.TAINT_NODE_MOVED: "wait until the pods that have the controller's old nodes are gone",
+        names.TAINT_NODE_MOVED: (
+            "wait until the pods that have the controller's old device files are gone"
+        ),
     },
 )

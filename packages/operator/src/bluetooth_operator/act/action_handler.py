@@ -236,5 +236,5 @@ class ActionHandler:
         if not await self._update_claim(claimed.claim.uid, change):
             return
         end = " and is evicted" if action.is_evicted else ". Delete it"
-        note = f"{action.why} The pod has the old ones{end}."
+        note = f"{action.why} The pod has the old device files{end}."
         await self._events.warn(claimed.claim, "NodeMoved", note)

@@ -39,7 +39,11 @@ def found_bonds(root: Path, loaded: Iterable[BondKey] = ()) -> frozenset[BondKey
     except (OSError, ValueError, LookupError, TypeError, RecursionError) as error:
         # Blocking the computer's keyboard would be worse than leaving a foreign device unblocked,
         # and no pod gets any of these devices.
-        _log.error("%s cannot be read, so all present bonds count as found: %r", path, error)
+        _log.error(
+            "%s cannot be read, so all present bonds are treated as older than the operator: %r",
+            path,
+            error,
+        )
         return frozenset((*_on_disk(root), *loaded))
 
 

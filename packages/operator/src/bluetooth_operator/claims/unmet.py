@@ -32,7 +32,10 @@ def unmet(
         yield from _joydev(address, joysticks(mirrors, kind))
     if admin_access:
         if asked.feedback or asked.lights != Lights():
-            yield f"A claim with adminAccess gets no rumble or lights of controller {address}."
+            yield (
+                "A claim with adminAccess cannot use the rumble or the lights of controller"
+                f" {address}."
+            )
         return
     if RUMBLE in asked.feedback and not any(mirror.rumble for mirror in mirrors):
         yield _without_rumble(address, mirrors)
@@ -43,11 +46,11 @@ def unmet(
 
 def _joydev(address: Address, mirrors: Sequence[NodeState]) -> Iterator[str]:
     if not mirrors:
-        yield f"Controller {address} is no joystick, so it has no node for joydev."
+        yield f"Controller {address} is not a joystick, so it has no joydev device file."
     elif any(mirror.joystick is None for mirror in mirrors):
         yield (
-            f'Controller {address} has no node for joydev. Run "modprobe joydev" on its node, and'
-            " start the pod again."
+            f'Controller {address} has no joydev device file. Run "modprobe joydev" on its node,'
+            " and start the pod again."
         )
 
 
@@ -57,7 +60,8 @@ def _without_rumble(address: Address, mirrors: Sequence[NodeState]) -> str:
         return f"Controller {address} cannot rumble."
     if not any(mirror.can_rumble for mirror in mirrors):
         return (
-            f"The relay has no rumble for controller {address}. Update it, and start the pod again."
+            f"The relay does not support rumble for controller {address}. Update the relay, and"
+            " start the pod again."
         )
     return (
         f"Controller {address} does not rumble, because a claim with adminAccess had it first. End"

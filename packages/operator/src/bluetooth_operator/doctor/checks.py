@@ -64,8 +64,8 @@ def _problem(text: str, command: str) -> Finding:
 def modules(facts: Facts) -> Iterator[Finding]:
     """Check that the kernel modules uhid and uinput, which create input devices, are loaded."""
     effects = {
-        "uhid": "controllers connect, but have no input device",
-        "uinput": "pods get no input device",
+        "uhid": "controllers connect, but have no input node",
+        "uinput": "pods get no device files",
     }
     if facts.files.misc is None:
         yield _not_visible("The kernel modules uhid and uinput.")
@@ -121,8 +121,8 @@ def _addresses(facts: Facts) -> Iterator[Finding]:
         elif _is_hidden(facts, radio.address):
             text = (
                 f"bluetoothd cannot use radio {name}. If {radio.address} is an address from the"
-                " factory, which the kernel refuses, give it one that no other device has, and the"
-                " same after each boot:"
+                " factory, which the kernel refuses, give the radio an address that no other"
+                " device has. Set the same address after each boot:"
             )
             yield _problem(text, f"sudo btmgmt --index {radio.index} public-addr ADDRESS")
         else:
@@ -154,7 +154,7 @@ def _fault(facts: Facts, radio: KernelRadio | None) -> Finding | None:
     if is_unused and radio.is_up:
         text = (
             f"Another program uses radio {radio.name} exclusively, so bluetoothd cannot. Stop that"
-            " program. It is among those that have a socket in this list:"
+            " program. It is one of the programs that this command lists:"
         )
         return _problem(text, "sudo lsof | grep -w HCI")
     if radio.has_failed_set_up or is_unused:
@@ -257,7 +257,10 @@ def bluetoothd(facts: Facts) -> Iterator[Finding]:
     for version in versions:
         name = "bluetoothd {}.{:02}".format(*version or ())
         if version and version < OLDEST_BLUEZ:
-            text = f"{name} is too old: it does not say why a controller is gone. Update the image:"
+            text = (
+                f"{name} is too old: it does not say why a controller has disconnected. Update the"
+                " image:"
+            )
             yield _problem(text, REBUILD)
         else:
             yield _ok(f"{name} runs.")
@@ -334,7 +337,7 @@ def other_daemons(facts: Facts) -> Iterator[Finding]:
     if facts.files.daemons is None:
         text = "Another bluetoothd. The container of bluetoothd looks for one before it starts."
         yield _not_visible(text)
-    effect = "Two cannot share a radio, so the operator's does not start."
+    effect = "Two daemons cannot share a radio, so the operator's bluetoothd does not start."
     for process, cgroup in facts.files.daemons or ():
         if "/system.slice/bluetooth.service" in cgroup:
             text = f"The node's own bluetoothd runs as process {process}. {effect}"

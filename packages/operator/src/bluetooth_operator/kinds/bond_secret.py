@@ -202,7 +202,9 @@ def read_snapshots(text: bytes) -> tuple[Snapshot, ...]:
     if not isinstance(forms, list):
         raise InvalidValueError("not a list of snapshots")
     if len(forms) > MAX_NODES:
-        raise InvalidValueError(f"{len(forms)} snapshots, the relay mirrors at most {MAX_NODES}")
+        raise InvalidValueError(
+            f"{len(forms)} snapshots, but the relay supports at most {MAX_NODES}"
+        )
     return tuple(
         Snapshot.from_mapping(form, f"snapshot[{index}]") for index, form in enumerate(forms)
     )

@@ -260,7 +260,7 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
     ),
     (
         "bluetooth_peripheral_failed_input_nodes",
-        "Input nodes that the relay cannot read or mirror",
+        "Input nodes that the relay cannot read, or cannot create a device file for",
         PERIPHERAL,
         _per_controller(_failed_nodes),
     ),

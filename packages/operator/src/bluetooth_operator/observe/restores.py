@@ -66,7 +66,10 @@ class Restores:
             revived = revived | (self._allowed_now - self._allowed_since_renewal)
             self._is_due = False
             listed = ", ".join(sorted(str(device) for _, device in revived)) or "none"
-            _log.warning("the API server is back at an earlier state; revived devices: %s", listed)
+            _log.warning(
+                "the API server went back to an earlier state; devices that may connect again: %s",
+                listed,
+            )
         self._allowed_since_renewal &= self._allowed_now
         restore = DatastoreRestore(at, revived & self._allowed_now, lost_privacy)
         self._restore = restore if now - at < REPORT_FOR else None

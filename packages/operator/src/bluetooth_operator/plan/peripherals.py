@@ -295,7 +295,10 @@ def _radio_fault(world: World, controller: Controller) -> tuple[Reason, str] | N
         return problem
     if not has_failed(world, controller):
         return None
-    repairing = "A connection has failed. The operator is repairing that; then press a button."
+    repairing = (
+        "A connection has failed. Wait until the operator has repaired the fault, and then press a"
+        " button."
+    )
     return Reason.CONNECTION_FAILED, waiting_reset(world, controller.adapter) or repairing
 
 

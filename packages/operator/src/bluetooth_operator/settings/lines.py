@@ -75,7 +75,7 @@ def check(entries: Mapping[str, bytes]) -> Settings:
     timeout = _idle_timeout(entries.get(IDLE_TIMEOUT, b""))
     if timeout is None:
         problems.append(
-            f'The entry "{IDLE_TIMEOUT}" is left out. It is 0, or a number of seconds from'
+            f'The entry "{IDLE_TIMEOUT}" is left out. It must be 0, or a number of seconds from'
             f" {_IDLE_TIMEOUTS[0]} to {_IDLE_TIMEOUTS[-1]}."
         )
     return Settings(values, tuple(problems), timeout or 0)
@@ -116,7 +116,7 @@ def _setting(file: str, group: str, line: str) -> tuple[Key, str]:
     try:
         value = KEYS[key](written)
     except ValueError as accepted:
-        raise ValueError(f"{key.name} is {accepted}.") from None
+        raise ValueError(f"{key.name} must be {accepted}.") from None
     allowed, why = _RESTRICTED.get(key.name, (".*", ""))
     if allowed is None or not re.fullmatch(allowed, value):
         raise ValueError(why)

@@ -120,7 +120,9 @@ class LeCommands:
                 await self._apply(device)
             except OSError as error:
                 self._applied -= {device}
-                message = "the kernel cannot be told about %s; retrying in %.0f s: %s"
+                message = (
+                    "cannot send the settings of LE device %s to the kernel; retrying in %.0f s: %s"
+                )
                 keys = {"peripheral": str(device.address)}
                 wait = backoff.next()
                 _log.warning(message, device.address, wait, error, extra=keys)

@@ -150,7 +150,7 @@ class ControllerHandler:
         world = await self._until(
             world,
             lambda world: not any(self._is_used(world, claim, address) for address in controllers),
-            "The relay has not replaced the input nodes of the last claim yet.",
+            "The relay has not replaced the device files of the previous claim yet.",
         )
         for allocation in controllers.values():
             _refuse_unusable(world, claim, allocation)
@@ -166,7 +166,7 @@ class ControllerHandler:
             lambda world: (
                 not any(_changes_rumble(world, *requested) for requested in wants_rumble.items())
             ),
-            "The relay has not replaced the input nodes for rumble yet.",
+            "The relay has not replaced the device files for rumble yet.",
         )
 
     async def _until(self, world: World, is_done: Callable[[World], bool], refusal: str) -> World:

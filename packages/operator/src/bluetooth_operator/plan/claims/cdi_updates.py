@@ -57,7 +57,7 @@ def reason_to_evict(world: World, address: Address) -> str:
         fate = "are evicted"
     else:
         why = _why_moved(moved, mirrors)
-        fate = "have the old ones and are evicted"
+        fate = "have the old device files and are evicted"
     if not world.taints_supported:
         return f"{why} Delete the pods with these claims: {claims}."
     return f"{why} Pods with these claims {fate}: {claims}."
@@ -68,5 +68,5 @@ def _why_moved(moved: Sequence[PreparedController], mirrors: Sequence[NodeState]
     present = {mirror.snapshot.fingerprint for mirror in mirrors}
     delivered = {node.fingerprint for claimed in moved for node in claimed.nodes}
     if delivered <= present:
-        return "The relay had to create the input nodes again."
+        return "The relay had to create the device files again."
     return "The device has other input nodes now, as after a firmware update or a remapped key."

@@ -135,4 +135,4 @@ def _differences(mirrors: Sequence[NodeState]) -> str:
     texts = list(dict.fromkeys(text for node in mirrors for text in node.differences))
     more = f"; and {len(texts) - MAX_DIFFERENCES} more" if len(texts) > MAX_DIFFERENCES else ""
     listed = "; ".join(texts[:MAX_DIFFERENCES])
-    return f"They differ from the device in this: {listed}{more}." if texts else ""
+    return f"These device files differ from the device as follows: {listed}{more}." if texts else ""

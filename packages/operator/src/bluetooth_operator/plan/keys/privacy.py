@@ -113,7 +113,7 @@ def conflict(world: World) -> Iterator[Condition]:
     if len(_modes(world)) > 1:
         radios = ", ".join(radio.dashes for radio in sorted(world.radios()))
         message = (
-            f"Privacy is off, because the radios of node {world.node} can only have it together."
-            f" Give these Adapters the same spec.privacy: {radios}."
+            "Privacy is off, because it can only be switched on for all radios of node"
+            f" {world.node} together. Give these Adapters the same spec.privacy: {radios}."
         )
         yield condition("PrivacyConflict", True, Reason.PRIVACY_CONFLICT, message)

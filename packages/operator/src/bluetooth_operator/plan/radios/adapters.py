@@ -175,8 +175,9 @@ def _conditions(
 def _ignored(problems: Sequence[str]) -> Condition:
     """Return the condition SettingsIgnored, which lists faults in bluetoothd's ConfigMap."""
     message = (
-        "Correct the ConfigMap bluetoothd, and restart the operator. bluetooth-operator doctor"
-        f" lists all its faults. {' '.join(problems[:MAX_FAULTS])}"
+        "Correct the ConfigMap bluetoothd, and restart the operator. The command"
+        " bluetooth-operator doctor lists all faults of the ConfigMap."
+        f" {' '.join(problems[:MAX_FAULTS])}"
     )
     return condition("SettingsIgnored", True, Reason.LINES_LEFT_OUT, message)
 
@@ -274,8 +275,8 @@ def _removed(world: World, address: Address) -> str:
     message = f"Radio {address.dashes} is not plugged into node {world.node}. Plug it in."
     if world.radios():
         message += (
-            " If the node has only one radio, that has another address now:"
-            " docs/how-to/troubleshooting.md says how to keep it."
+            " If the node has only one radio, the address of that radio has changed:"
+            " docs/how-to/troubleshooting.md says how to keep the old address."
         )
     return message
 

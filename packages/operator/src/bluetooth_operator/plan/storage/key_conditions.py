@@ -45,7 +45,7 @@ def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
         if revived:
             message += (
                 " These devices were unpaired, blocked or moved after that state, and may connect"
-                f" again: {_listed(revived)}. Unpair or block those that must not."
+                f" again: {_listed(revived)}. Unpair or block each device that must not connect."
             )
         if mode := world.restore.lost_privacy.get(radio):
             patch = json.dumps({"spec": {"privacy": mode}})
@@ -71,9 +71,9 @@ def _held_keys(world: World, radio: Address) -> Iterator[str]:
         )
     if any(bond.is_identity for bond in held):
         yield (
-            "A node had another identity key of this radio than the cluster. It is kept, but not"
-            f' used. If LE devices no longer connect, run "kubectl bluetooth adopt {radio.dashes}";'
-            " to remove the key, add --discard."
+            "A node had an identity key of this radio that differs from the key in the cluster."
+            " The node's key is kept, but not used. If LE devices no longer connect, run"
+            f' "kubectl bluetooth adopt {radio.dashes}"; to remove the key, add --discard.'
         )
 
 

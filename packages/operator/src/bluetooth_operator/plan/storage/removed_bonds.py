@@ -130,7 +130,7 @@ def missing_bond_message(world: World, bond: StoredBond | None) -> str:
         )
     return (
         f"{lacks} Another program has probably removed the device. The operator loads the bond"
-        " again after a wait, when no player, shared keyboard or sensor is connected."
+        " again after a wait, when no device that a pod or the node may be using is connected."
         f" {restart} at once."
     )
 

@@ -115,7 +115,7 @@ def test_an_encrypted_key_is_recognised_replaced_only_on_request_and_adopted(kub
         return KEYRING.parse(found).files["info"].partition(b"\nKey=")[2][:1]
 
     put(secret("1", KEYRING, request="first"))
-    assert "without these keys of that file: k1" in plugin("backup", "pads.json")
+    assert "without these keys from that file: k1" in plugin("backup", "pads.json")
     put(secret("1", KEYRING, request="first"))
     assert "--replace" not in plugin("restore", "pads.json")
     put(secret("2", KEYRING, request="second"))

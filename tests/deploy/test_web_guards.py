@@ -150,7 +150,7 @@ def test_use_grants_nothing_before_it_is_allowed_and_doctor_says_how_to_add_it(r
     assert room.grants() == []
     room.install("restart")
     assert room.doctor()[
-        f"The web page cannot restart deployment {room.name}/game. This lets it:"
+        f"The web page cannot restart deployment {room.name}/game. This command allows it:"
     ].endswith("--page-only")
     generation = room.kubectl("get", "deployment/game", "-o=jsonpath={.metadata.generation}")
     room.use("--page-only")

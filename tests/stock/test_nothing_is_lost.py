@@ -83,7 +83,7 @@ def test_a_sensor_that_needs_a_bond_is_paired_and_is_no_broken_controller(instal
     address = installed.sensor("address")
     installed.sensor("advertise")
     said = installed.type(f"sudo kubectl bluetooth pair {address}")
-    assert "no input device" in " ".join(said.split())
+    assert "not an input device" in " ".join(said.split())
     sensor.read(installed, "private")
     assert re.search(
         rf"{address} +(paired|connected)", installed.type("sudo kubectl bluetooth list")

@@ -132,7 +132,7 @@ def parser() -> argparse.ArgumentParser:
     add("watch", "Show the paired devices and their changes until Ctrl-C")
     unpair = add("unpair", "Unpair a device", formats=())
     unpair.add_argument("device", metavar="DEVICE", help="its address or name")
-    unpair.add_argument("--force", action="store_true", help="also if a pod uses it")
+    unpair.add_argument("--force", action="store_true", help="even if a pod uses it")
     for verb, text in (
         ("block", "Keep a paired device from connecting"),
         ("unblock", "Undo block"),
@@ -144,10 +144,12 @@ def parser() -> argparse.ArgumentParser:
     _add_claim_options(add("claim", "Print a ResourceClaim for a paired device"))
     rename = add("rename", "Give a paired device a name", formats=())
     rename.add_argument("device", metavar="DEVICE", help="its address or name")
-    rename.add_argument("name", metavar="NAME", help="the new name; empty for its own")
+    rename.add_argument(
+        "name", metavar="NAME", help="the new name; an empty name restores the device's own name"
+    )
     rename.add_argument("--yes", action="store_true", help="even if a program needs the old name")
     invite = add("invite", "Print a link that logs one browser in to the web page", formats=())
-    invite.add_argument("name", metavar="NAME", help="whose it is")
+    invite.add_argument("name", metavar="NAME", help="the name of the person who gets the link")
     invite.add_argument("--url", default="", help="where a phone reaches the page")
     invite.add_argument("--link-only", action="store_true", help="print no QR code")
     add("logins", "List who may use the web page", formats=())
@@ -158,13 +160,13 @@ def parser() -> argparse.ArgumentParser:
     _add_key_options(
         add("backup", "Save the keys and the settings of all devices in a file", formats=()),
         add("restore", "Write the keys and the settings of a backup to the cluster", formats=()),
-        add("adopt", "Use or delete a key that the operator holds in doubt", formats=()),
+        add("adopt", "Use or delete a held key, which waits for your decision", formats=()),
     )
     _add_import_options(
         add("import", "Take over the pairings of a node's own Bluetooth", formats=())
     )
     _add_migrate_options(
-        add("migrate", "Take the pairings of liken's Go operator over", formats=())
+        add("migrate", "Take over the pairings of liken's Go operator", formats=())
     )
     return top
 
@@ -259,7 +261,7 @@ def _add_key_options(*commands: argparse.ArgumentParser) -> None:
         action="append",
         default=[],
         metavar="ADDRESS",
-        help="also if the cluster has another key of this device or radio",
+        help="restore the key of this device or radio even if the cluster has a different key",
     )
     adopt.add_argument("held", metavar="DEVICE", help="its address, or the name of the Secret")
     adopt.add_argument("--discard", action="store_true", help="delete the key instead")
@@ -284,7 +286,7 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
         nargs="?",
         default="/var/lib/bluetooth",
         metavar="FOLDER",
-        help="that of bluetoothd, or a copy; the default is %(default)s",
+        help="the storage folder of bluetoothd, or a copy of it; the default is %(default)s",
     )
     add("--device", dest="chosen", type=values.address, help="only this device", **addresses)
     add(
@@ -292,12 +294,14 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
         type=values.address,
         default="",
         metavar="ADDRESS",
-        help="only those of this radio",
+        help="only the devices of this radio",
     )
     add(
         "--share",
         type=lambda text: text if text == "none" else values.address(text),
-        help="the node goes on using this device, or none; by default keyboards and mice",
+        help=(
+            "a device that the node goes on using, or the word none; by default keyboards and mice"
+        ),
         **addresses,
     )
     add("--config", type=Path, metavar="FILE", help="the main.conf that belongs to a copy")
@@ -317,7 +321,10 @@ def _discovery(text: str) -> list[str]:
     """Parse the comma-separated value of --discovery, and reject unknown words."""
     words = text.split(",")
     if not set(words) <= set(DISCOVERY):
-        raise argparse.ArgumentTypeError(f"{text} is no list of {', '.join(DISCOVERY)}")
+        raise argparse.ArgumentTypeError(
+            f'"{text}" is not a valid list. Use one or more of these words, separated by commas:'
+            f" {', '.join(DISCOVERY)}."
+        )
     return words
 
 
@@ -327,7 +334,9 @@ def _color(text: str) -> str:
     The user may leave out the sign #, because it starts a comment in a shell.
     """
     if not re.fullmatch("#?[0-9a-fA-F]{6}", text):
-        raise argparse.ArgumentTypeError(f"{text} is no colour such as ff0040")
+        raise argparse.ArgumentTypeError(
+            f'"{text}" is not a valid colour. Use six hexadecimal digits, such as ff0040.'
+        )
     return f"#{text.removeprefix('#')}"
 
 
@@ -344,7 +353,9 @@ def _add_parameter_options(command: argparse.ArgumentParser) -> None:
     command.add_argument(
         "--player", choices=("1", "2", "3", "4"), help="the number that the player LEDs show"
     )
-    command.add_argument("--color", type=_color, metavar="RRGGBB", help="that of the light bar")
+    command.add_argument(
+        "--color", type=_color, metavar="RRGGBB", help="the colour of the light bar"
+    )
     _add_wake_press_option(command)
 
 

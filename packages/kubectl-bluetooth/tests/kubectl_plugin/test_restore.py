@@ -72,7 +72,7 @@ def test_a_backup_marks_a_block_and_leaves_out_what_is_being_unpaired():
 WHOLE = json.dumps(secret())
 REFUSED = {
     "": "There is no key",
-    WHOLE[:-9]: "is damaged, or is no backup: see its line 1",
+    WHOLE[:-9]: "is damaged, or is not a backup: see its line 1",
     '{"kind": "List"}': "is damaged",
     WHOLE.replace('"info": "', '"info": "!'): f"see Secret {BOND}",
     json.dumps(secret("default-token")): "There is no key",

@@ -19,7 +19,7 @@ API_VERSION = "resource.k8s.io/v1"
 CLASSES = "deviceclasses.resource.k8s.io"
 TOLERATES_SLEEP = {"key": f"{GROUP}/disconnected", "operator": "Exists", "effect": "NoExecute"}
 NO_INPUT = (
-    "It is no input device, so no pod can claim it. Programs of the node can use it with the"
+    "It is not an input device, so no pod can claim it. Programs of the node can use it with the"
     " component host-bus: docs/start/host-bus.md."
 )
 _REQUEST = "controller"

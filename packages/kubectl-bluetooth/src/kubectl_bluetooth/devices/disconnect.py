@@ -53,7 +53,7 @@ def _wait(kubectl: Kubectl, terminal: Terminal, name: str, title: str) -> None:
     Raises Problem if the Peripheral is deleted or the operator does not answer.
     """
     operator_timeout = OperatorTimeout(
-        terminal, "Nothing was changed. One of 0.2.0 cannot disconnect a device. "
+        terminal, "Nothing was changed. An operator of release 0.2.0 cannot disconnect a device. "
     )
     for event in kubectl.watch(PERIPHERALS, name, tick=TICK):
         if event is not None and event.type == "DELETED":

@@ -135,7 +135,8 @@ def device_taints(answer: str) -> Iterator[Finding]:
             "The feature gate DRADeviceTaints is off, so pods are scheduled with devices that they"
             " cannot use. Claims and templates have lost their tolerations, so create them again"
             " after this change. Add this option to kube-apiserver, kube-controller-manager and"
-            " kube-scheduler, and --runtime-config=resource.k8s.io/v1alpha3=true to the first:"
+            " kube-scheduler, and --runtime-config=resource.k8s.io/v1alpha3=true to kube-apiserver"
+            " only:"
         )
         yield Finding("problem", text, "--feature-gates=DRADeviceTaints=true")
 

@@ -25,7 +25,7 @@ def left_keys(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
         Finding(
             "problem",
             f"The namespace {place} has keys that the operator lacks: {', '.join(devices)}. This"
-            " fetches all of them, also those of devices that you have unpaired since:",
+            " fetches all of them, including the keys of devices that you have unpaired since:",
             f"kubectl bluetooth backup -n {place} - | kubectl bluetooth restore --yes -",
         )
         for place, devices in sorted(left.items())

@@ -136,5 +136,5 @@ def _grants(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
         workload = Workload.of(item)
         is_marked = BEFORE in item["metadata"].get("annotations", {})
         if is_marked and (workload.namespace, grant.name_for(workload)) not in granted:
-            text = f"The web page cannot restart {workload}. This lets it:"
+            text = f"The web page cannot restart {workload}. This command allows it:"
             yield Finding("warning", text, f"{workload.use} --page-only")

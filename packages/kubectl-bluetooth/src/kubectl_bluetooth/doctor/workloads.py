@@ -58,7 +58,8 @@ def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
         name = pod["status"].get("extendedResourceClaimStatus", {}).get("resourceClaimName")
         if results(cluster.claims.get(f"{workload.namespace}/{name}", {})):
             text = (
-                f"It has a controller by resources.limits. {_EVICTED} Remove that limit, and run:"
+                f"It requests a controller in resources.limits. {_EVICTED} Remove that limit, and"
+                " run:"
             )
             yield Finding("warning", text, workload.use)
     for pod in [next_pod] if next_pod else program.pods:

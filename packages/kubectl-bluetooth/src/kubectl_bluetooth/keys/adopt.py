@@ -61,7 +61,9 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
             f" {address}"
         )
     elif is_identity:
-        done = "is adopted. The operator restarts bluetoothd to use it, when nobody plays."
+        done = (
+            "is adopted. The operator restarts bluetoothd to use it, when no controller is in use."
+        )
     else:
         done = "is in use now. Press a button on the device."
     if not discard and (present is None or is_replaced):

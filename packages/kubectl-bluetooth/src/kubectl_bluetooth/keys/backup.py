@@ -51,7 +51,7 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
     if needed := ", ".join(sorted(names - {""})):
         terminal.say(
             "Also save /etc/bluetooth.liken.sh/keys of a node. The backup cannot be read without"
-            f" these keys of that file: {needed}."
+            f" these keys from that file: {needed}."
         )
     return OK
 

@@ -47,7 +47,7 @@ def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
         except (ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
             # The message of any other error could contain a key, so it is not shown.
             where = f": {error}" if isinstance(error, _DamagedError) else ""
-            raise Problem(f"{file} is damaged, or is no backup{where}.", USAGE) from None
+            raise Problem(f"{file} is damaged, or is not a backup{where}.", USAGE) from None
     if found == Objects():
         raise Problem(f"There is no key, Adapter or Peripheral in {', '.join(files)}.", USAGE)
     return found, others

@@ -41,7 +41,7 @@ def restore(
 
 def _notes(work: Restore, others: Sequence[str]) -> list[str]:
     """Return notes about ignored objects, required encryption keys and replaced identity keys."""
-    notes = [f"Left out, because it is no part of a pairing: {other}." for other in others]
+    notes = [f"Left out, because it is not part of a pairing: {other}." for other in others]
     secrets = work.backup.secrets
     names = {stored.marks(secret, "labels").get(stored.KEY, "") for secret in secrets.values()}
     if needed := ", ".join(sorted(names - {""})):

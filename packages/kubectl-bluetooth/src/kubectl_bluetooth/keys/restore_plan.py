@@ -125,8 +125,8 @@ class Restore:
             yield Step(f"REPLACE {what}, which the cluster then loses", "replace", secret, present)
         else:
             yield (
-                f"The cluster keeps its own version of {what}, which differs. To use that of"
-                f" the backup, add --replace {address}."
+                f"The cluster keeps its own version of {what}, which differs. To use the version"
+                f" in the backup, add --replace {address}."
             )
 
 

@@ -124,7 +124,8 @@ def _restart(kubectl: Kubectl, terminal: Terminal, program: Program, paired: Per
         for controller in allocated_to(cluster, program_of(cluster, workload))
     ):
         terminal.say(
-            f"It has not taken {paired.label}. Keep that switched on, and restart it again."
+            f"The new pod did not get {paired.label}. Keep the device switched on, and restart"
+            f" {workload} again."
         )
         return UNFINISHED
     return OK

@@ -60,6 +60,6 @@ class PairingView:
         if self.remaining is None:
             return "The window is not open yet. Ctrl-C cancels."
         if self.remaining < 0:
-            return "The time is over, and the operator ends what it has begun. Ctrl-C cancels."
+            return "The time is over, and the operator is finishing its last step. Ctrl-C cancels."
         minutes, seconds = divmod(max(0, round(self.remaining)), 60)
         return f"The window closes in {minutes}:{seconds:02}. Ctrl-C closes it now."

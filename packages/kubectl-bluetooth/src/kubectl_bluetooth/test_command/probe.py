@@ -135,7 +135,7 @@ def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     nodes = open_nodes()
     if not nodes:
-        sys.exit("The pod has no input node. The container runtime may ignore CDI.")
+        sys.exit("The pod has no device file. The container runtime may ignore CDI.")
     print(json.dumps({"hardware": hardware(nodes)}))
     has_rumbled = False
     last = None

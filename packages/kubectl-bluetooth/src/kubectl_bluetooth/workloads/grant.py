@@ -49,7 +49,7 @@ def obstacle(kubectl: Kubectl, found: list[Object]) -> str:
     if not found:
         return f"The admission policy {RESTART_POLICY} is missing, or you may not read it."
     if "restart" not in found[0]["spec"]["variables"][0]["expression"]:
-        return "The page may restart nothing. Add restart to its setting web.allow."
+        return "The page is not allowed to restart workloads. Add restart to its setting web.allow."
     try:
         kubectl.run("auth", "can-i", "create", f"rolebindings.{_RBAC}", "--quiet")
     except KubectlError:

@@ -37,9 +37,10 @@ def mistakes(pod: Object) -> Iterator[Finding]:
             )
     elif all(entry["name"] != OWN_CLAIM for entry, _ in claims_of(pod)):
         text = (
-            f"The annotation {CLAIM_ANNOTATION} has had no effect. It needs the name of a template,"
-            " Kubernetes 1.36, and the component claim-by-annotation from before the pod's start."
-            " Add that and restart it, or run kubectl bluetooth use again as before."
+            f"The annotation {CLAIM_ANNOTATION} has had no effect. It needs the name of a"
+            " template, Kubernetes 1.36, and the component claim-by-annotation, which must be"
+            " installed before the pod starts. Add what is missing and restart the pod, or run"
+            " kubectl bluetooth use again as before."
         )
         yield Finding("problem", text)
     elif (name := annotations.get(CONTAINER_ANNOTATION)) not in (

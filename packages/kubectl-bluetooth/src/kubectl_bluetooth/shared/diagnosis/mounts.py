@@ -210,5 +210,5 @@ def _other_use_of_udev(spec: Object, container: Object, claim: str, source: str)
         if entry["name"] != claim
     )
     if not _contains(_UDEV, source):
-        return f"The mount has more than the node's {_UDEV}, so it may have another use."
+        return f"The mount contains more than the node's {_UDEV}, so it may have another use."
     return f"The program may need udev to find {', '.join(others)}." if others else ""

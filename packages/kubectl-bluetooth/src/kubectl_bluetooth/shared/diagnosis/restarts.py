@@ -40,7 +40,7 @@ def better_controller(
             len(allocated) < first.get("count", 1) or first.get("allocationMode") == "All"
         ):
             return _restart(
-                pods, entry, f"{on_same_node[0]} is on and free, and it has room for it."
+                pods, entry, f"{on_same_node[0]} is on and free, and the claim has room for it."
             )
         if on_same_node and off:
             return _restart(

@@ -166,7 +166,7 @@ def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Fin
     if holder == workload:
         text = f"Its pod {pod['name']} has {controller} in the claim {controller.claim}."
         return Finding("problem", text, f"kubectl describe {workload.arguments}")
-    text = f"{controller} is in use by {holder}. Pair another controller, or stop that."
+    text = f"{controller} is in use by {holder}. Pair another controller, or stop that workload."
     return Finding("problem", text, holder.use and f"kubectl scale {holder.arguments} --replicas=0")
 
 

@@ -162,8 +162,9 @@ def _undone(cluster: Cluster, program: Program, item: Object) -> Iterator[Findin
         yield Finding("problem", f"{text} {advice}", use_again(program, "-o", "yaml"))
     else:
         advice = (
-            "Replacing it with its manifest does that; with -o yaml, the command below prints what"
-            " the manifest lacks. If it needs no controller any more, run use with --undo instead."
+            "This happens when the workload is replaced with its manifest. With -o yaml, the"
+            " command below prints what the manifest lacks. If the workload needs no controller"
+            " any more, run the command use with --undo instead."
         )
         yield Finding("problem", f"{text} {advice}", use_again(program))
 
@@ -186,7 +187,10 @@ def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Fin
     ours = cluster.our_names(known, namespace)
     meant = get_close_matches(name, ours, 1)
     if name in ours:
-        text = "Its claim was not created yet. A quota can prevent that; the pod's events say it:"
+        text = (
+            "Its claim was not created yet. A quota can prevent that; the pod's events show the"
+            " cause:"
+        )
         yield Finding("warning", text, describe_command(pod))
     elif f"{namespace}/{name}" not in known and (meant or entry["name"] == OWN_CLAIM):
         text = f"It waits for the {kind} {name}, which does not exist."
@@ -201,7 +205,8 @@ def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
             yield replace(finding, text=f"Its pod is Pending. {finding.text}")
         elif claim.is_allocated and not claim.held:
             text = (
-                "Its controller is not listed any more. It was unpaired, or its operator is away."
+                "Its controller is not listed any more. It was unpaired, or the operator on its"
+                " node is not running."
             )
             yield Finding("problem", text, "kubectl bluetooth list")
     if cluster.is_partial and not allocated_to(cluster, program) and _wants_pods(program):

@@ -35,7 +35,10 @@ def parser() -> argparse.ArgumentParser:
     add("--listen", type=_address, default="127.0.0.1:8080", metavar="HOST:PORT", help=text)
     text = "the namespace of the logins (default: %(default)s)"
     add("--namespace", default=Settings.namespace, help=text)
-    text = "the namespace of the PairingRequests (default: $HOUSEHOLD, else that of the context)"
+    text = (
+        "the namespace of the PairingRequests (default: $HOUSEHOLD, else the namespace of the"
+        " context)"
+    )
     add("--household", default=variable("HOUSEHOLD"), metavar="NAMESPACE", help=text)
     radios = _words(
         r"all|\*|([0-9a-f]{2}-){5}[0-9a-f]{2}", "all, or a name from: kubectl get adapters"

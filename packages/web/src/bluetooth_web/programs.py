@@ -34,7 +34,9 @@ _KINDS = {
 _RESTARTED = "kubectl.kubernetes.io/restartedAt"  # what `kubectl rollout restart` sets
 _READ_EVERY = 2.0  # seconds
 _DOUBLE_TAP = 10.0  # seconds
-_SET_UP = "{name} is set up in a way that keeps its controllers from it. Ask the administrator."
+_SET_UP = (
+    "{name} cannot use its controllers because of the way it is set up. Ask the administrator."
+)
 # The notice that the page shows for the first failing step of a diagnosis. The text of the
 # diagnosis itself is written for administrators.
 _NOTICES = {

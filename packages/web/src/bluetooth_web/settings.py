@@ -31,7 +31,7 @@ class Settings:
     def __post_init__(self) -> None:
         if self.household == self.namespace:
             # Whoever may edit the household's namespace could write a login for themselves.
-            raise ValueError("the household needs another namespace than the page")
+            raise ValueError("the household and the page must be in different namespaces")
 
     def has_radio(self, name: str) -> bool:
         """Return whether the page may show and use the Adapter with this name."""

@@ -133,7 +133,7 @@ def test_a_page_says_that_its_object_is_gone(template):
 
 
 def test_the_logins_are_never_in_the_namespace_of_the_household():
-    with pytest.raises(ValueError, match="another namespace"):
+    with pytest.raises(ValueError, match="different namespaces"):
         Settings(household="bluetooth-web")
 
 

@@ -67,7 +67,7 @@ async def _answer(request: web.Request) -> web.Response:
         device_seen = next((device for device in pairing.heard if device.address == value), None)
         if key == "device" and device_seen is None:
             raise Refusal(
-                400, "The radio has not heard this device", "Go back, and choose another."
+                400, "The radio has not found this device", "Go back, and choose another."
             )
         if key == "confirm" and not re.fullmatch("[0-9]{1,16}", value):
             raise Refusal(400, "This is not a number", "Go back, and type only digits.")

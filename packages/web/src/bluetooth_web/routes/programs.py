@@ -30,7 +30,9 @@ async def _restart(request: web.Request) -> web.Response:
         program = (await programs.read(is_fresh=True)).get(request.match_info["program"])
         controller = named(request, "controllers")
         if program is None or not _is_offered(program, controller):
-            raise Refusal(404, "This program cannot take it", "Go back, and look again.")
+            raise Refusal(
+                404, "This program cannot use this controller", "Go back, and look again."
+            )
         # A second tap must not restart the workload again.
         if not (controller.users or program.has_just_restarted):
             await programs.restart(program)

@@ -68,8 +68,8 @@ def attribute_texts(given: Any) -> dict[str, str]:
         found = dict(zip(sources.IDS, _text(product).split("/"), strict=False)) | found
     if given and not any(key in given for keys in _KEYS.values() for key in keys):
         raise ValueError(
-            f"no key names a capability: {', '.join(map(str, list(given)[:5]))}; expected are ev,"
-            " capabilities/ev or EV and their like, which inputN has and eventN does not"
+            f"no key names a capability: {', '.join(map(str, list(given)[:5]))}; expected keys"
+            " such as ev, capabilities/ev or EV, which inputN has and eventN does not"
         )
     return {name: _text(value) for name, value in found.items()}
 

@@ -162,7 +162,7 @@ class Capabilities:
         if hasattr(device, "get"):
             return cls.from_mapping(device)
         kind = type(device).__name__
-        raise TypeError(f"{kind} is no input device; for a path, use Capabilities.from_node")
+        raise TypeError(f"{kind} is not an input device; for a path, use Capabilities.from_node")
 
     @classmethod
     def from_sysfs(

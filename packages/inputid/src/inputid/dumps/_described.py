@@ -41,5 +41,5 @@ class Described:
         except ValueError as error:
             raise self.first.error(f"{error}, for the device that begins") from None
         if not self.is_complete:
-            raise self.first.error("the end is missing of the device that begins")
+            raise self.first.error("incomplete description of the device that begins")
         return Device(capabilities, name=self.name, node=self.node)

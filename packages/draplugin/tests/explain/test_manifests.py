@@ -215,7 +215,7 @@ def test_a_misindented_expression_is_corrected(tmp_path: Path) -> None:
         ),
         (
             f'has(device.attributes["{DRIVER}/model"].x)',
-            """'gpu.example.com/model' is no domain; write device.attributes["DOMAIN"].NAME""",
+            """'gpu.example.com/model' is not a valid domain; write device.attributes["DOMAIN"].NAME""",
         ),
     ],
 )

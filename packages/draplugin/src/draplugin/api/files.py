@@ -154,7 +154,7 @@ def _json(text: str, start: int) -> tuple[Parsed, int]:
         return result
 
     def refuse(_: str) -> None:
-        raise json.JSONDecodeError("this is no JSON", text, start)
+        raise json.JSONDecodeError("this is not valid JSON", text, start)
 
     decoder = json.JSONDecoder(
         object_pairs_hook=members, parse_int=_number, parse_float=_number, parse_constant=refuse

@@ -61,7 +61,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("name", nargs="?", metavar="NAME", help="name of the object in the cluster")
     text = f"{FILES}; can be repeated"
     parser.add_argument("-f", "--file", action="append", default=[], metavar="FILE", help=text)
-    text = "namespace of the object (default: that of the context)"
+    text = "namespace of the object (default: the namespace of the context)"
     parser.add_argument("-n", "--namespace", help=text)
     text = "kubeconfig file (default: as for kubectl)"
     parser.add_argument("--kubeconfig", metavar="FILE", help=text)

@@ -426,7 +426,7 @@ def _check_names(
     """Find domains that cannot exist, and names that are probably misspelt."""
     for group, domain, name in names:
         if subdomain_problems(domain.lower()) or byte_count(domain) > MAX_DOMAIN_BYTES:
-            text = f'{domain!r} is no domain; write device.{group}["DOMAIN"].NAME'
+            text = f'{domain!r} is not a valid domain; write device.{group}["DOMAIN"].NAME'
             yield Cause(path, "NoSuchDomain", text)
         elif (group, domain) not in published:
             domains = [other for kind, other in published if kind == group]

@@ -26,7 +26,7 @@ class ClientCredentials:
         if not hasattr(self._config, "auth_settings"):
             kind = type(client).__name__
             raise NotConfigured(
-                f"{kind} is no ApiClient or Configuration of the package kubernetes"
+                f"{kind} is not an ApiClient or a Configuration of the package kubernetes"
             )
         self._refreshing = asyncio.Lock()
         self._tls: tuple[object, ssl.SSLContext] | None = None

@@ -99,7 +99,12 @@ class UdevRule:
                 if time.monotonic() > end:
                     raise TimeoutError("udevd does not use it")
         except OSError as error:
-            _log.warning("the host may use the mirrors, because of %s: %s", self._path, error)
+            _log.warning(
+                "programs of the host may use the mirrors, because the udev rule %s is not in"
+                " effect: %s",
+                self._path,
+                error,
+            )
 
     def set_shared(self, addresses: Iterable[str]) -> None:
         """Rewrite the rule so that it does not hide the devices with these addresses from the host.

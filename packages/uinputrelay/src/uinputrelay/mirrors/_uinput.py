@@ -27,7 +27,8 @@ _REMEDIES = {
     # The device cgroup refuses with EPERM (security/device_cgroup.c), all others with EACCES.
     errno.EPERM: "The container may not use the device. Run the relay in a privileged container",
     errno.EACCES: (
-        "Run the relay as root. If it is, check the file's owner and mode, and SELinux or AppArmor"
+        "Run the relay as root. If it already runs as root, check the file's owner and mode, and"
+        " SELinux or AppArmor"
     ),
 }
 

@@ -165,7 +165,7 @@ choose_namespace() {
     [ "${desired:=bluetooth}" != "$namespace" ] || return 0
     content=$(installed_images && bonds)
     [ -z "$content" ] ||
-        fail "the operator or its keys are in $namespace, and do not move to $desired. See docs/how-to/backup.md."
+        fail "the operator or its keys are in $namespace, and cannot be moved to $desired by this script. See docs/how-to/backup.md."
     namespace=$desired
 }
 

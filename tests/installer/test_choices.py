@@ -183,7 +183,7 @@ def test_the_key_that_decrypts_the_bonds_is_not_taken_away(node):
     node.kubectl("label", "secret", "bond", "bluetooth.liken.sh/key=first", SYSTEM)
     assert "keys are encrypted" in node.fail("./install --without encrypted-keys")
     assert "BOND_KEYS" in operator(node)
-    assert "do not move" in node.fail("./install undo; ./install --with namespace")
+    assert "cannot be moved" in node.fail("./install undo; ./install --with namespace")
     node.kubectl("delete", "configmap", "bluetooth-installer", SYSTEM)
     assert "keys are encrypted" in node.fail("./install")
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, Protocol, cast
 
 from bluetooth_operator.bonds.encryption import Keyring
-from bluetooth_operator.kinds.form import RawObject
+from bluetooth_operator.kinds.json_conversion import RawObject
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import (
     PODS,

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 import pytest
 import yaml
-from kubectl_bluetooth import reading
+from kubectl_bluetooth import read_cluster
 from kubectl_bluetooth.doctor.workloads import findings
 from kubectl_bluetooth.kubectl import Kubectl
 
@@ -296,7 +296,7 @@ def diagnosis(den, status, pattern):
     """Wait for such a finding. This asks only doctor's check of the workloads, which is quicker."""
 
     def look():
-        return [asdict(finding) for finding in findings(reading.read(Kubectl()))]
+        return [asdict(finding) for finding in findings(read_cluster.read(Kubectl()))]
 
     wait_until(
         look, pattern, accept=partial(about_the_game, status=status, pattern=pattern), seconds=90

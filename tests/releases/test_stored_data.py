@@ -18,7 +18,7 @@ from bluetooth_operator.claims.parameters import AxisFilter, Parameters
 from bluetooth_operator.claims.prepared import DeliveredNode, prepared_controllers
 from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret
-from bluetooth_operator.kinds.form import render
+from bluetooth_operator.kinds.json_conversion import render
 from bluetooth_operator.kinds.lease import parse_lease
 from bluetooth_operator.kinds.ledger import Ledger, PairingRecord, StoredPairing, digests
 from bluetooth_operator.kinds.pairing_request import PairingRequest

@@ -9,7 +9,7 @@ import pytest
 from bluetooth_operator import names
 from bluetooth_operator.act.api.adoption import adopt
 from bluetooth_operator.bonds.encryption import Keyring
-from bluetooth_operator.bonds.found import found_bonds
+from bluetooth_operator.bonds.preexisting_bonds import found_bonds
 from bluetooth_operator.kinds.bond_secret import parse_secret
 from bluetooth_operator.kinds.lease import parse_lease
 from bluetooth_operator.kinds.ledger import digests, receipt

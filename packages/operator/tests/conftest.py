@@ -20,7 +20,7 @@ from bluetooth_operator.claims.prepared import (
 )
 from bluetooth_operator.kinds.adapter import Adapter as AdapterObject
 from bluetooth_operator.kinds.bond_secret import StoredBond, write_snapshots
-from bluetooth_operator.kinds.form import RawObject, render
+from bluetooth_operator.kinds.json_conversion import RawObject, render
 from bluetooth_operator.kinds.ledger import Ledger, PairingRecord
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from bluetooth_operator.bonds.encryption import KeyFileError, Keyring
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
-from bluetooth_operator.kinds.form import RawObject
+from bluetooth_operator.kinds.json_conversion import RawObject
 from bluetooth_operator.plan.actions import SaveBond
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from hypothesis import given

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 from bluetooth_operator.bonds.cache import prune
-from bluetooth_operator.bonds.found import FILE, found_bonds
+from bluetooth_operator.bonds.preexisting_bonds import FILE, found_bonds
 from bluetooth_operator.kinds.ledger import Ledger, StoredPairing
 from bluetooth_operator.observe.adverts import without_adverts
 from bluetooth_operator.plan.actions import Disconnect, Reset, SetBlocked

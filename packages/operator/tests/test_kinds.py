@@ -15,7 +15,7 @@ from bluetooth_operator.kinds.bond_secret import (
     write_snapshots,
 )
 from bluetooth_operator.kinds.conditions import condition, rfc3339, seconds, settle
-from bluetooth_operator.kinds.form import MalformedObject, RawObject, render
+from bluetooth_operator.kinds.json_conversion import MalformedObject, RawObject, render
 from bluetooth_operator.kinds.pairing_request import ListedDevice, PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral, PeripheralStatus
 from bluezclient import Address

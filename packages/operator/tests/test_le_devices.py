@@ -18,7 +18,7 @@ from bluetooth_operator.plan.controllers.in_use import devices_in_use
 from bluetooth_operator.plan.controllers.le_kernel_entries import LeDevice, le_devices
 from bluetooth_operator.plan.controllers.le_repairs import le_repairs
 from bluetooth_operator.plan.radios.restart_pending import pending
-from bluetooth_operator.settings.lines import check
+from bluetooth_operator.settings.validation import check
 from bluetooth_operator.settings.values import Timing
 from bluetooth_operator.world import LeFaults, Privacy
 from bluezclient import Address, Reason

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.kinds.form import render
+from bluetooth_operator.kinds.json_conversion import render
 from bluetooth_operator.kinds.liken_status import with_liken_members
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.kinds.resources import PERIPHERALS

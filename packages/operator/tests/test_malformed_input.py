@@ -14,7 +14,7 @@ from bluetooth_operator import names
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import parse_secret
-from bluetooth_operator.kinds.form import MalformedObject, render
+from bluetooth_operator.kinds.json_conversion import MalformedObject, render
 from bluetooth_operator.kinds.pairing_request import PairingRequest
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.plan.actions import WriteStatus

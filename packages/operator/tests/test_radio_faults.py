@@ -12,13 +12,13 @@ from bluetooth_operator.doctor import checks
 from bluetooth_operator.doctor.facts import Facts
 from bluetooth_operator.observe import hci, radio_faults
 from bluetooth_operator.observe.hci import KernelRadio, parse_radio
-from bluetooth_operator.observe.liveness import Liveness, next_liveness
+from bluetooth_operator.observe.unresponsive_radios import Liveness, next_liveness
 from bluetooth_operator.plan.actions import SetPowered, TakeDown
 from bluetooth_operator.plan.pairing import hints
 from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.plan.radios.adapters import radio_problem
 from bluetooth_operator.plan.radios.node_problem import node_problem
-from bluetooth_operator.settings.lines import check
+from bluetooth_operator.settings.validation import check
 from bluetooth_operator.world import RadioFaults
 from bluezclient import Availability, State
 from bluezclient.storage import KernelAdapter

@@ -10,7 +10,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 from bluetooth_operator.__main__ import main
 from bluetooth_operator.bonds import restore
-from bluetooth_operator.bonds.found import found_bonds
+from bluetooth_operator.bonds.preexisting_bonds import found_bonds
 from bluetooth_operator.config import Config
 from bluezclient import Address
 from draplugin.kube import Api, Invalid, Unavailable

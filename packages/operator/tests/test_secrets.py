@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret, secret_manifest
-from bluetooth_operator.kinds.form import MalformedObject
+from bluetooth_operator.kinds.json_conversion import MalformedObject
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluezclient import Address
 

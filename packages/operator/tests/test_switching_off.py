@@ -11,7 +11,7 @@ from bluetooth_operator.plan.controllers.connecting import connections
 from bluetooth_operator.plan.controllers.le_kernel_entries import le_devices
 from bluetooth_operator.plan.controllers.switching_off import PAUSE, switching_off
 from bluetooth_operator.plan.plan import plan
-from bluetooth_operator.settings.lines import Settings, check
+from bluetooth_operator.settings.validation import Settings, check
 from bluetooth_operator.world import SwitchedOff
 from bluezclient import Reason
 from uinputrelay import Observed, PeripheralState

@@ -21,7 +21,7 @@ from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers, record
 from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
-from bluetooth_operator.kinds.form import RawObject, render
+from bluetooth_operator.kinds.json_conversion import RawObject, render
 from bluetooth_operator.kinds.lease import lease_manifest
 from bluetooth_operator.kinds.ledger import Ledger, PairingRecord, digests
 from bluetooth_operator.kinds.pairing_request import PairingRequest

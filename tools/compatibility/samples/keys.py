@@ -14,7 +14,7 @@ from unittest import mock
 
 from bluetooth_operator.act.api.node_lease import NodeLease
 from bluetooth_operator.bonds.encryption import Keyring
-from bluetooth_operator.bonds.found import found_bonds
+from bluetooth_operator.bonds.preexisting_bonds import found_bonds
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.lease import lease_manifest
 from bluetooth_operator.kinds.ledger import digests, receipt

@@ -13,11 +13,16 @@ from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload
 from kubectl_bluetooth.shared.diagnosis.containers import not_running
 from kubectl_bluetooth.shared.diagnosis.programs import Program
 from kubectl_bluetooth.shared.diagnosis.selection import Selection
-from kubectl_bluetooth.shared.diagnosis.wants import ATTRIBUTES, GAMEPAD, REMOTE, mismatch
+from kubectl_bluetooth.shared.diagnosis.selector_mismatch import (
+    ATTRIBUTES,
+    GAMEPAD,
+    REMOTE,
+    mismatch,
+)
 from kubectl_bluetooth.shared.objects import Condition, Peripheral
 from kubectl_bluetooth.shared.selectors import may_match
-from kubectl_bluetooth.workloads import conversion, patch
-from kubectl_bluetooth.workloads.replacing import combined
+from kubectl_bluetooth.workloads import mount_removal, patch
+from kubectl_bluetooth.workloads.selection_change import combined
 from kubectl_bluetooth.workloads.template import Requirements, knows_order_paired, template
 
 GAME = Workload("games", "deployment", "game")
@@ -116,17 +121,17 @@ REFUSALS = {
 @pytest.mark.parametrize(("item", "words"), REFUSALS.values(), ids=REFUSALS)
 def test_a_mount_that_cannot_be_removed_safely_and_for_good_stops_use(item, words):
     with pytest.raises(Problem, match=f"(?s){words}.*Nothing was changed"):
-        conversion.removable(item, collisions_of(item), force=False)
+        mount_removal.removable(item, collisions_of(item), force=False)
 
 
 def test_force_keeps_the_node_s_udev_but_never_a_mount_over_the_device_files():
     item = REFUSALS["udev for sound"][0]
-    removed = conversion.removable(item, collisions_of(item), force=True)
+    removed = mount_removal.removable(item, collisions_of(item), force=True)
     assert [it.path for it in removed] == ["/dev/input"]
     for name in ("Helm", "/dev"):
         item = REFUSALS[name][0]
         with pytest.raises(Problem):
-            conversion.removable(item, collisions_of(item), force=True)
+            mount_removal.removable(item, collisions_of(item), force=True)
 
 
 def test_a_volume_stays_while_a_sidecar_mounts_it():
@@ -138,22 +143,22 @@ def test_a_volume_stays_while_a_sidecar_mounts_it():
 
 @pytest.mark.parametrize("text", ["", "{}", "[1]", '[{"container": "game"}]', "[" * 5000])
 def test_a_damaged_record_of_mounts_is_reported_and_not_dropped(text):
-    item = workload_with(metadata={"annotations": {conversion.REMOVED: text}})
+    item = workload_with(metadata={"annotations": {mount_removal.REMOVED: text}})
     if text == "{}":  # it lists no mount
-        assert conversion.restoring(item) == {
-            "metadata": {"annotations": {conversion.REMOVED: None}}
+        assert mount_removal.restoring(item) == {
+            "metadata": {"annotations": {mount_removal.REMOVED: None}}
         }
         return
     with pytest.raises(Problem, match="cannot be read, so nothing was changed"):
-        conversion.restoring(item)
+        mount_removal.restoring(item)
 
 
 def test_undo_leaves_a_mount_alone_that_the_manifest_has_brought_back():
     before = workload_with(INPUT)
     marked = workload_with(
-        INPUT, metadata=conversion.removing(before, collisions_of(before))["metadata"]
+        INPUT, metadata=mount_removal.removing(before, collisions_of(before))["metadata"]
     )
-    assert "spec" not in conversion.restoring(marked)
+    assert "spec" not in mount_removal.restoring(marked)
 
 
 # -- containers

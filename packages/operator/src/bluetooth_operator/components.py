@@ -33,7 +33,7 @@ from .act.relay import RelayConnection
 from .act.retrying_runner import RetryingRunner
 from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
-from .bonds.found import found_bonds
+from .bonds.preexisting_bonds import found_bonds
 from .bonds.restore import kernel_radios, plugged_in
 from .config import Config
 from .kinds.ledger import BondKey

@@ -25,7 +25,7 @@ from .kinds.pairing_request import PairingRequest
 from .kinds.peripheral import Peripheral
 from .kinds.reasons import Reason
 from .kinds.resource_claim import AllocatedClaim
-from .settings.lines import Settings
+from .settings.validation import Settings
 
 
 @dataclass(frozen=True, slots=True)

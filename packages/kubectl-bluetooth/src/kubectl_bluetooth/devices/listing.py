@@ -65,7 +65,7 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
 def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal) -> None:
     """Print why a workload lacks its controllers, for each workload that the user may read."""
     # These imports and the calls take time, so they come after the table.
-    from ..reading import read_if_used
+    from ..read_cluster import read_if_used
     from ..shared.diagnosis.programs import programs
     from ..shared.diagnosis.steps import diagnose
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
-from ..reading import read_if_used
+from ..read_cluster import read_if_used
 from ..shared.diagnosis.changes import broken_by_rename
 from ..shared.diagnosis.selection import Selection
 from ..shared.objects import PERIPHERALS, Peripheral

@@ -10,7 +10,7 @@ from __future__ import annotations
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 
-from .. import reading
+from .. import read_cluster
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED
 from ..shared.finding import Finding
@@ -65,7 +65,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
 def _workloads(kubectl: Kubectl) -> list[Finding]:
     """Read the cluster, and return the findings about the workloads that use controllers."""
     try:
-        return of_workloads(reading.read(kubectl, kubectl.namespace))
+        return of_workloads(read_cluster.read(kubectl, kubectl.namespace))
     except KubectlError as error:
         return [Finding("not visible here", f"Pods and their claims: {error}")]
 

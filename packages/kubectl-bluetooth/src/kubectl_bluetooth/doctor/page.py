@@ -12,7 +12,7 @@ from ..shared.finding import Finding
 from ..shared.logins import NAMESPACE
 from ..shared.objects import ADAPTERS, GROUP
 from ..shared.workloads import RESTART_POLICY
-from ..workloads import grant
+from ..workloads import restart_permission
 from ..workloads.patch import BEFORE
 
 _IN = f"--namespace={NAMESPACE}"
@@ -120,9 +120,9 @@ def _grants(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
     granted = {
         (metadata["namespace"], metadata["name"])
         for metadata in bindings
-        if metadata["name"].startswith(grant.PREFIX)
+        if metadata["name"].startswith(restart_permission.PREFIX)
     }
-    if granted and not grant.guards(kubectl):
+    if granted and not restart_permission.guards(kubectl):
         namespace = ", ".join(sorted({place for place, _ in granted}))
         text = (
             f"Without the policy {RESTART_POLICY}, the web page can run any image in {namespace}."
@@ -135,6 +135,6 @@ def _grants(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
     for item in kubectl.items("deployments.apps,statefulsets.apps", "--all-namespaces"):
         workload = Workload.of(item)
         is_marked = BEFORE in item["metadata"].get("annotations", {})
-        if is_marked and (workload.namespace, grant.name_for(workload)) not in granted:
+        if is_marked and (workload.namespace, restart_permission.name_for(workload)) not in granted:
             text = f"The web page cannot restart {workload}. This command allows it:"
             yield Finding("warning", text, f"{workload.use} --page-only")

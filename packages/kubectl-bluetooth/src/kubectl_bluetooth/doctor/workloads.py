@@ -18,7 +18,7 @@ from ..shared.diagnosis.shortage import RECREATE, is_rolling
 from ..shared.diagnosis.steps import about, collisions_in, diagnose, how_to_remove
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
-from ..workloads.conversion import still_privileged
+from ..workloads.mount_removal import still_privileged
 
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
 

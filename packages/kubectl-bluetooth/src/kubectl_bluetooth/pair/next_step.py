@@ -7,7 +7,7 @@ import time
 from dataclasses import replace
 from itertools import chain
 
-from .. import reading
+from .. import read_cluster
 from ..devices.lookup import find
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED
@@ -17,7 +17,7 @@ from ..shared.diagnosis.programs import Program, allocated_to, program_of, progr
 from ..shared.diagnosis.selection import Selection
 from ..shared.objects import Peripheral
 from ..terminal import Terminal
-from ..workloads import replacing, rollout
+from ..workloads import rollout, selection_change
 
 # The operator learns the kind of a device when its input nodes appear, just after the pairing.
 _KIND_KNOWN_WITHIN = 10.0  # seconds
@@ -46,7 +46,7 @@ def suggest_next_step(
     offers to restart that workload. Otherwise it prints the commands to run, or the workload that
     already uses the device.
     """
-    cluster = reading.read_if_used(kubectl)
+    cluster = read_cluster.read_if_used(kubectl)
     controller = controller_of(cluster, paired.name)
     if controller is not None and controller.claim:
         users = [
@@ -97,7 +97,7 @@ def _suggest_use(
         after = replace(before, named=(paired.address,), players=0, any_other="")
         if paired.is_gamepad and before.players:
             after = replace(after, named=(), players=min(before.players + 1, 8))
-        if both := replacing.combined(cluster, program, before, after):
+        if both := selection_change.combined(cluster, program, before, after):
             terminal.say(f"To add it to {program.workload}, run:")
             terminal.say(both.command(program.workload))
     for line in chain(*commands_for(paired, kubectl.namespace)):
@@ -118,7 +118,7 @@ def _restart(kubectl: Kubectl, terminal: Terminal, program: Program, paired: Per
         place, terminal, workload, lambda pod: pod["metadata"]["uid"] not in old, _RESTART_TIMEOUT
     ):
         return UNFINISHED
-    cluster = reading.read(place, workload.namespace)
+    cluster = read_cluster.read(place, workload.namespace)
     if all(
         controller.name != paired.name
         for controller in allocated_to(cluster, program_of(cluster, workload))

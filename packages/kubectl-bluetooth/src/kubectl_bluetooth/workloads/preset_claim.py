@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from ..devices import claims
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK
-from ..reading import OUR_SLICES
+from ..read_cluster import OUR_SLICES
 from ..shared.diagnosis.cluster import Cluster, key_of
 from ..terminal import Terminal
 from ..terminal.output import write

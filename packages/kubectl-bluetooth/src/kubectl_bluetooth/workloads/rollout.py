@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from .. import reading
+from .. import read_cluster
 from ..kubectl import Kubectl, Object
 from ..shared.diagnosis.cluster import Cluster, Workload, annotations_of, claims_of
 from ..shared.diagnosis.programs import containers_with, program_of
@@ -41,7 +41,7 @@ def follow(
     printed = set()
     while True:
         asked_at = time.monotonic()
-        diagnosis = progress(reading.read(kubectl, workload.namespace), workload, is_new)
+        diagnosis = progress(read_cluster.read(kubectl, workload.namespace), workload, is_new)
         finding = diagnosis.finding
         if diagnosis.can_play:
             running_since = running_since or time.monotonic()

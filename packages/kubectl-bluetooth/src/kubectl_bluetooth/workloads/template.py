@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from ..devices.claims import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, request_name
 from ..kubectl import Object
 from ..shared.diagnosis.cluster import MAX_NAME, Cluster, Workload, digest
-from ..shared.diagnosis.wants import ATTRIBUTES, GAMEPAD, REMOTE
+from ..shared.diagnosis.selector_mismatch import ATTRIBUTES, GAMEPAD, REMOTE
 from ..shared.objects import GROUP, Peripheral
 from ..shared.workloads import LABEL
 

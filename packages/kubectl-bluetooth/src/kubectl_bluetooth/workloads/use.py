@@ -7,11 +7,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from .. import reading
+from .. import read_cluster
 from ..devices import claims
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
-from ..reading import TEMPLATES
+from ..read_cluster import TEMPLATES
 from ..shared.diagnosis import mounts
 from ..shared.diagnosis.cluster import (
     CONTAINER_ANNOTATION,
@@ -40,9 +40,9 @@ from ..shared.text import readable
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
-from . import conversion, grant, patch, replacing, rollout
-from .conversion import still_privileged
-from .grant import Step
+from . import mount_removal, patch, restart_permission, rollout, selection_change
+from .mount_removal import still_privileged
+from .restart_permission import Step
 from .target import named_controllers, workload_and_devices
 from .template import Requirements, knows_order_paired, template
 
@@ -119,7 +119,7 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
 def _read(kubectl: Kubectl, workload: Workload, *, may_fail: bool) -> Cluster:
     """Read the cluster's objects. With `may_fail`, a Forbidden error gives an empty Cluster."""
     try:
-        return reading.read(kubectl, workload.namespace)
+        return read_cluster.read(kubectl, workload.namespace)
     except KubectlError as error:
         if not may_fail or error.reason != "Forbidden":
             raise
@@ -174,15 +174,15 @@ def _give(
     """Print the plan that gives a workload its controllers, run it, and wait for the new pod."""
     item = goal.item
     workload = program.workload
-    removed = conversion.removable(item, goal.collisions, force=options.force)
+    removed = mount_removal.removable(item, goal.collisions, force=options.force)
     paths = [collision.path for collision in removed]
-    change = patch.merged(goal.patch_for(item), conversion.removing(item, removed))
+    change = patch.merged(goal.patch_for(item), mount_removal.removing(item, removed))
     removal = f"remove {' and '.join(paths)} from its mounts" if paths else ""
     own_steps = [
         *_creations(kubectl, now, program, goal.template, options.device_class),
         *_changes(kubectl, now, item, change, removal),
     ]
-    steps = [*own_steps, *grant.granting(kubectl, workload)]
+    steps = [*own_steps, *restart_permission.granting(kubectl, workload)]
     _show(terminal, steps, [*_notes(now, program, goal), *_notes_on_mounts(goal, removed)])
     if own_steps and not options.force:
         _refuse_in_vain(now, workload, goal.template)
@@ -284,7 +284,7 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
     chosen = goal.container["name"]
     if before := now.templates.get(f"{program.workload.namespace}/{template_of(item)}"):
         selections = Selection.of(before), Selection.of(goal.template)
-        yield from replacing.comparison(now, program, *selections)
+        yield from selection_change.comparison(now, program, *selections)
     containers = item["spec"]["template"]["spec"]["containers"]
     if others := ", ".join(
         container["name"] for container in containers if container["name"] != chosen
@@ -293,7 +293,7 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
     for claim in our_claims(now, program.next_pod or {}):
         if claim.name != OWN_CLAIM:
             yield f"It also keeps its claim {claim.name}, which needs controllers of its own."
-    yield from conversion.other_ways_to_input(goal.container)
+    yield from mount_removal.other_ways_to_input(goal.container)
     if is_of_helm(item):
         yield "helm upgrade keeps this, unless the chart sets the same fields itself."
     if is_of_gitops(item):
@@ -346,18 +346,18 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
     restores the workload's earlier strategy and mounts. Returns the exit status.
     """
     workload = Workload.of(item)
-    cluster = reading.read(kubectl, workload.namespace)
-    change = patch.merged(patch.patch_to_remove_claim(item), conversion.restoring(item))
-    paths = conversion.restored_paths(item)
+    cluster = read_cluster.read(kubectl, workload.namespace)
+    change = patch.merged(patch.patch_to_remove_claim(item), mount_removal.restoring(item))
+    paths = mount_removal.restored_paths(item)
     of_mounts = f"mount {' and '.join(paths)} again" if paths else ""
     steps = [
-        *grant.revoking(kubectl, workload),
+        *restart_permission.revoking(kubectl, workload),
         *_changes(kubectl, cluster, item, change, of_mounts),
     ]
     for name in (found["metadata"]["name"] for found in program_of(cluster, workload).templates):
         text = f"Delete the ResourceClaimTemplate {name}"
         steps.append((text, partial(kubectl.delete, TEMPLATES, name)))
-    _show(terminal, steps, conversion.notes_for_undo(item))
+    _show(terminal, steps, mount_removal.notes_for_undo(item))
     for _, run in () if dry_run else steps:
         run()
     if steps:
@@ -371,9 +371,15 @@ def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: O
     workload = Workload.of(item)
     if not options.undo and patch.BEFORE not in item["metadata"].get("annotations", {}):
         raise Problem(f'First give it controllers: "{workload.use}".')
-    if not options.undo and (problem := grant.obstacle(kubectl, grant.guards(kubectl))):
+    if not options.undo and (
+        problem := restart_permission.obstacle(kubectl, restart_permission.guards(kubectl))
+    ):
         raise Problem(problem)
-    steps = list((grant.revoking if options.undo else grant.granting)(kubectl, workload))
+    steps = list(
+        (restart_permission.revoking if options.undo else restart_permission.granting)(
+            kubectl, workload
+        )
+    )
     _show(terminal, steps)
     for _, run in () if options.dry_run else steps:
         run()

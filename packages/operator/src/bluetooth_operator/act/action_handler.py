@@ -19,7 +19,7 @@ from ..bonds.identity import encrypt_identity, stored_identity
 from ..claims.delivery import delivery
 from ..claims.prepared import ADDRESS, discovery_record, place_record, record
 from ..kinds.bond_secret import identity_key
-from ..kinds.form import RawObject
+from ..kinds.json_conversion import RawObject
 from ..kinds.metadata import parse_metadata
 from ..kinds.resources import ADAPTERS, PERIPHERALS
 from ..plan.actions import (
@@ -43,7 +43,7 @@ from ..plan.events import NEW_IDENTITY_KEY
 from ..world import Uninstall
 from .api.calls import ApiCalls
 from .api.event_recorder import EventRecorder, regarding
-from .api.leadership import Leadership
+from .api.leader_and_gone_nodes import Leadership
 from .api.write_limiter import WriteLimiter
 from .bluez.calls import call_bluez
 from .bluez.le_commands import NEEDS_POD, LeCommands

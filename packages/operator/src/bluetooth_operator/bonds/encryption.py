@@ -25,8 +25,8 @@ from typing import Any, Self, cast
 
 from .. import names
 from ..kinds.bond_secret import StoredBond, parse_secret
-from ..kinds.form import RawObject
 from ..kinds.formats import format_problem
+from ..kinds.json_conversion import RawObject
 
 DATA_KEY = "data-key"
 PLAIN = "plain"

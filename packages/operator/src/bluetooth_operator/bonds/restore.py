@@ -21,14 +21,14 @@ from .. import names
 from ..config import Config
 from ..kinds.adapter import Adapter
 from ..kinds.bond_secret import StoredBond
-from ..kinds.form import MalformedObject, RawObject
+from ..kinds.json_conversion import MalformedObject, RawObject
 from ..kinds.liken_takeover import is_unmigrated, unmigrated_message
 from ..kinds.resources import ADAPTERS
 from ..settings import files as settings
 from .encryption import Keyring
-from .found import found_bonds
 from .identity import encrypt_identity
 from .ledger_file import LedgerFile
+from .preexisting_bonds import found_bonds
 
 _log = logging.getLogger(__name__)
 

@@ -23,8 +23,8 @@ from uinputrelay import InvalidValueError, Snapshot
 from uinputrelay.model import MAX_NODES
 
 from .. import names
-from .form import MalformedObject, RawObject
 from .formats import FORMAT, format_problem
+from .json_conversion import MalformedObject, RawObject
 from .metadata import Metadata, Version, parse_address, parse_metadata
 
 IDENTITY_FILE = "identity"

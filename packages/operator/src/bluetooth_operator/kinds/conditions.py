@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
-from .form import renamed, required_text
+from .json_conversion import renamed, required_text
 
 # The length at which a message is cut. meta/v1 Condition allows 32768 bytes, but people read only
 # one line.

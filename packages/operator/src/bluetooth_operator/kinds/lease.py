@@ -14,8 +14,8 @@ from typing import Any
 from bluezclient import Address
 
 from .. import names
-from .form import RawObject, renamed, section
 from .formats import FORMAT
+from .json_conversion import RawObject, renamed, section
 from .metadata import Version, parse_address, parse_metadata, version_precondition
 
 # An operator counts as gone when its Lease has not been renewed for this many seconds.

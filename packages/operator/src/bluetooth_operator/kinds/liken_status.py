@@ -14,7 +14,7 @@ from typing import Any, cast
 
 from bluezclient import Reason
 
-from .form import RawObject, renamed, render, section
+from .json_conversion import RawObject, renamed, render, section
 from .metadata import parse_address
 
 # Maps this operator's reasons for the condition Connected to the Go operator's (connected.go).

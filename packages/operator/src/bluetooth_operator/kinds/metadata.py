@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from bluezclient import Address, AddressError
 
 from .. import names
-from .form import MalformedObject, RawObject, renamed, section
+from .json_conversion import MalformedObject, RawObject, renamed, section
 
 
 @dataclass(frozen=True, slots=True)

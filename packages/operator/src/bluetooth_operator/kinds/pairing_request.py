@@ -8,7 +8,7 @@ from typing import Any, Literal, Self, cast
 from bluezclient import Address
 
 from .conditions import Condition, seconds
-from .form import RawObject, renamed, section, status_of
+from .json_conversion import RawObject, renamed, section, status_of
 from .metadata import Metadata, parse_address, parse_metadata
 
 Phase = Literal["Pending", "Open", "Paired", "Expired", "Failed"]

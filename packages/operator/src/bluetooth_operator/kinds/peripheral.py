@@ -9,7 +9,7 @@ from bluezclient import Address
 
 from .. import names
 from .conditions import Condition
-from .form import RawObject, renamed, section, status_of
+from .json_conversion import RawObject, renamed, section, status_of
 from .liken_status import LikenPeripheral, split_peripheral
 from .metadata import Metadata, address_named, parse_address, parse_metadata
 

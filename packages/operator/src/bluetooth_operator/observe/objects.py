@@ -20,14 +20,14 @@ from draplugin.kube import SECRETS, Api, Object, Reflector, Resource
 from ..bonds.encryption import NO_KEYS, Keyring
 from ..kinds.adapter import Adapter
 from ..kinds.bond_secret import StoredBond
-from ..kinds.form import MalformedObject, RawObject
+from ..kinds.json_conversion import MalformedObject, RawObject
 from ..kinds.ledger import BondKey
 from ..kinds.liken_takeover import is_unmigrated
 from ..kinds.pairing_request import PairingRequest
 from ..kinds.peripheral import Peripheral
 from ..kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from ..world import Cluster
-from .selections import (
+from .watch_selectors import (
     WHOLE_CLUSTER,
     Selection,
     Value,
@@ -47,8 +47,9 @@ _IDENTITY = ("name", "namespace", "uid", "resourceVersion")
 class Objects:
     """Watches the Adapters, Peripherals, PairingRequests and Secrets that this node needs.
 
-    The module `selections` defines the watches. `changed` is called after each change of an object
-    and after each list. `listed` becomes true when the node's own objects have been listed once.
+    The module `watch_selectors` defines the watches. `changed` is called after each change of an
+    object and after each list. `listed` becomes true when the node's own objects have been listed
+    once.
     """
 
     def __init__(

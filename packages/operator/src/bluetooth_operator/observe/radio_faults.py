@@ -14,7 +14,7 @@ from bluezclient import Address, State
 from ..world import RadioFaults
 from . import hci
 from .hci import KernelRadio, Probe
-from .liveness import ANSWER_WITHIN, Liveness, next_liveness
+from .unresponsive_radios import ANSWER_WITHIN, Liveness, next_liveness
 
 _log = logging.getLogger(__name__)
 
@@ -24,9 +24,9 @@ CHECK_EVERY = ANSWER_WITHIN
 class RadioWatch:
     """Finds the radios that have stopped answering, lack LE, or could not be initialised.
 
-    It reads the kernel's counters of each radio, and probes a silent radio as the module `liveness`
-    explains. `bluez` returns the current state of bluetoothd; only the radios that it shows are
-    probed. `changed` is called when the result of `faults` has changed.
+    It reads the kernel's counters of each radio, and probes a silent radio as the module
+    `unresponsive_radios` explains. `bluez` returns the current state of bluetoothd; only the radios
+    that it shows are probed. `changed` is called when the result of `faults` has changed.
     """
 
     def __init__(self, bluez: Callable[[], State], changed: Callable[[], None]) -> None:

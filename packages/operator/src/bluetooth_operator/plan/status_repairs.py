@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..kinds.form import render
+from ..kinds.json_conversion import render
 from ..kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from ..world import World
 from .actions import RepairStatus

@@ -9,8 +9,8 @@ import shutil
 from pathlib import Path
 
 from ..kinds.adapter import NO_PRIVACY
-from .keys import INPUT, MAIN
-from .lines import Settings, check
+from .known_keys import INPUT, MAIN
+from .validation import Settings, check
 from .values import content
 
 FOLDER = "settings"

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from ..kinds.adapter import NO_PRIVACY
-from .keys import INPUT, MAIN, Key
-from .lines import LONGEST, SHORTEST, Settings
+from .known_keys import INPUT, MAIN, Key
+from .validation import LONGEST, SHORTEST, Settings
 
 _DEFAULTS = {
     # A controller reconnects in 0.2 s instead of up to 2.5 s. The radio uses a little more power.

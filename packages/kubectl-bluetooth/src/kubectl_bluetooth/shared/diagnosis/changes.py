@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from ..text import readable
 from .cluster import Cluster, Controller, as_attribute, options, requests
 from .programs import Program, allocated_to, our_claims, programs
+from .selector_mismatch import expressions, fits
 from .shortage import can_get
-from .wants import expressions, fits
 
 
 def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:

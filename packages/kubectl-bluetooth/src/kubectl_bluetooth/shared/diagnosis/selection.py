@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from ..objects import Object, parse_address
 from .cluster import Workload, devices_of, options, requests
-from .wants import compared_with
+from .selector_mismatch import compared_with
 
 DEVICE_CLASS = "bluetooth-input"
 

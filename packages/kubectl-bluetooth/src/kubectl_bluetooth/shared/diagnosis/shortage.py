@@ -9,7 +9,7 @@ from ..finding import Finding
 from ..objects import GROUP, Object
 from .cluster import Cluster, Controller, Workload, options, requests
 from .selection import DEVICE_CLASS
-from .wants import expressions, fits, mismatch
+from .selector_mismatch import expressions, fits, mismatch
 
 # The option for `kubectl patch` that sets the strategy of a Deployment to Recreate.
 RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""

@@ -29,7 +29,7 @@ from ... import names
 from ...bonds.encryption import Keyring
 from ...kinds.adapter import Adapter
 from ...kinds.bond_secret import StoredBond, parse_secret, secret_manifest, secret_name
-from ...kinds.form import MalformedObject, RawObject, render
+from ...kinds.json_conversion import MalformedObject, RawObject, render
 from ...kinds.lease import parse_lease
 from ...kinds.liken_status import with_liken_members
 from ...kinds.metadata import Metadata, Version, parse_metadata, version_precondition

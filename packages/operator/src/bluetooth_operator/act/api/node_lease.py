@@ -40,10 +40,10 @@ from draplugin.kube import (
 )
 
 from ... import names
-from ...kinds.form import RawObject
+from ...kinds.json_conversion import RawObject
 from ...kinds.lease import GONE_AFTER, lease_manifest, parse_lease
 from ...kinds.metadata import Version, parse_metadata, version_precondition
-from .leadership import Leadership
+from .leader_and_gone_nodes import Leadership
 
 _log = logging.getLogger(__name__)
 

@@ -15,7 +15,7 @@ from draplugin.kube import SECRETS, Api, Conflict
 from ... import names
 from ...bonds.ledger_file import LedgerFile
 from ...kinds.bond_secret import secret_name
-from ...kinds.form import RawObject
+from ...kinds.json_conversion import RawObject
 from ...kinds.ledger import PairingRecord
 from ...kinds.metadata import parse_metadata
 from ...plan.keys.pairing_records import local_keys

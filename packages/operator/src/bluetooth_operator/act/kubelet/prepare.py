@@ -21,8 +21,7 @@ from ... import names
 from ...claims.classes import input_classes
 from ...claims.delivery import delivery, joysticks
 from ...claims.parameters import PAIRED, RUMBLE, Parameters
-from ...claims.prepared import discovery_record, place_record, record
-from ...claims.requests import (
+from ...claims.parameters_per_player import (
     folder_of,
     in_order,
     numbered_folder_of,
@@ -30,7 +29,8 @@ from ...claims.requests import (
     place_of,
     sdl_order,
 )
-from ...claims.unmet import unmet
+from ...claims.prepared import discovery_record, place_record, record
+from ...claims.unmet_parameters import unmet
 from ...kinds.reasons import Reason
 from ...plan.claims.input_ready import relay_error, sends_nothing
 from ...plan.claims.resource_slice import devices

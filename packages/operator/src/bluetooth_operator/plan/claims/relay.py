@@ -8,7 +8,7 @@ from bluezclient import Address
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState
 from uinputrelay.model import MAX_NODES, MAX_PERIPHERALS
 
-from ...claims import demand
+from ...claims import combined_parameters
 from ...world import World, derived
 from ..controllers.controller import Controller, controllers
 from ..controllers.descriptions import description_of, input_kind_of
@@ -25,8 +25,8 @@ def desired_state(world: World) -> DesiredState:
     peripherals = tuple(_peripheral(world, controller) for controller in relayed)
     return DesiredState(
         peripherals,
-        demand.reserved_numbers(world.prepared),
-        reserved_joysticks=demand.reserved_numbers(world.prepared, joysticks=True),
+        combined_parameters.reserved_numbers(world.prepared),
+        reserved_joysticks=combined_parameters.reserved_numbers(world.prepared, joysticks=True),
     )
 
 
@@ -50,19 +50,20 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
     parameters = [claimed.parameters for claimed in world.claims_on(controller.address)]
     kind = input_kind_of(world, controller.address)
     nodes = (
-        DesiredNode(snapshot, demand.event_types(snapshot, parameters, kind))
+        DesiredNode(snapshot, combined_parameters.event_types(snapshot, parameters, kind))
         for snapshot in snapshots_of(world, controller)
     )
     return DesiredPeripheral(
         address=controller.address.colons,
         adapter=controller.adapter.colons,
         nodes=(*nodes, *_replaced(world, controller))[:MAX_NODES],
-        axes=demand.axes(parameters),
+        axes=combined_parameters.axes(parameters),
         awake=is_awake(world, controller),
         exclusive=peripheral is None or not peripheral.spec.shared_with_node,
         last_disconnection=_last_disconnection(world, controller),
-        rumble=demand.rumble(parameters) or controller.address in world.awaiting_rumble,
-        lights=demand.lights(parameters),
+        rumble=combined_parameters.rumble(parameters)
+        or controller.address in world.awaiting_rumble,
+        lights=combined_parameters.lights(parameters),
         wake_press=gets_wake_press(description_of(controller), parameters),
         idle_timeout=idle_timeout(world, controller),
     )

@@ -12,7 +12,7 @@ from bluezclient import Address
 
 from ...kinds.metadata import parse_address
 from ...kinds.pairing_request import PairingRequest, PairingRequestStatus
-from ...settings.keys import MAIN, Key
+from ...settings.known_keys import MAIN, Key
 from ...world import World
 
 # The seconds after which a window that has not found the device gets the hint about a busy radio.

@@ -8,7 +8,7 @@ from dataclasses import replace
 from ..shared.diagnosis.cluster import Cluster
 from ..shared.diagnosis.programs import Program, allocated_to
 from ..shared.diagnosis.selection import Selection
-from ..shared.diagnosis.wants import REMOTE, fits
+from ..shared.diagnosis.selector_mismatch import REMOTE, fits
 from ..shared.objects import address_of
 
 

@@ -15,7 +15,7 @@ from bluezclient import Address
 from draplugin.kube import LEASES, Api, Conflict, NotFound
 
 from ... import names
-from ...kinds.form import RawObject
+from ...kinds.json_conversion import RawObject
 from ...kinds.lease import GONE_AFTER, OperatorLease, leader_manifest, parse_lease
 
 # Seconds after its last renewal at which the leader stops leading. That is well before another

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from bluezclient import readable
 from bluezclient.storage.keyfile import parse
 
-from .keys import INPUT, KEYS, MAIN, Key
+from .known_keys import INPUT, KEYS, MAIN, Key
 
 SHORTEST, LONGEST = (Key(MAIN, "LE", f"{end}ConnectionInterval") for end in ("Min", "Max"))
 # The only entry of the ConfigMap that configures the operator instead of bluetoothd. It accepts the

@@ -1,3 +1,7 @@
-"""A kubectl plugin that pairs Bluetooth controllers with a cluster and shows the paired ones."""
+"""The plugin `kubectl bluetooth`, which manages the Bluetooth controllers of a cluster.
+
+Its commands pair, list, test and unpair devices, give them to workloads, back up and import their
+keys, manage the logins of the web page, and diagnose problems.
+"""
 
 __version__ = "0.4.0"

@@ -369,7 +369,11 @@ def _add_wake_press_option(command: argparse.ArgumentParser) -> None:
 
 
 def _parameters(options: argparse.Namespace) -> dict[str, object]:
-    """Return the claim parameters that the options of `kubectl bluetooth claim` request."""
+    """Return the opaque parameters of a ResourceClaim, from the options of the command `claim`.
+
+    They say how programs discover the device, whether it may rumble, what its lights show, and
+    whether the pod gets a key press when the device wakes up.
+    """
     lights = {"player": int(options.player or 0), "color": options.color}
     return {
         "discovery": [word for word in DISCOVERY if word in options.discovery],
@@ -547,7 +551,10 @@ def _run_for_logins(options: argparse.Namespace, kubectl: Kubectl, terminal: Ter
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run a command line and return its exit status."""
+    """Run `kubectl bluetooth` with these arguments, or with sys.argv, and return the exit status.
+
+    A Problem or a KubectlError is printed to stderr as a message, without a traceback.
+    """
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             # As kubectl does on every system. Windows would use another encoding for files.

@@ -21,7 +21,10 @@ _KINDS = {"adapter": ADAPTERS, "device": PERIPHERALS, "devices": PERIPHERALS}
 
 
 def main() -> int:
-    """Print the completions for the arguments of this process."""
+    """Print the shell completions for the last word in sys.argv, one per line, and return 0.
+
+    A final line tells the shell whether to offer file names too.
+    """
     *words, last = sys.argv[1:] or [""]
     has_files = words[:1] in (["backup"], ["restore"], ["import"]) and not last.startswith("-")
     print(*completions(words, last), ":0" if has_files else NO_FILES, sep="\n")

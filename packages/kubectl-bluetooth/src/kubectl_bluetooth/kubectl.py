@@ -149,7 +149,11 @@ class Kubectl:
             yield Event("RESTARTED", {})
 
     def _watch_once(self, *arguments: str, tick: float) -> Iterator[Event | None]:
-        """Yield the events of one `kubectl get --watch`, and None after each `tick` without one."""
+        """Run one `kubectl get --watch`, and yield its events until kubectl exits.
+
+        None is yielded whenever `tick` seconds pass without an event. Raises KubectlError if
+        kubectl fails before its first event.
+        """
         # This is a SimpleQueue, because Ctrl-C in Queue.get() can leave that queue locked, and the
         # reader thread would then never end.
         events: queue.SimpleQueue[Event] = queue.SimpleQueue()
@@ -215,7 +219,7 @@ _END = Event("", {})
 
 
 def _next(events: queue.SimpleQueue[Event], tick: float) -> Event | None:
-    """Return the next event, or None if there is none within `tick` seconds."""
+    """Take the next watch event from the queue; return None if none arrives in `tick` seconds."""
     try:
         return events.get(timeout=tick)
     except queue.Empty:

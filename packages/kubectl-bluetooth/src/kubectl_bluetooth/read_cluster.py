@@ -1,4 +1,9 @@
-"""Reads the pods, workloads, claims and devices that `shared.diagnosis` needs from the cluster."""
+"""Reads the Kubernetes objects that show whether workloads have received their controllers.
+
+These are pods, workloads, ResourceClaims and their templates, DeviceClasses, ResourceSlices,
+Peripherals, and the Events about claims that the kubelet could not prepare. `shared.diagnosis`
+examines them.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +52,7 @@ def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
 
 
 def _objects(kubectl: Kubectl, namespace: str) -> list[Object]:
-    """List the pods, workloads, claims, templates, DeviceClasses and Peripherals.
+    """List pods, workloads, ResourceClaims and their templates, DeviceClasses and Peripherals.
 
     One call of kubectl is enough if the user may list all of them in all namespaces. Otherwise each
     kind is listed separately, and a forbidden kind of workload is left out.

@@ -35,8 +35,9 @@ def claim(
 ) -> Object:
     """Return the manifest of a ResourceClaim or a ResourceClaimTemplate for one paired device.
 
-    With this claim, a pod keeps the device while it is off, and receives all its input classes.
-    With `is_speaker`, the claim requests the media bus of the device's radio instead.
+    With this claim, a pod keeps the device while it is off, and receives all its input classes,
+    such as joystick and touchpad. With `is_speaker`, the claim instead requests the media bus of
+    the device's radio, which lets a sound server use bluetoothd, and has no parameters.
 
     `more` contains further parameters of the claim. Empty parameters are left out. That includes
     the input classes until the device has connected once.
@@ -64,7 +65,11 @@ def with_devices(devices: Object, name: str, template: bool, namespace: str) -> 
 
 
 def _exactly(peripheral: Peripheral) -> Object:
-    """Return a claim's request that selects a device by its address and tolerates its sleep."""
+    """Return the `exactly` part of a ResourceClaim's request that selects a device by its address.
+
+    The request tolerates the taint of a disconnected device, so the pod keeps running while the
+    device is off.
+    """
     address = f'device.attributes["{GROUP}"].address == "{peripheral.address}"'
     return {
         "deviceClassName": DEVICE_CLASS,
@@ -94,9 +99,10 @@ def request_name(peripheral: Peripheral) -> str:
 
 
 def device_class(name: str = DEVICE_CLASS) -> Object:
-    """Return the manifest of the DeviceClass for all input devices, as in deploy/samples.
+    """Return the manifest of a DeviceClass for all Bluetooth input devices, as in deploy/samples.
 
-    If `name` is `speakers.DEVICE_CLASS`, the class selects all media buses instead.
+    If `name` is `speakers.DEVICE_CLASS`, the class instead selects the media buses, through which a
+    sound server plays on a radio.
     """
     expression = f'device.driver == "{GROUP}" && has(device.attributes["{GROUP}"].input)'
     if name == speakers.DEVICE_CLASS:

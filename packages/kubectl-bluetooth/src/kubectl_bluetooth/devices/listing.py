@@ -26,7 +26,7 @@ QUIET = 0.3
 
 
 class Row(NamedTuple):
-    """The cells of one paired device in the table of `list` and `watch`."""
+    """One paired device as a row of text in the table of `kubectl bluetooth list` and `watch`."""
 
     name: str
     address: str
@@ -63,7 +63,10 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
 
 
 def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal) -> None:
-    """Print why a workload lacks its controllers, for each workload that the user may read."""
+    """Print the first problem of each workload that cannot get or use the controllers it requests.
+
+    A command that helps follows, if there is one. Workloads that the user may not read are skipped.
+    """
     # These imports and the calls take time, so they come after the table.
     from ..read_cluster import read_if_used
     from ..shared.diagnosis.programs import programs
@@ -125,7 +128,7 @@ def snapshots(kubectl: Kubectl) -> Iterator[Sequence[Row]]:
 
 
 def after(known: Mapping[str, Peripheral], event: Event) -> dict[str, Peripheral]:
-    """Apply a watch event to the known Peripherals, and return the new Peripherals by name.
+    """Return the Peripherals by name as they are after a watch event. `known` is not changed.
 
     The result is empty after a restart of the watch, which then lists all Peripherals again.
     """

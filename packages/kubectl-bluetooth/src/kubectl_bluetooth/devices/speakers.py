@@ -1,7 +1,7 @@
-"""Recognises audio devices, and builds the request of a claim for them.
+"""Recognises audio devices, and builds the request of a ResourceClaim for them.
 
-A speaker has no input node. A sound server plays to it through the media bus of its radio, so the
-claim requests that bus.
+A speaker is not an input device. A sound server plays to it through bluetoothd, so the claim
+requests the media bus of the speaker's radio: the DRA device that gives a pod this access.
 """
 
 from __future__ import annotations
@@ -44,6 +44,10 @@ def is_speaker(kubectl: Kubectl, peripheral: Peripheral) -> bool:
 
 
 def request(peripheral: Peripheral) -> Object:
-    """Return the `exactly` part of a claim's request for the media bus of a speaker's radio."""
+    """Return the `exactly` part of a ResourceClaim's request that lets a pod play to a speaker.
+
+    It selects the media bus of the speaker's radio, which gives a sound server access to
+    bluetoothd.
+    """
     expression = f'{_ATTRIBUTES}.address == "{peripheral.radio}"'
     return {"deviceClassName": DEVICE_CLASS, "selectors": [{"cel": {"expression": expression}}]}

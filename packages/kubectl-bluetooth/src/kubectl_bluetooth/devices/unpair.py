@@ -43,7 +43,10 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
 
 
 def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
-    """Delete the Peripheral, and print each step until it is gone."""
+    """Delete a Peripheral, and print the operator's progress in unpairing it until it is gone.
+
+    Raises Problem if the operator does not answer.
+    """
     is_deleted = False
     operator_timeout = OperatorTimeout(terminal, "Nothing was changed. ")
     terminal.wait()
@@ -67,9 +70,10 @@ def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
 
 
 def steps(known: Peripheral, current: Peripheral) -> Iterator[str]:
-    """Yield a sentence for each step of an unpairing between two versions of a Peripheral.
+    """Yield the progress messages of an unpairing, by comparing two versions of a Peripheral.
 
-    `known` is the earlier version, and `current` is the later version.
+    They report a disconnection, released claims, removed keys, and a new message in the Ready
+    condition. `known` is the earlier version, and `current` is the later version.
     """
     if known.connected.status == "True" != current.connected.status:
         yield "The device is disconnected."

@@ -1,1 +1,1 @@
-"""The commands for the Secrets that store keys: `backup`, `restore`, `adopt` and `import`."""
+"""The commands `backup`, `restore`, `adopt` and `import`, for the Bluetooth keys in Secrets."""

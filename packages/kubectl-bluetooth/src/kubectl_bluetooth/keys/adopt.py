@@ -19,11 +19,15 @@ from .stored import BLOCKED, HELD, IDENTITY, RADIO
 
 
 def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, yes: bool) -> int:
-    """Make a held key the key in use, or delete it if `discard` is set. Return the exit status.
+    """Put a Bluetooth key that a node has set aside into use, or delete it if `discard` is set.
 
-    `device` is the address of a device or a radio, or the name of a held Secret. The held Secret is
-    deleted in both cases. Unless `yes` is set, the user has to confirm before a key is discarded or
-    replaced. A device that was blocked stays blocked.
+    A node that cannot tell whether a key is still valid saves it in a separate Secret, which
+    bluetoothd never loads. This function copies such a held key into the ordinary Secret of its
+    device or radio. The held Secret is deleted in both cases.
+
+    `device` is the address of a device or a radio, or the name of a held Secret. Unless `yes` is
+    set, the user has to confirm before a key is discarded or replaced. A device that was blocked
+    stays blocked. Returns the exit status.
     """
     terminal.wait()
     kubectl = kubectl.without_namespace().with_namespace(stored.operator_namespace(kubectl))
@@ -77,14 +81,14 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
 def _keep_block(
     kubectl: Kubectl, bond: Object, present: Object | None, peripheral: Object | None
 ) -> bool:
-    """Carry the block of a held key over to the cluster, and return whether the device is blocked.
+    """Keep a blocked device blocked when its key is adopted, and return whether it is blocked.
 
-    `bond` is the held key as an ordinary Secret, and `present` is the device's existing Secret. The
-    device counts as blocked if the held key or the cluster says so.
+    `bond` is the Secret with the key that the user puts into use, and `present` is the device's
+    existing Secret. The device counts as blocked if `bond` or the cluster says so.
 
-    The Peripheral is patched if there is one, because it overrules the annotation of a Secret and a
-    restore can have lifted its block. Otherwise `present` is annotated if it stores the same key,
-    because the caller does not rewrite that Secret.
+    If only `bond` says so, the Peripheral is patched if there is one, because it overrules the
+    annotation of a Secret and a restore can have lifted its block. Otherwise `present` is annotated
+    if it stores the same key, because the caller does not rewrite that Secret.
     """
     was_blocked = stored.is_blocked(None, bond)
     is_blocked = stored.is_blocked(peripheral, present)
@@ -105,10 +109,11 @@ def _keep_block(
 
 
 def _as_used(held: Object) -> Object:
-    """Convert the Secret of a held key into the ordinary Secret of a bond or an identity key.
+    """Return a copy of a held key's Secret with the name and label that make the nodes use it.
 
-    Only the name and a label have to change. Encrypted data is bound to the radio and the device,
-    and not to the name of its Secret.
+    A held key is a bond or a radio's identity key that a node has set aside until a user decides on
+    it. Its data can stay as it is. Encrypted data is bound to the radio and the device, and not to
+    the name of its Secret.
     """
     secret = stored.portable(held)
     metadata = secret["metadata"]

@@ -57,7 +57,7 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
 
 
 def contents(cluster: Objects) -> list[Object]:
-    """Return the Adapters, Peripherals and Secrets to save, without cluster-specific metadata.
+    """Return the Adapters, Peripherals and Secrets for a backup, without cluster-specific data.
 
     A device that is being unpaired is left out, and so is a Secret that is being deleted.
     """

@@ -1,4 +1,4 @@
-"""Reads and validates backup files.
+"""Reads and validates the files from which `kubectl bluetooth restore` restores Bluetooth keys.
 
 A backup is the output of `kubectl bluetooth backup`, or of `kubectl get` as YAML or JSON.
 """

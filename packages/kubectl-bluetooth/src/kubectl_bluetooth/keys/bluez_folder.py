@@ -91,7 +91,10 @@ def read(root: Path) -> Folder:
 
 
 def _read_radio(folder: Path, found: Folder) -> None:
-    """Add the bonds and the identity key in a radio's folder to `found`, and note each skip."""
+    """Add the bonds and the identity key in bluetoothd's folder of one radio to `found`.
+
+    For an entry that cannot be imported, a sentence with the reason is added to `found.skipped`.
+    """
     if folder.name.startswith("static-"):
         _skip(found, folder, "the operator cannot use a radio without an address of its own")
     elif _is_folder(folder):

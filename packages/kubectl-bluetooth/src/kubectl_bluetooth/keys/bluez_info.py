@@ -63,7 +63,7 @@ def parse(content: bytes) -> Groups:
 
 
 def modernised(info: bytes) -> bytes:
-    """Rewrite the file `info` of a bond in the spelling that every release of the operator loads.
+    """Return BlueZ's file `info` of a bond in the spelling that every operator release loads.
 
     Up to BlueZ 5.61, the key of LE Secure Connections is only in the group SlaveLongTermKey, which
     this function renames. bluetoothd also accepts a key with 0x before it or spaces after it

@@ -119,7 +119,10 @@ def _add_radio(
 
 
 def _exists(cluster: Objects, of_kind: Mapping[str, Object], name: str) -> bool:
-    """Return whether a Peripheral or an Adapter exists, or waits for the operator in a Secret.
+    """Return whether the cluster contains a Peripheral or an Adapter, or a Secret with its spec.
+
+    A restore or an import writes such a Secret while the CRDs are not installed. The operator later
+    creates the object from it.
 
     `name` is `bond-ADDRESS` or `identity-ADDRESS`, and `of_kind` contains the cluster's Peripherals
     or Adapters respectively.
@@ -128,7 +131,11 @@ def _exists(cluster: Objects, of_kind: Mapping[str, Object], name: str) -> bool:
 
 
 def _peripheral(bond: Bond, is_shared: bool) -> Object:
-    """Return the manifest of the Peripheral for an imported bond."""
+    """Return the manifest of the Peripheral for a bond that is imported from bluetoothd's folder.
+
+    It keeps the device's alias, and a blocked device stays blocked. With `is_shared`, the node's
+    own programs get the device's input too.
+    """
     spec: Object = {"alias": bond.alias} if bond.alias else {}
     spec |= {"trusted": False} if bond.is_blocked else {}
     spec |= {"sharedWithNode": True} if is_shared else {}
@@ -142,6 +149,9 @@ def _object(kind: str, name: str, labels: Object, spec: Object) -> Object:
 
 
 def _secret(name: str, labels: Object, files: Mapping[str, bytes]) -> Object:
-    """Return the manifest of a key Secret that stores these files."""
+    """Return the manifest of a Secret that stores bluetoothd's files of a bond or an identity key.
+
+    Each file becomes one entry of the Secret's data, encoded in base64.
+    """
     data = {file: base64.b64encode(content).decode() for file, content in files.items()}
     return stored.new_secret(name, labels, data)

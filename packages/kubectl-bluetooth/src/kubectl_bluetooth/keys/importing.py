@@ -122,7 +122,9 @@ def _choose(terminal: Terminal, bonds: Sequence[Bond]) -> list[Bond]:
 def _shared(
     terminal: Terminal, bonds: Sequence[Bond], share: Sequence[str], asks: bool
 ) -> set[str]:
-    """Return the devices that keep working on the node. Only pods get the input of the others.
+    """Return the addresses of the imported devices whose input the node itself keeps receiving.
+
+    The input of the other devices reaches only pods.
 
     `share` lists the devices if it is not empty. By default they are the keyboards, mice and
     unidentified input devices that are not blocked. With `asks`, the user can decline each of them.

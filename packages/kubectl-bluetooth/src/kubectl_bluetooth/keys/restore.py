@@ -40,7 +40,12 @@ def restore(
 
 
 def _notes(work: Restore, others: Sequence[str]) -> list[str]:
-    """Return notes about ignored objects, required encryption keys and replaced identity keys."""
+    """Return the remarks that are printed below the plan of a restore.
+
+    They name the objects in the backup that are ignored (`others`) and the encryption keys that the
+    nodes need. They also say that a replaced identity key takes effect only after bluetoothd has
+    restarted.
+    """
     notes = [f"Left out, because it is not part of a pairing: {other}." for other in others]
     secrets = work.backup.secrets
     names = {stored.marks(secret, "labels").get(stored.KEY, "") for secret in secrets.values()}

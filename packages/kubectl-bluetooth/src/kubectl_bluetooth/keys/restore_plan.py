@@ -57,7 +57,11 @@ class Restore:
     verb: str = "Restore"
 
     def plan(self) -> list[Step | str]:
-        """Return the writes in the order in which they must run, and notes on what is kept."""
+        """Return the writes that restore the backup to the cluster, in the order in which they run.
+
+        Nothing is written yet. The strings among the steps are notes for the user about what is not
+        restored, such as a key that differs from the key in the cluster.
+        """
         return [
             *self._secrets("identity"),
             *(entry for kind in ("Peripheral", "Adapter") for entry in self._objects(kind)),
@@ -88,16 +92,20 @@ class Restore:
                 yield Step(text, "patch" if left else "create", waiting)
 
     def _secrets(self, *roles: str) -> Iterator[Step | str]:
-        """Yield the steps and notes that restore the backup's Secrets of these roles, in order."""
+        """Yield the steps and notes that restore the backup's Secrets of these `roles`, in order.
+
+        A role says what a Secret stores, such as "bond" or "identity"; see `stored.role`.
+        """
         for role in roles:
             for name, secret in sorted(self.backup.secrets.items()):
                 if stored.role(name) == role:
                     yield from self._secret(name, secret)
 
     def _secret(self, name: str, secret: Object) -> Iterator[Step | str]:
-        """Yield the steps and notes that restore one Secret of the backup.
+        """Yield the steps that restore one Secret of the backup, or a note that says why it is not.
 
-        A device that is blocked in the backup or in the cluster stays blocked.
+        A missing Secret is created. A different key in the cluster is replaced only if the user has
+        asked for that. A device that is blocked in the backup or in the cluster stays blocked.
         """
         role = stored.role(name)
         address = stored.address(name)
@@ -171,7 +179,7 @@ def _listed(spec: Object, before: str) -> str:
 
 
 def _spec_secret(item: Object) -> Object:
-    """Return a Secret that stores an Adapter or a Peripheral until the operator can create it.
+    """Return a Secret with an Adapter or a Peripheral as JSON, for the operator to create later.
 
     This is needed while the CRDs are missing. The plugin does not install them itself, because Helm
     would refuse CRDs that the plugin has created.

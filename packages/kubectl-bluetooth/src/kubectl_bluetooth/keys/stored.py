@@ -62,9 +62,11 @@ class Objects:
 
 
 def role(name: str) -> Role:
-    """Return what the Secret with this name stores: "bond", "identity", "held" or "spec".
+    """Return what a Secret of the operator stores, judging by the Secret's name.
 
-    The result is empty if the operator does not use such a name.
+    The result is "bond" for the keys of a device, "identity" for the identity key of a radio,
+    "held" for a key that is not used until a user adopts it, and "spec" for an Adapter or a
+    Peripheral that the operator has yet to create. It is empty for any other name.
     """
     found = _NAME.fullmatch(name)
     word = (found["other"] or found["role"]) if found else ""
@@ -153,7 +155,7 @@ def has_same_key(one: Object, other: Object) -> bool:
 
 
 def _keys(secret: Object) -> set[bytes]:
-    """Return the link keys and long-term keys, or a radio's identity key, in a plain Secret.
+    """Return the link and long-term keys, or the radio's identity key, in an unencrypted Secret.
 
     The identity key of a device is left out. It cannot tell two bonds apart, because a device keeps
     it through all pairings (BlueZ, doc/settings-storage.txt).

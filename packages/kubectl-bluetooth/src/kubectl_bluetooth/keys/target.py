@@ -88,7 +88,11 @@ class Target:
 
 
 def _run(kubectl: Kubectl, step: Step) -> None:
-    """Carry out one step of a plan with kubectl. Raises KubectlError."""
+    """Create, patch, replace or delete the object of one step of a restore or an import.
+
+    If an Adapter or a Peripheral to create exists already, its spec is patched instead. Raises
+    KubectlError.
+    """
     body = step.body
     kind = _KINDS.get(body["kind"], "")
     name = body["metadata"]["name"]

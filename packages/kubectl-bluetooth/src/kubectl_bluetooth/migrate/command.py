@@ -1,4 +1,8 @@
-"""`kubectl bluetooth migrate`: take over an installation of liken's Go operator."""
+"""`kubectl bluetooth migrate`: replace liken's Bluetooth operator, and keep its pairings.
+
+The command saves a backup, stops that operator ("the Go operator"), and copies its keys into this
+operator's Secrets.
+"""
 
 from __future__ import annotations
 
@@ -142,7 +146,10 @@ def _restorable(item: Object) -> Object:
 
 
 def _run(kubectl: Kubectl, terminal: Terminal, planned: Iterable[Step]) -> None:
-    """Run these steps with kubectl, and report each. Raises Problem at the first failure."""
+    """Run the kubectl command of each step of a migration, and print a line after each.
+
+    Raises Problem at the first failure.
+    """
     for step in planned:
         try:
             kubectl.run(*step.arguments, stdin=step.stdin)

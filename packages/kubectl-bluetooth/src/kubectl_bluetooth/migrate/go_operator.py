@@ -23,7 +23,10 @@ def is_stopped(daemonset: Object) -> bool:
 
 
 def has_its_finalizer(adapter: Object) -> bool:
-    """Return whether an Adapter still carries the Go operator's finalizer, so is not migrated."""
+    """Return whether an Adapter still carries the finalizer of liken's Go operator.
+
+    `kubectl bluetooth migrate` removes that finalizer last, so such a radio is not migrated yet.
+    """
     return FINALIZER in adapter["metadata"].get("finalizers", [])
 
 

@@ -86,10 +86,10 @@ def _nodes(encoded: str) -> str:
 
 
 def _snapshot(node: Object) -> Object:
-    """Convert the Go operator's record of one input node into a snapshot of its capabilities.
+    """Convert the Go operator's record of one evdev device into this operator's JSON format.
 
-    The snapshot lacks EV_SYN. From that, the relay knows that force feedback and key repeat are
-    missing from the snapshot too.
+    The result lists the name, IDs, properties, event codes and axes of the device. It lacks EV_SYN.
+    From that, the relay knows that force feedback and key repeat are missing from it too.
     """
     ids = node["id"]
     codes = node.get("codes", {})

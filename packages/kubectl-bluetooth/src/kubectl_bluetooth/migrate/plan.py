@@ -93,7 +93,11 @@ def steps(found: Found) -> Iterator[Step]:
 
 
 def notes(found: Found) -> Iterator[str]:
-    """Yield a sentence for the user about each thing that the migration cannot carry over."""
+    """Yield a sentence for each thing that the user should know or do by hand after a migration.
+
+    Examples are a device without a key, which has to be paired again, an alias that is not carried
+    over, and an existing Secret that is not overwritten.
+    """
     privacy = {_key(item): item.get("spec", {}).get("privacy") for item in found.adapters}
     for copy in copies(found.secrets):
         if copy.name in found.stored and not _is_copied(copy.source):
@@ -114,7 +118,7 @@ def notes(found: Found) -> Iterator[str]:
 
 
 def _is_missing(found: Found, copy: Copy) -> bool:
-    """Return whether the new Secret of a key has to be created.
+    """Return whether the migration still has to create the Secret for a key of the Go operator.
 
     It is not created if it exists, or if its device was unpaired after an earlier run. The latter
     is assumed if the source is marked as copied and the Adapter exists, but the device has neither

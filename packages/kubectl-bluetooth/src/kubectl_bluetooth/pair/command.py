@@ -1,4 +1,8 @@
-"""`kubectl bluetooth pair`: open a window, let the user choose a device, and follow its pairing."""
+"""`kubectl bluetooth pair`: let a radio search for devices, and pair the one the user chooses.
+
+The command creates a PairingRequest, shows its progress, and writes the user's answers into it. The
+time for which the radio searches is called the pairing window.
+"""
 
 from __future__ import annotations
 
@@ -126,7 +130,11 @@ def _warn_if_used(kubectl: Kubectl, terminal: Terminal, device: str, adapter: st
 
 
 def _manifest(name: str, adapter: str, options: Options) -> Object:
-    """Return the manifest of the PairingRequest."""
+    """Return the manifest of a PairingRequest that asks the operator to pair with radio `adapter`.
+
+    `options` supplies how long the radio searches, and the device's address if the user has given
+    one.
+    """
     spec = {"adapter": adapter, "device": options.device, "windowSeconds": options.seconds}
     return {
         "apiVersion": f"{GROUP}/v1alpha1",
@@ -249,7 +257,7 @@ class _Pairing:
         return request
 
     def _check_window(self, request: Request) -> None:
-        """Raise Problem if the pairing window does not open, or the operator does not answer.
+        """Raise Problem if the radio does not start to search, or the operator does not answer.
 
         The operator's reason for a window that does not open has already been printed.
         """
@@ -262,7 +270,11 @@ class _Pairing:
             raise Problem("The radio was not available for pairing.", UNFINISHED)
 
     def _report(self, known: Request, request: Request) -> None:
-        """Print the changes of the request, and record when its window and devices appeared."""
+        """Print what has changed in the PairingRequest since its earlier version `known`.
+
+        Also record when the pairing window opened and when each nearby device was first seen, for
+        the times in the live display.
+        """
         for line in progress_lines(
             known, request, self._terminal.interactive, self._dialog.pattern
         ):

@@ -1,4 +1,8 @@
-"""Decides what the user is asked during a pairing, and what an answer changes in the request."""
+"""Decides what the user is asked during a pairing, and which progress messages are printed.
+
+It also turns the user's key presses, such as the choice of a device or a typed PIN, into changes of
+the PairingRequest's spec.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +42,7 @@ _BY_REASON = {
 
 
 class Declined(Exception):  # noqa: N818 - an answer, not an error
-    """The user has said that the device shows another number, so it must not be paired."""
+    """Raised if the user says that the device shows another passkey, so it must not be paired."""
 
 
 def question(request: Request) -> Question:
@@ -142,7 +146,10 @@ class Dialog:
         return None
 
     def _approve(self, devices: Sequence[SeenDevice], pressed: str) -> Object | None:
-        """Return the spec that approves the device chosen by the pattern or a key press, or None.
+        """Return the change of the PairingRequest's spec that names the device to pair, or None.
+
+        The device is the first whose name matches the pattern, or else the device whose key the
+        user has pressed.
 
         Only one device is ever approved, even though the next versions of the request from the
         watch can still lack the approval.
@@ -161,12 +168,16 @@ class Dialog:
         return next((address for name, address in names if name and fnmatchcase(name, pattern)), "")
 
     def _chosen(self, devices: Iterable[SeenDevice], pressed: str) -> str:
-        """Return the address of the device whose key was pressed, or ""."""
+        """Return the address of the listed device that the user selects with a key press, or ""."""
         addresses = {self.keys.get(device.address): device.address for device in devices}
         return next((addresses[key] for key in pressed.lower() if key in addresses), "")
 
     def _type(self, pressed: str) -> Object | None:
-        """Collect typed digits. After Enter, return the spec that sends them, and else None."""
+        """Add the pressed keys to the PIN or passkey that the user is typing. Backspace deletes.
+
+        After Enter, return the change of the PairingRequest's spec that submits the digits. Until
+        then, return None.
+        """
         for key in pressed:
             if key in _ENTER and self.typed:
                 typed = self.typed

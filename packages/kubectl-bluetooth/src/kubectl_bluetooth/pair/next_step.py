@@ -26,7 +26,7 @@ _RESTART_TIMEOUT = 120  # seconds
 
 
 def wait_for_inputs(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
-    """Wait until the operator reports the input classes of a device, and return the device.
+    """Poll a newly paired device until its input classes, such as joystick, are known. Return it.
 
     The wait ends after ten seconds, or as soon as the device is not connected.
     """

@@ -1,4 +1,6 @@
-"""Prints progress to stderr and results to stdout, so that `pair > claim.yaml` works.
+"""Prints to the user's terminal, asks questions, and shows a display that updates in place.
+
+Progress goes to stderr and results go to stdout, so that `pair > claim.yaml` works.
 
 `rich` is imported only when it is needed, because its import takes longer than all that the plugin
 does before.
@@ -79,7 +81,7 @@ class Terminal:
         self._print(self._console(stderr=False), content, style)
 
     def finding(self, finding: Finding) -> None:
-        """Print the text of a finding to stdout, and its command in the next line."""
+        """Print the result of a check to stdout: its message, and then any suggested command."""
         self.result(finding.text)
         if finding.command:
             self.result(f"    {finding.command}")
@@ -124,7 +126,10 @@ class Terminal:
         return sys.stdin.readline().strip()
 
     def show(self, content: RenderableType) -> None:
-        """Replace the live display below the printed lines. Outside of `live`, do nothing."""
+        """Replace the text that updates in place below the printed lines with `content`.
+
+        This has no effect outside of a `with terminal.live()` block on an interactive terminal.
+        """
         if self._live is not None:
             self._live.update(content, refresh=True)
 

@@ -73,7 +73,11 @@ def obstacle(device: Peripheral) -> str:
 
 
 def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
-    """Yield the commands that stop the workload which uses a device, and start it again later."""
+    """Yield the lines that tell the user how to stop the workload that uses a device.
+
+    For a Deployment or a StatefulSet, they are the commands that scale it to 0 and back. For any
+    other workload, the command deletes it. Nothing is yielded if the workload cannot be read.
+    """
     for namespace, _, name in (user.partition("/") for user in device.pods[:1]):
         place = kubectl.without_namespace().with_namespace(namespace)
         with suppress(KubectlError):  # the user may not see that namespace
@@ -94,7 +98,9 @@ def _run_steps(
     device_test: DeviceTest,
     lines: queue.SimpleQueue[str],
 ) -> None:
-    """Run the interactive steps of the test until all have a result.
+    """Guide the user through the test of a controller's input, rumble, sleep and wake-up.
+
+    The function returns when `device_test` contains a result for each of these steps.
 
     `lines` receives the log of the test's pod. Raises Problem if that log ends first.
     """

@@ -50,7 +50,10 @@ def operator_image(kubectl: Kubectl, node: str) -> str:
 
 
 def manifest(name: str, image: str) -> Object:
-    """Return the manifest of the pod that runs probe.py with the ResourceClaim of the same name.
+    """Return the manifest of the pod that logs a controller's input for `kubectl bluetooth test`.
+
+    The pod runs probe.py, and gets the controller from the ResourceClaim that is also called
+    `name`.
 
     The pod meets the Pod Security Standard `restricted`.
     """

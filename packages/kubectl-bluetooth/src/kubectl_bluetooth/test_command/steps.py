@@ -40,7 +40,7 @@ class DeviceTest:
 
     @property
     def step(self) -> str:
-        """The name of the first step without a result, or an empty string if the test is over."""
+        """The current step of the test: "input", "rumble", "sleep" or "wake"; empty at the end."""
         return next((step for step in PROMPTS if step not in self.results), "")
 
     @property

@@ -153,7 +153,7 @@ def _one_line(error: Exception) -> str:
 
 
 def _versions() -> str:
-    """Return the versions of the operator, of this repository's other packages, and of Python."""
+    """Return the line for --version: the versions of the operator, its libraries and Python."""
     packages = (bluezclient, draplugin, inputid, uinputrelay)
     parts = [f"{package.__name__} {package.__version__}" for package in packages]
     return f"bluetooth-operator {__version__} ({', '.join(parts)}, Python {sys.version.split()[0]})"
@@ -162,7 +162,8 @@ def _versions() -> str:
 async def _run_until_signal(configuration: config.Config) -> int:
     """Run the operator until SIGTERM or SIGINT, and return the exit status.
 
-    The mirrors, the ResourceSlices and the prepared claims stay in place when the operator ends.
+    With --restore, the bonds are first restored from their Secrets to disk. The virtual input
+    devices, the ResourceSlices and the prepared claims stay in place when the operator ends.
     """
     # asyncio allocates a buffer of 256 KiB for each TLS connection, although a TLS record contains
     # at most 16 KiB. The attribute is undocumented; if Python drops it, this line has no effect.

@@ -118,7 +118,10 @@ class Components:
         self.sources = self._create_sources()
 
     def observe(self) -> World:
-        """Return everything that is known at this instant. The first call starts the watches."""
+        """Return a `World`: the current state of bluetoothd, the kernel, the relay and Kubernetes.
+
+        The reconcile loop makes its decisions from this value. The first call starts the watches.
+        """
         return replace(
             self.sources.observe(),
             allocated=self._clients.allocations.claims(),
@@ -200,7 +203,11 @@ class Components:
 
 
 def _found(config: Config, state: State) -> frozenset[BondKey]:
-    """Return the bonds that existed before the operator first started, and log their devices."""
+    """Return the bonds that existed before the operator first started, and log their devices.
+
+    Each bond is a pair of a radio's address and a device's address. `state` is the state of
+    bluetoothd.
+    """
     found = found_bonds(
         config.bluetooth, (device.key for device in state.devices.values() if device.bonded)
     )

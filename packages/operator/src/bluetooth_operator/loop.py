@@ -49,14 +49,18 @@ class Loop:
         self._woken = asyncio.Event()
 
     def wake(self) -> None:
-        """Request a pass soon, because something may have changed.
+        """Make the reconcile loop run again soon, because something may have changed.
 
         Any callback of the event loop may call this. Other threads use `wakeup.Wakeup`.
         """
         self._woken.set()
 
     async def run(self) -> None:
-        """Run passes until cancelled. A pass that raises is logged, and the loop continues."""
+        """Reconcile after each change, at each deadline and at least once a minute.
+
+        This runs until cancelled. A pass that raises is logged, and the loop continues after a
+        back-off.
+        """
         backoff = Backoff(SETTLE, LONGEST_PAUSE)
         while True:
             self._woken.clear()
@@ -83,7 +87,10 @@ class Loop:
         await asyncio.sleep(SETTLE)
 
     def _pass(self) -> float:
-        """Observe, plan and act once, and return the seconds until the next pass is due."""
+        """Reconcile once, and return the seconds until the next pass of the loop is due.
+
+        A pass reads the current state, computes the necessary changes, and starts to apply them.
+        """
         world = self._observe()
         decided = self._decide(world)
         delays = [RESYNC]

@@ -1,4 +1,7 @@
-"""The names that users see in Kubernetes objects and on nodes."""
+"""The constant names that users see in Kubernetes objects and on nodes.
+
+They include the name of the driver, labels, annotations, finalizers, taints and paths.
+"""
 
 from __future__ import annotations
 

@@ -43,7 +43,10 @@ def _number(value: Value) -> Value | None:
 
 
 def _one_of(words: Iterable[str | None]) -> Callable[[Value], Value | None]:
-    """Return a function that finds the word that a value means, comparing only their letters."""
+    """Return a function that corrects a misspelled value to one of `words`, or returns None.
+
+    The function ignores case and all characters except letters, so "media-bus" becomes "mediaBus".
+    """
 
     def letters(text: Value) -> str:
         return re.sub("[^a-z]", "", str(text).lower())

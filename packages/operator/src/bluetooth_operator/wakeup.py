@@ -1,4 +1,8 @@
-"""Wakes the loop when something has changed that no watch reports."""
+"""Triggers the operator's reconcile loop after a change that no Kubernetes watch reports.
+
+Such changes are a prepared or unprepared claim, the registration with the kubelet, and the
+publication of the ResourceSlices.
+"""
 
 from __future__ import annotations
 

@@ -42,7 +42,7 @@ class PairingFailure:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class WindowState:
-    """The observed state of a pairing window, as it applies to one PairingRequest."""
+    """The progress of one PairingRequest: the discovered devices, and the attempt to pair one."""
 
     # The devices that discovery has found.
     seen: tuple[SeenDevice, ...] = ()
@@ -201,7 +201,11 @@ _Function = TypeVar("_Function", bound=Callable[..., object])
 
 
 def derived(function: _Function) -> _Function:
-    """Decorate a function of a World so that its result is computed once for each World."""
+    """Decorate a function whose only argument is a `World`, so that it caches its result.
+
+    A World is the immutable state that the operator has observed at one instant. The function runs
+    once for each World.
+    """
 
     @wraps(function)
     def once(world: World) -> object:
@@ -355,15 +359,20 @@ class World:
 
     @property
     def is_leader(self) -> bool:
-        """Whether this operator is the leader, and has listed the objects of all nodes.
+        """Whether this operator is the elected leader, and has listed the objects of all nodes.
 
-        The leader acts for the radios that no operator serves.
+        One operator runs on each node. The leader also updates the objects of the radios whose node
+        has no running operator.
         """
         return self.operators is not None and self.objects.includes_all_nodes
 
     @derived
     def radios(self) -> Mapping[Address, Adapter]:
-        """Return the radios that bluetoothd shows now and that this operator serves, by address."""
+        """Return the Bluetooth radios of this node that the operator may use now, by address.
+
+        These are the radios that bluetoothd shows. A radio is left out if its Kubernetes objects
+        have not been read, or if another node already uses a radio with the same address.
+        """
         unserved = self.duplicate_radios() | self.unread_radios()
         return {
             radio.address: radio
@@ -372,9 +381,10 @@ class World:
         }
 
     def unread_radios(self) -> frozenset[Address]:
-        """Return the radios that bluetoothd shows, but whose Kubernetes objects are not included.
+        """Return the addresses of this node's radios whose Kubernetes objects have not been read.
 
-        Such a radio has just appeared, or still belongs to liken's Go operator.
+        bluetoothd shows such a radio, but the operator's cache lacks its Adapter, Peripherals and
+        Secrets. The radio has just appeared, or still belongs to liken's Go operator.
         """
         present = frozenset(radio.address for radio in self.bluez.adapters.values())
         return present - (present if self.objects.radios is None else self.objects.radios)
@@ -418,9 +428,10 @@ class World:
 
     @derived
     def abandoned_adapters(self) -> Mapping[Address, str]:
-        """Return the radios whose operator is gone, each with the node where it was last seen.
+        """Return the radios whose node has no running operator, each with the name of that node.
 
-        The result is empty unless this operator is the leader.
+        The node of a radio is the node on which it was last seen. The result is empty unless this
+        operator is the elected leader, which updates the objects of these radios.
         """
         return {
             radio: node
@@ -450,7 +461,10 @@ class World:
         return self.changing_files.get(key) or self.bond_files.get(key, {})
 
     def window_of(self, request: PairingRequest) -> WindowState:
-        """Return the state of a request's pairing window, or an empty state if it is not open."""
+        """Return the progress of a PairingRequest, such as the discovered devices and the passkey.
+
+        The result is an empty state if no pairing window is open for the request.
+        """
         return self.windows.get(request.metadata.uid, WindowState())
 
     def mirrors(self, address: Address) -> tuple[NodeState, ...]:
@@ -463,11 +477,19 @@ class World:
         return tuple(node for node in nodes if node.path is not None and not node.replaced)
 
     def relay_state(self, address: Address) -> PeripheralState:
-        """Return what the relay reports about a device, or an empty state if it reports nothing."""
+        """Return the virtual input devices, error and idle state that the relay lists for a device.
+
+        The relay is the process that forwards input events to pods. The result is an empty state if
+        the relay is unavailable or does not list the device.
+        """
         reported = self.relay.peripherals if self.relay else ()
         unknown = PeripheralState(address.colons)
         return next((known for known in reported if known.address == address.colons), unknown)
 
     def claims_on(self, address: Address) -> tuple[PreparedController, ...]:
-        """Return the record of a device in each claim that is prepared for it on this node."""
+        """Return one record for each ResourceClaim that is prepared on this node with this device.
+
+        A record contains the name and the parameters of the claim, and the device files that it
+        got.
+        """
         return tuple(claimed for claimed in self.prepared if claimed.address == address)

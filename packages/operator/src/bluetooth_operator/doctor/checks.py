@@ -1,4 +1,7 @@
-"""The checks of `doctor`. Each derives findings from the facts, and reads nothing itself.
+"""The checks of the command `doctor`, which diagnoses Bluetooth problems on one node.
+
+Each check examines the `Facts` that were collected about the node, and does no I/O. It yields
+findings: messages that say what is fine, what is wrong, or what could not be checked.
 
 `kubectl bluetooth doctor` prints these findings together with its own. A problem that both can find
 is described in the same words by both.
@@ -130,7 +133,11 @@ def _addresses(facts: Facts) -> Iterator[Finding]:
 
 
 def _fault(facts: Facts, radio: KernelRadio | None) -> Finding | None:
-    """Return a finding if a radio has a fault that a new address would not repair, or else None."""
+    """Return the problem to report if a radio is unusable for a reason other than its address.
+
+    The kernel may still be setting the radio up or may have failed to, the radio may not answer, or
+    another program may use it exclusively. Otherwise the result is None.
+    """
     if radio is None or radio.is_unconfigured:
         return None
     if radio.is_initialising:
@@ -269,7 +276,11 @@ def bluetoothd(facts: Facts) -> Iterator[Finding]:
 
 
 def host_bus(facts: Facts) -> Iterator[Finding]:
-    """Report whether the node's own programs can reach bluetoothd, if host-bus is installed."""
+    """Report whether programs outside Kubernetes can reach bluetoothd on the node's system D-Bus.
+
+    Nothing is reported unless the optional component host-bus, which connects bluetoothd to that
+    bus, is installed.
+    """
     if facts.files.host_bus:
         # This is not a problem, because most nodes of a cluster run no such program.
         text = (
@@ -419,7 +430,10 @@ def cdi(facts: Facts) -> Iterator[Finding]:
 
 
 def relay(facts: Facts) -> Iterator[Finding]:
-    """Check that the relay answers, and report each error that it has with an input device."""
+    """Check that the relay, which forwards input events to pods, answers and reports no errors.
+
+    Each distinct error is yielded as a problem, with a command that solves or explains it.
+    """
     pods = f"pods --namespace={facts.namespace} --selector=app.kubernetes.io/name=uinputrelay"
     if facts.relay is None:
         text = f"The relay on node {facts.node} does not answer, so pods receive no input."
@@ -497,6 +511,6 @@ CHECKS = (
 
 
 def findings(facts: Facts) -> Iterator[Finding]:
-    """Run all checks on the facts, and yield their findings."""
+    """Run all checks of `doctor` on the data collected about a node, and yield their results."""
     for check in CHECKS:
         yield from check(facts)

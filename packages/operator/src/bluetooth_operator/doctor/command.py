@@ -1,4 +1,4 @@
-"""Runs the checks and prints their findings."""
+"""Runs the command `doctor`: checks this node for problems, and prints text or JSON."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Finds the configuration of the containerd that runs the pods."""
+"""Reads from containerd's configuration file whether CDI, which gives devices to pods, is on.
+
+The module knows where k3s, RKE2, k0s, MicroK8s and a plain containerd keep that file.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +36,10 @@ def read_cdi(read: Callable[[str], str | None]) -> tuple[CdiOption | None, str]:
 
 
 def _option(text: str) -> CdiOption | None:
-    """Return `enable_cdi` from a configuration, or None if an imported file might set it."""
+    """Return whether `enable_cdi` is "on", "off" or "absent" in a configuration of containerd.
+
+    The result is None if the option is absent, but an imported file might set it.
+    """
     if found := re.search(r"^\s*enable_cdi\s*=\s*(true|false)", text, re.MULTILINE):
         return "on" if found[1] == "true" else "off"
     has_imports = re.search(r"""^\s*imports\s*=\s*\[\s*["']""", text, re.MULTILINE)

@@ -148,9 +148,10 @@ async def _bluez(bus: str | None) -> State:
 
 
 async def _relay(path: Path) -> Observed | None:
-    """Return the first state that the relay reports, or None if it does not answer in time.
+    """Connect to the relay's socket, and return the state of the input devices that it forwards.
 
-    This sends no desired state, so the running operator remains the relay's client.
+    The result is None if the relay does not answer in time. This sends no desired state, so the
+    running operator remains the relay's client.
     """
     async with RelayClient(str(path)) as client:
         with suppress(TimeoutError):
@@ -217,9 +218,10 @@ def _confining_profile(label: str) -> str:
 
 
 def _host_bus(folder: Path) -> str | None:
-    """Return why bluetoothd is not on the node's bus: "" if it is, and None without host-bus.
+    """Return why bluetoothd is not on the node's system D-Bus, or an empty string if it is.
 
-    The script start-bus in the image of bluetoothd writes the files in `folder`.
+    The result is None if the optional component host-bus, which connects bluetoothd to that bus, is
+    not installed. The script start-bus in the image of bluetoothd writes the files in `folder`.
     """
     return "" if (folder / "shared").exists() else _text(folder / "private")
 

@@ -28,13 +28,20 @@ class Measurements:
     recorder: Recorder = Recorder()
 
     def observing(self, observe: Observe) -> Observe:
-        """Return `observe`, which a subclass wraps to update the metrics from each World."""
+        """Return `observe` unchanged, because this base class collects no metrics.
+
+        `observe` returns the operator's current state. A subclass wraps it to update the metrics.
+        """
         return observe
 
     def executing(self, execute: Execute) -> Execute:
-        """Return `execute`, which a subclass wraps to count the executed actions."""
+        """Return `execute` unchanged, because this base class collects no metrics.
+
+        `execute` performs one action, such as a write to the API server. A subclass wraps it to
+        count the actions.
+        """
         return execute
 
     def measure_pass(self) -> AbstractContextManager[None]:
-        """Return a context manager for one pass of the loop, with which a subclass times it."""
+        """Return a context manager that does nothing. A subclass times a reconcile pass here."""
         return nullcontext()

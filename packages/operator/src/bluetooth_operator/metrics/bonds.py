@@ -30,7 +30,12 @@ class BondCollector(Collector):
         self._root = root
 
     def collect(self) -> Iterator[Metric]:
-        """Yield the gauge of restored and refused bonds; it is empty until Secrets are listed."""
+        """Yield a gauge that counts the bonds in Secrets by whether they are usable on this disk.
+
+        A bond counts as "restored" if its files on this node are usable, and otherwise as
+        "refused". Only the radios that the operator uses now count. The gauge has no samples until
+        the Secrets have been listed.
+        """
         metric = GaugeMetricFamily(
             "bluetooth_stored_bonds",
             "Bonds in Secrets: restored to the disk of this node, or refused",

@@ -1,4 +1,4 @@
-"""Derives the metrics of the present state from a World.
+"""Derives Prometheus metrics of radios and controllers from the operator's observed state.
 
 A metric of a single controller has only one label, its address, so that each controller adds a few
 time series. The two exceptions have the value 1 and exist to be joined with the others: the name of
@@ -40,7 +40,10 @@ class WorldCollector(Collector):
         return (family(name, help_, labels) for name, help_, labels, _ in METRICS)
 
     def collect(self) -> Iterator[Metric]:
-        """Yield each metric with its values in the latest World."""
+        """Yield the Prometheus metrics of radios and controllers, from the last observed state.
+
+        Nothing is yielded until the operator has observed its state once.
+        """
         world = self._latest()
         if world is None:
             return

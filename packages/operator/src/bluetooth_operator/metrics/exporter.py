@@ -87,7 +87,7 @@ class Metrics(Measurements):
         )
 
     def observing(self, observe: Observe) -> Observe:
-        """Return a function that calls `observe`, and updates the metrics from each World."""
+        """Return a wrapper of `observe` that updates the metrics from each observed state."""
 
         def observed() -> World:
             world = observe()
@@ -97,7 +97,11 @@ class Metrics(Measurements):
         return observed
 
     def _follow(self, world: World) -> None:
-        """Store the latest World, and count the disconnections and wakes since the previous one."""
+        """Store the observed state for the next scrape, and count what changed since the last call.
+
+        The counters are for controllers that have disconnected, and for controllers that have
+        reconnected after sleeping.
+        """
         before = self._awake
         self._world = world
         self._liken.follow(world)

@@ -39,7 +39,10 @@ METRICS = {
 
 
 class LikenCollector(Collector):
-    """A Prometheus collector that adds the metrics of liken's Go operator to collector `own`."""
+    """A Prometheus collector for dashboards that were made for liken's Go operator.
+
+    It yields the metrics of the collector `own`, and adds the metrics that the Go operator exports.
+    """
 
     def __init__(self, own: Collector) -> None:
         self._own = own
@@ -50,7 +53,7 @@ class LikenCollector(Collector):
         self._attempts: Counter[tuple[str, ...]] = Counter()
 
     def follow(self, world: World) -> None:
-        """Store the latest World, and count the pairings that ended since the previous World."""
+        """Store the observed state for the next scrape, and count newly ended pairings."""
         before = self._world.windows if self._world else {}
         for uid, window in world.windows.items():
             old = before.get(uid)

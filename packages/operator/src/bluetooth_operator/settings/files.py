@@ -23,8 +23,8 @@ _OF_SIDECAR = "sidecar"
 def begin(root: Path, config_map: Path) -> None:
     """Copy the user's ConfigMap, and write bluetoothd's configuration files for a new pod.
 
-    The pod uses the copy from then on, because the mounted ConfigMap can change at any time. `root`
-    is bluetoothd's storage directory.
+    Later reads use the copy, because the mounted ConfigMap can change at any time. The copy and the
+    files main.conf and input.conf are stored below `root`, bluetoothd's storage directory.
     """
     copies = root / FOLDER / _COPIES
     shutil.rmtree(copies, ignore_errors=True)

@@ -34,7 +34,11 @@ def _bare(value: str) -> str:
 
 
 def _words(*words: str, **others: str) -> Spelling:
-    """Return a `Spelling` that accepts these words, and replaces each synonym in `others`."""
+    """Return a function that checks that a configuration value is one of `words`, ignoring case.
+
+    The function returns the word in lower case, or raises ValueError. `others` maps synonyms, which
+    are accepted too, to the words that replace them.
+    """
 
     def spell(value: str) -> str:
         word = _bare(value).lower()
@@ -57,7 +61,11 @@ def _number(least: int, most: int) -> Spelling:
 
 
 def _like(pattern: str, description: str) -> Spelling:
-    """Return a `Spelling` that accepts the values which match a regular expression."""
+    """Return a function that checks a configuration value against a regular expression.
+
+    The function returns the value in lower case, without quotes, a comment, or spaces around
+    commas. It raises ValueError with `description` if that text does not match.
+    """
 
     def spell(value: str) -> str:
         text = re.sub(" *, *", ",", _bare(value).lower())

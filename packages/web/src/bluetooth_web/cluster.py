@@ -130,7 +130,11 @@ class Cluster:
 
 
 def _is_seen(item: Object) -> bool:
-    """Return whether the operator has observed an object's current spec, or has finished it."""
+    """Return whether an object's `status.observedGeneration` is current, or the object has ended.
+
+    In both cases the operator has no change of the spec left to process. Only a PairingRequest
+    ends, which `status.finishedAt` shows.
+    """
     status = item.get("status", {})
     has_ended = "finishedAt" in status
     return has_ended or status.get("observedGeneration", 0) >= item["metadata"]["generation"]

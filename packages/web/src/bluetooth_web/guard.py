@@ -1,6 +1,8 @@
-"""The middleware that checks the origin, the login and the rate limits of each HTTP request.
+"""The middleware that protects the web page, and the security headers of its responses.
 
-The module also defines the security headers of each response.
+The middleware redirects plain HTTP to HTTPS where that is available, and requires a login for every
+route that is not public. For a request that changes something, it also checks the origin and a rate
+limit. It turns refusals and errors of the API server into error pages.
 """
 
 from __future__ import annotations
@@ -75,7 +77,8 @@ def login_of(request: web.Request) -> Object | None:
 async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
     """Check an HTTP request, pass it to its handler, and turn expected errors into error pages.
 
-    A request over plain HTTP is redirected instead if the page is available over HTTPS.
+    The check covers the login and, for a write, the origin and the rate limit. A request over plain
+    HTTP is redirected instead if the page is available over HTTPS.
     """
     address = encrypted_address(request, request.app[CLUSTER].settings)
     if address and request.path != "/healthz":
@@ -94,9 +97,10 @@ async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
 
 
 async def _check(request: web.Request) -> None:
-    """Raise Refusal unless a request passes the checks of its origin, login and rate limit.
+    """Raise Refusal if an HTTP request lacks a valid login, or is a write that is not allowed.
 
-    Routes whose name begins with `public` need no login. For a write, the login is verified with
+    Routes whose name begins with `public` need no login. A write is any method except GET and HEAD.
+    It must come from the page itself and stay within a rate limit, and its login is verified with
     the API server and not only with the cache.
     """
     cluster = request.app[CLUSTER]

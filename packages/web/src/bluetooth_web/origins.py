@@ -1,4 +1,7 @@
-"""Determines which site sent an HTTP request and whether it used TLS, even behind a proxy."""
+"""Refuses forms from other sites (CSRF), and decides when to redirect plain HTTP to HTTPS.
+
+For both, it determines the origin of a request and whether it used TLS, even behind a proxy.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Renders the HTML pages from their templates.
+"""Renders the HTML pages from their templates, and collects the values that they show.
+
+The module also defines `Refusal`, the exception for error pages.
 
 A template block whose name begins with `live_` is sent to the browser again whenever it changes.
 """

@@ -94,7 +94,10 @@ class Program:
 
     @cached_property
     def failed_step(self) -> Step | None:
-        """The first step that fails in the diagnosis of the workload's controllers, or None."""
+        """The first unmet condition for the workload to receive its controllers, or None.
+
+        Examples are that a controller matches the workload's claim, and that its container runs.
+        """
         diagnosis = diagnose(self.objects, self.known)
         return diagnosis.step if diagnosis else Step.REQUEST
 
@@ -119,12 +122,19 @@ class Program:
         return self.has(controller) or (controller.is_free and self.failed_step is Step.MATCH)
 
     def wants(self, controller: Controller) -> bool:
-        """Return whether the workload's claim may match a controller. The scheduler decides."""
+        """Return whether the workload's ResourceClaim could be allocated this controller.
+
+        This is a prediction from the claim's selectors. The scheduler makes the actual decision.
+        """
         device = changes.controller_of(self.objects, controller.name)
         return device is not None and changes.wants(self.objects, self.known, device)
 
     def has_room_for(self, controller: Controller) -> bool:
-        """Return whether the workload would get this free controller at its next start."""
+        """Return whether the running workload would get this unclaimed controller after a restart.
+
+        The workload must already use a controller on the same node, and its claim must match this
+        controller and allow more controllers than are connected.
+        """
         device = changes.controller_of(self.objects, controller.name)
         return device is not None and self.known in changes.with_room_for(self.objects, device)
 
@@ -180,10 +190,11 @@ class Programs:
         self.restarting = asyncio.Lock()
 
     async def read(self, *, is_fresh: bool = False) -> Mapping[str, Program]:
-        """Return the workloads by `Program.key`, from a cache that is refreshed every two seconds.
+        """Return the workloads that `kubectl bluetooth use` has set up, by namespace.kind.name.
 
-        If the refresh fails, the cached workloads are returned. With `is_fresh`, they are always
-        read from the API server, and a failure raises ApiError.
+        They are read from the API server again if the cache is older than two seconds. If that
+        fails, the cached workloads are returned. With `is_fresh`, they are always read from the API
+        server, and a failure raises ApiError.
         """
         cluster = self._cluster
         async with self._reading:
@@ -211,7 +222,10 @@ class Programs:
         await self.read(is_fresh=True)
 
     async def _refresh(self) -> None:
-        """Read the claim templates of `use` and, if restarts are allowed, their workloads."""
+        """Reload the cache of the ResourceClaimTemplates that `kubectl bluetooth use` has created.
+
+        If the page may restart workloads, their Deployments and StatefulSets are read as well.
+        """
         listed = await self._cluster.api.list(RESOURCECLAIMTEMPLATES, label_selector=LABEL)
         templates = [item for item in listed if _names_a_workload(item)]
         workloads: dict[Workload, Object] = {}
@@ -233,9 +247,10 @@ class Programs:
 
 
 def _names_a_workload(template: Object) -> bool:
-    """Return whether a ResourceClaimTemplate names a Deployment or StatefulSet, as `use` does.
+    """Return whether a ResourceClaimTemplate says which Deployment or StatefulSet it belongs to.
 
-    The label alone is not enough, because any tenant can put it on a template.
+    `kubectl bluetooth use` records that on its templates. Its label alone is not enough, because
+    any tenant can put the label on a template.
     """
     workload = Workload.of_template(template)
     return workload.kind in _KINDS and bool(workload.name)

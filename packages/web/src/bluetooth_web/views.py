@@ -60,7 +60,7 @@ class Radio:
 
     @classmethod
     def of(cls, item: Object) -> Radio:
-        """Return the values to show for an Adapter object."""
+        """Convert an Adapter into the name, label and problem text that the web page shows."""
         known = Adapter.parse(item)
         problem = problem_of_radio(known.ready.reason) if known.advice else ""
         return cls(known.name, known.label, problem)
@@ -117,7 +117,7 @@ class Controller:
 
     @classmethod
     def of(cls, item: Object, now: float | None = None) -> Controller:
-        """Return the values to show for one Peripheral object."""
+        """Convert a Peripheral into what the web page shows, such as its state and charge."""
         known = Peripheral.parse(item)
         now = time.time() if now is None else now
         is_on = known.connected.status == "True"
@@ -220,7 +220,7 @@ class Pairing:
 
     @classmethod
     def of(cls, item: Object, now: float, taken: Collection[str] = ()) -> Pairing:
-        """Return the values to show for a PairingRequest object.
+        """Convert a PairingRequest into the screen, devices and passkey that the web page shows.
 
         `taken` contains the addresses of the devices that other requests have chosen.
         """

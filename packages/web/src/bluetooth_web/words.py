@@ -82,11 +82,17 @@ def problem_of_controller(reason: str) -> str:
 
 
 def state_of_pairing(reason: str) -> str:
-    """Return why a pairing waits or has failed; empty before the operator has given a reason."""
+    """Return the sentence that tells a user why a pairing waits or has failed.
+
+    `reason` is the reason in the status of the PairingRequest. If it is empty, so is the result.
+    """
     return reason and (_OF_PAIRINGS.get(reason) or problem_of_radio(reason))
 
 
 def _for_the_administrator(reason: str) -> str:
-    """Return the sentence for a fault that the reader cannot repair, or for an unknown reason."""
+    """Return an error text that names the reason and tells the user to ask the administrator.
+
+    It is used for a fault that the user cannot repair, and for an unknown reason.
+    """
     detail = f" ({reason})" if reason else ""
     return f"Something is wrong on the computer with the radio{detail}. {_ASK}"

@@ -45,7 +45,10 @@ async def field(request: web.Request, name: str) -> str:
 
 
 def visible(request: web.Request) -> dict[str, Any]:
-    """Return the template variables with everything that the request's login may see."""
+    """Return the radios, controllers and pairings that the logged-in user may see, for a template.
+
+    The result also says which actions are allowed, and whether the cluster and the operator answer.
+    """
     return household(request.app[CLUSTER], label_of(login_of(request)))
 
 
@@ -72,7 +75,8 @@ async def show(
 ) -> web.StreamResponse:
     """Respond with a rendered template or, for a URL with `?live`, with a stream of its changes.
 
-    With `with_programs`, the workloads are read as well and passed to the template.
+    The stream consists of server-sent events. With `with_programs`, the template also gets the
+    workloads that `kubectl bluetooth use` has given controllers to.
     """
 
     async def values() -> dict[str, Any]:

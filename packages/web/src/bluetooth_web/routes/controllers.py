@@ -17,7 +17,10 @@ _ALIAS_BYTES = 248
 
 
 def _action(request: web.Request) -> str:
-    """Return the action in the request's URL. Raises Refusal if it is not allowed."""
+    """Return the action that the URL names: "block", "unblock", "unpair" or "switch-off".
+
+    Raises Refusal if the administrator has not allowed the action. Switching off is always allowed.
+    """
     action = request.match_info["action"]
     if action != "switch-off":
         require(request, "block" if action == "unblock" else action)
@@ -36,7 +39,11 @@ async def _controller(request: web.Request) -> web.StreamResponse:
 
 @routes.post("/controllers/{name}/name")
 async def _rename(request: web.Request) -> web.Response:
-    """Set a controller's alias. Ask first if a workload selects the controller by its old name."""
+    """Set a controller's alias from the submitted form, and redirect the browser.
+
+    If a workload selects the controller by its old name, a page first asks the user to confirm.
+    Raises Refusal if the alias is too long or contains control characters.
+    """
     controller = named(request, "controllers")
     alias = await field(request, "alias")
     name = controller.name

@@ -1,1 +1,1 @@
-"""The parameters of claims, and the records of prepared claims."""
+"""Parses the parameters of ResourceClaims, and decides and records which device files pods get."""

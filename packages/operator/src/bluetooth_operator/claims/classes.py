@@ -17,7 +17,11 @@ from .input_kind import GAMEPAD
 
 
 def node_classes(snapshot: Snapshot, kind: str) -> frozenset[str]:
-    """Return the input classes of one input node. `kind` is the input kind of its device."""
+    """Return the classes of one evdev node, such as `joystick` or `keyboard`, as udev assigns them.
+
+    `kind` is the kind of the whole device. If it is "gamepad", a node with the buttons and a stick
+    of a gamepad is also a `joystick`, even if udev would not say so.
+    """
     classes = frozenset(inputid.classes(snapshot.capabilities))
     return classes | {"joystick"} if kind == GAMEPAD and snapshot.has_gamepad_controls else classes
 

@@ -1,4 +1,8 @@
-"""Combines the parameters of all prepared claims on one controller."""
+"""Merges the parameters of all claims on one controller into one set of settings for the relay.
+
+The settings are the event types to forward, the axis filters, rumble and lights. The module also
+lists the device numbers that pods already use, which the relay must not give to another device.
+"""
 
 from __future__ import annotations
 
@@ -48,7 +52,10 @@ def _scan_codes(snapshot: Snapshot, types: Iterable[frozenset[int]]) -> frozense
 
 
 def axes(all_parameters: Iterable[Parameters]) -> Mapping[int, Axis]:
-    """Return for each axis code the largest fuzz and the largest flat that any claim sets."""
+    """Return the noise filter (fuzz) and the dead zone (flat) of each axis that a claim sets.
+
+    The keys are evdev axis codes. If several claims configure an axis, the largest values apply.
+    """
     return largest(
         *(
             {AXES[name]: Axis(axis.fuzz, axis.flat) for name, axis in parameters.axes.items()}
@@ -76,7 +83,10 @@ def lights(all_parameters: Iterable[Parameters]) -> Lights:
 def reserved_numbers(
     controllers: Iterable[PreparedController], *, joysticks: bool = False
 ) -> tuple[ReservedNumber, ...]:
-    """Return the device numbers that prepared claims use, and that no other mirror may get.
+    """Return the major and minor numbers of the device files that prepared claims have received.
+
+    The relay must not give these numbers to another virtual input device, because a pod could then
+    read that device.
 
     These are the numbers of the event nodes, or with `joysticks` the numbers of the nodes jsN. The
     list is cut to the length that the relay accepts, which allows several for each pod of a node.

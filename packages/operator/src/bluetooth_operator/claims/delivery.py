@@ -1,6 +1,7 @@
 """Decides which device nodes and udev entries the containers of a claim get for one controller.
 
-Without the parameter `discovery`, they get one event node for each mirror, and nothing else.
+Without the claim's parameter `discovery`, they get one /dev/input/event node for each mirror (a
+virtual input device that repeats the controller's events), and nothing else.
 """
 
 from __future__ import annotations
@@ -85,14 +86,18 @@ def for_user_namespace(device: Prepared) -> Prepared:
 
 
 def device_nodes(mirrors: Iterable[NodeState]) -> tuple[DeviceNode, ...]:
-    """Return a container's device node for each mirror, with read and write access but no mknod."""
+    """Return a container's /dev/input/event node for each mirror (virtual input device).
+
+    The container may read and write the node, but not use mknod. Mirrors without a path are
+    skipped.
+    """
     return tuple(
         _node(mirror.path, mirror.major, mirror.minor) for mirror in mirrors if mirror.path
     )
 
 
 def joysticks(mirrors: Iterable[NodeState], kind: str) -> list[NodeState]:
-    """Return the mirrors that belong to the input class `joystick`.
+    """Return the mirrors (virtual input devices) that belong to the input class `joystick`.
 
     A node jsN does not prove that class, because the kernel also creates one for motion sensors.
     """

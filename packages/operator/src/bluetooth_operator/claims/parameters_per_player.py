@@ -20,9 +20,10 @@ from .parameters import NAMES, Lights, Parameters
 
 
 def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Claim:
-    """Return the claim with the allocations of each request sorted.
+    """Return a copy of the claim in which the allocated devices of each request are sorted by rank.
 
-    `ranking` returns the names of the devices, best first, for a value of the parameter `order`.
+    `ranking` takes the value of the claim's parameter `order`, and returns device names in the
+    desired order. Devices that it does not list come last in their request.
     """
     requests = [allocation.request for allocation in claim.allocations]
 

@@ -1,4 +1,4 @@
-"""Writes and reads the record of a prepared claim: its parameters, and the nodes that it received.
+"""Writes and reads the record of a prepared claim: its parameters and its device files.
 
 The record consists of annotations in the claim's CDI file, and is stored nowhere else. A restarted
 operator derives the desired state of the relay from these records, without the API server. A record
@@ -58,9 +58,10 @@ class DeliveredNode:
     device: str = ""
 
     def is_among(self, mirrors: Set[DeliveredNode]) -> bool:
-        """Return whether this recorded node is one of the given mirrors.
+        """Return whether this device file, which a claim has received, is still one of `mirrors`.
 
-        If the record does not name its `device`, only the number and the fingerprint are compared.
+        `mirrors` describe the controller's current virtual input devices. If this record does not
+        name its `device`, only the device number and the fingerprint are compared.
         """
         return self in (
             mirrors if self.device else {replace(mirror, device="") for mirror in mirrors}
@@ -101,7 +102,9 @@ class PreparedController:
         return first_of_request + self.place
 
     def moved(self, mirrors: Iterable[NodeState]) -> bool:
-        """Return whether a container may have a node that is no longer a mirror of the controller.
+        """Return whether a container may have a device file that no longer leads to the controller.
+
+        `mirrors` are the controller's current virtual input devices.
 
         A mirror that the relay had to create again counts as a different mirror, even if it has the
         same number. The result then stays true until the claim is unprepared. It is also true if
@@ -115,10 +118,11 @@ class PreparedController:
         return bool(self.problem) or (is_gone if present else len(self.nodes) > len(self.numbers))
 
     def outdated(self, mirrors: Iterable[NodeState]) -> bool:
-        """Return whether the claim's CDI file has to be updated, because the mirrors have changed.
+        """Return whether the claim's CDI file lists old device files, and has to be rewritten.
 
-        The next container would otherwise get other nodes than the controller's current mirrors.
-        The result is false if `mirrors` is empty or the record cannot be read.
+        `mirrors` are the controller's current virtual input devices, which the claim's next
+        container has to get. The result is false if `mirrors` is empty, if mirrors were only added,
+        or if the record cannot be read.
         """
         present = {delivered(mirror) for mirror in mirrors}
         if self.problem or not present:
@@ -128,7 +132,11 @@ class PreparedController:
 
 
 def delivered(mirror: NodeState) -> DeliveredNode:
-    """Return the record that a claim's CDI file keeps of a mirror which the claim receives."""
+    """Return the device number, fingerprint and identity of a mirror (a virtual input device).
+
+    A claim's CDI file records these values, so that the operator can tell later whether the claim's
+    pods still have the right device files.
+    """
     fingerprint = mirror.snapshot.fingerprint
     return DeliveredNode(mirror.major or 0, mirror.minor or 0, fingerprint, mirror.device)
 
@@ -141,7 +149,9 @@ def record(
 ) -> dict[str, str]:
     """Return the annotations that record a prepared controller in the claim's CDI file.
 
-    `earlier` are the nodes that the claim received before its mirrors changed.
+    They contain its address, the claim's parameters, and the device files that the claim has
+    received. `mirrors` are the controller's current virtual input devices, and `earlier` are the
+    device files that the claim received before the mirrors changed.
     """
     nodes = dict.fromkeys((*earlier, *(delivered(mirror) for mirror in mirrors)))
     return {
@@ -158,10 +168,10 @@ def discovery_record(
     folder: str,
     earlier: Iterable[DeliveredNode] = (),
 ) -> dict[str, str]:
-    """Return the CDI annotations that record a controller's folder and its nodes jsN.
+    """Return the CDI annotations that record a controller's folder and its /dev/input/jsN nodes.
 
-    A claim gets both through the parameter `discovery`. `earlier` are the nodes jsN that the claim
-    received before its mirrors changed.
+    The folder is in /dev/input/by-request. A claim gets both through the parameter `discovery`.
+    `earlier` are the nodes jsN that the claim received before its virtual input devices changed.
     """
     minors = {node.minor for node in delivery.device_nodes if node.path.startswith(JOYSTICK_PATH)}
     given = (
@@ -177,14 +187,19 @@ def discovery_record(
 def place_record(place: int | None, numbered_folder: str) -> dict[str, str]:
     """Return the CDI annotations that record a controller's position and its numbered folder.
 
-    They let the controller keep its position among the controllers of its request.
+    If a request of a claim has several controllers, `place` says which of them this is, from 0. The
+    record lets the controller keep that position. `numbered_folder` is a name such as "pads-1" in
+    /dev/input/by-request. A value that is None or empty is left out.
     """
     members = {PLACE: "" if place is None else str(place), NUMBERED_FOLDER: numbered_folder}
     return {name: text for name, text in members.items() if text}
 
 
 def prepared_controllers(claims: Iterable[PreparedClaim]) -> Iterator[PreparedController]:
-    """Yield the record of each controller in these prepared claims. Media buses are left out."""
+    """Yield the address, parameters and device files of each controller in these prepared claims.
+
+    They are parsed from the claims' CDI files. Devices that are not controllers are left out.
+    """
     for claim in claims:
         for device in claim.devices:
             controller = _read(claim.ref, device)
@@ -193,7 +208,10 @@ def prepared_controllers(claims: Iterable[PreparedClaim]) -> Iterator[PreparedCo
 
 
 def prepared_buses(claims: Iterable[PreparedClaim]) -> Iterator[Address]:
-    """Yield the address of each radio whose media bus is in one of these prepared claims."""
+    """Yield the address of each radio whose media bus is in one of these prepared claims.
+
+    A media bus is the device that gives a pod access to bluetoothd, so that it can play sound.
+    """
     for claim in claims:
         for device in claim.devices:
             if device.device.endswith(names.MEDIA_SUFFIX):
@@ -225,7 +243,9 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
 
 
 def _numbers(device: Prepared, *, joysticks: bool) -> frozenset[tuple[int, int]]:
-    """Return the device numbers of a prepared device's event nodes, or else of its nodes jsN.
+    """Return the (major, minor) numbers of the device files that a pod gets for a prepared device.
+
+    With `joysticks` these are the nodes /dev/input/jsN, and otherwise the event nodes.
 
     The path in the pod tells the two apart. With a user namespace, that is the path of a mount.
     """
@@ -242,10 +262,10 @@ def _numbers(device: Prepared, *, joysticks: bool) -> frozenset[tuple[int, int]]
 
 
 def _unknown(numbers: Iterable[tuple[int, int]]) -> tuple[DeliveredNode, ...]:
-    """Return placeholder nodes for the device numbers of a record that cannot be read.
+    """Return a placeholder for each valid device number of a claim whose record cannot be read.
 
-    Their fingerprint is empty and matches no mirror. So the relay gives these numbers to no mirror
-    until the claim has ended.
+    The fingerprint of a placeholder is empty and matches no device. So the relay gives these
+    numbers to no virtual input device until the claim has ended.
     """
     return tuple(DeliveredNode(*number, "") for number in sorted(numbers) if _is_number(*number))
 

@@ -24,9 +24,10 @@ def unmet(
     *,
     admin_access: bool = False,
 ) -> Iterator[str]:
-    """Yield a message for each parameter that has no effect on this controller.
+    """Yield a message for each request for joydev, rumble or lights that a controller cannot meet.
 
-    A message includes the remedy if there is one. `kind` is the input kind of the controller.
+    Other parameters are not checked. A message includes the remedy if there is one. `kind` is the
+    input kind of the controller, such as "gamepad".
     """
     if JOYDEV in asked.discovery:
         yield from _joydev(address, joysticks(mirrors, kind))
@@ -55,7 +56,11 @@ def _joydev(address: Address, mirrors: Sequence[NodeState]) -> Iterator[str]:
 
 
 def _without_rumble(address: Address, mirrors: Sequence[NodeState]) -> str:
-    """Return the message that explains why none of a controller's mirrors has rumble."""
+    """Return the message that tells a user why a claim that asks for rumble does not get it.
+
+    Either the controller has no motors, the relay is too old, or a claim with admin access was
+    first.
+    """
     if not any(can_rumble(mirror.snapshot) for mirror in mirrors):
         return f"Controller {address} cannot rumble."
     if not any(mirror.can_rumble for mirror in mirrors):

@@ -132,7 +132,11 @@ def _changes(
 
 
 def _is_notable(old: Condition | None, new: Condition) -> bool:
-    """Return whether the change of a Peripheral's condition from `old` to `new` causes an event."""
+    """Return whether the change of a Peripheral's condition deserves a Kubernetes event.
+
+    Ordinary sleeping and waking do not, nor do most changes of Ready, which only repeat another
+    condition. `old` is None if the condition is new.
+    """
     if new.type == "Ready":
         return new.reason in _ONLY_IN_READY
     if new.type != "Connected":

@@ -55,7 +55,11 @@ def _shared_addresses(world: World) -> Iterator[Annotate]:
 
 
 def _for_abandoned(world: World) -> Iterator[tuple[Address, Action]]:
-    """Yield the actions for the objects that no operator serves, each with its radio's address."""
+    """Yield the leader's actions for the objects of radios that no running operator serves.
+
+    The actions mark Adapters and Peripherals as not Ready, finish their deletion, and update or
+    delete PairingRequests. Each action is yielded as (address of the radio, action).
+    """
     abandoned = world.abandoned_adapters()
     objects = world.objects
     for radio in sorted(abandoned.keys() & objects.adapters.keys()):
@@ -77,7 +81,11 @@ def _is_unserved(world: World, request: PairingRequest) -> bool:
 
 
 def _adapter(world: World, adapter: Adapter) -> Iterator[Action]:
-    """Yield the actions that mark an abandoned Adapter as not Ready, and manage its finalizer."""
+    """Yield the actions for an Adapter whose radio no running operator serves.
+
+    They mark the Adapter as not Ready and not powered. They also add its finalizer, or remove the
+    finalizer if the Adapter is being deleted.
+    """
     yield from adapters.finalizer(adapter, None)
     ready = condition("Ready", False, *adapters.operator_gone(adapter.status.node))
     yield from adapters.write(world, adapter, replace(adapter.status, powered=False), [ready])

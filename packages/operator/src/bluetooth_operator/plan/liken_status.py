@@ -1,4 +1,4 @@
-"""Converts each status in a plan to the format that the setting `--liken-status` selects.
+"""Adds or omits the status fields of liken's Go operator, as the setting `--liken-status` says.
 
 liken's Go operator uses the same kinds, but with other status fields. For example, its
 `status.battery` is an object, whereas this operator writes a number. With the setting, the operator
@@ -25,9 +25,11 @@ from .plan import Plan, plan
 
 
 def plan_with_status_format(world: World, *, is_on: bool) -> Plan:
-    """Return the whole plan, with each status in the format that `--liken-status` selects.
+    """Return the operator's actions and desired states, in the status format that `is_on` selects.
 
-    If `is_on` is true, each status also contains the fields of liken's Go operator.
+    `is_on` is the setting `--liken-status`. If it is true, the status of each Adapter and
+    Peripheral also contains the fields that liken's Go operator, another implementation, writes.
+    Writes are added for objects whose status is in the other format.
     """
     whole = plan(world)
     if world.cluster is None or world.is_loading or world.is_stale or world.uninstall.active:
@@ -41,10 +43,12 @@ def plan_with_status_format(world: World, *, is_on: bool) -> Plan:
 
 
 def _reshapes(world: World, is_on: bool) -> Iterator[Action]:
-    """Yield a status write for each object whose Go operator fields differ from the desired fields.
+    """Yield a status write for each Adapter and Peripheral whose compatibility fields are wrong.
 
-    The rest of the status stays as it is. Only the objects of this operator's radios are written
-    and, if it is the leader, the objects of abandoned radios.
+    These are the status fields of liken's Go operator, another implementation. They have to be up
+    to date if `is_on` is true, and absent otherwise. The rest of the status stays as it is. Only
+    the objects of this operator's radios are written and, if it is the leader, the objects of
+    radios that no operator serves.
     """
     known: Adapter | Peripheral
     for resource, objects in (
@@ -94,7 +98,10 @@ def _shaped(world: World, action: Action, is_on: bool) -> Action:
 def _liken_fields(
     world: World, known: Adapter | Peripheral, status: AdapterStatus | PeripheralStatus, is_on: bool
 ) -> LikenAdapter | LikenPeripheral | None:
-    """Return the Go operator's status fields for an object, or None if the setting is off."""
+    """Return the extra status fields for an Adapter or a Peripheral, or None unless `is_on`.
+
+    They are the fields that liken's Go operator, another implementation, writes for that object.
+    """
     if not is_on:
         return None
     if isinstance(status, AdapterStatus):
@@ -106,7 +113,7 @@ def _liken_fields(
 
 
 def _of_peripheral(world: World, known: Peripheral, status: PeripheralStatus) -> LikenPeripheral:
-    """Return the Go operator's status fields for a Peripheral."""
+    """Return a Peripheral's name, icon, bond and battery as liken's Go operator reports them."""
     device = world.bluez.device(known.address, known.adapter)
     is_paired = device is not None and device.paired
     bond = LikenBond(

@@ -1,8 +1,8 @@
 """Reconciles the Peripheral of each bonded device: creates it, writes its status, applies its spec.
 
-A device is unpaired only if its Peripheral has a deletionTimestamp. If a bond has vanished, a radio
-was unplugged or a Secret cannot be read, the operator reports that in a condition and deletes
-nothing.
+The module also unpairs a device, but only if its Peripheral has a deletionTimestamp. If a bond has
+vanished, a radio was unplugged or a Secret cannot be read, the operator reports that in a condition
+and deletes nothing.
 """
 
 from __future__ import annotations
@@ -368,8 +368,8 @@ def _stored(world: World, controller: Controller) -> Condition:
 def _without_bond(world: World, peripheral: Peripheral) -> Iterator[Action]:
     """Yield the actions for a Peripheral whose device has neither a bond nor a Secret.
 
-    If a user has deleted the Peripheral, its deletion is finished. Otherwise all its conditions
-    become False with the reason BondRemoved.
+    If a user has deleted the Peripheral, the action completes that deletion. Otherwise all its
+    conditions become False with the reason BondRemoved.
     """
     if peripheral.metadata.deleting:
         if is_being_unpaired(world, peripheral.address):

@@ -1,4 +1,8 @@
-"""Combines the decisions of all plan modules into one `Plan` of actions and desired states."""
+"""Computes everything that the operator has to do next, from the observed state of one node.
+
+The resulting `Plan` combines the decisions about radios, devices, keys, pairings and claims. It
+contains the actions to run, and desired states such as the devices of the ResourceSlice.
+"""
 
 from __future__ import annotations
 
@@ -74,8 +78,8 @@ def plan(world: World) -> Plan:
 def _without_writes(whole: Plan) -> Plan:
     """Return the part of a plan that is safe while the cached Kubernetes objects may be outdated.
 
-    The local actions remain, so that the node's controllers keep working. Writes to the API server,
-    changes of the bond storage and unpairings are dropped.
+    The actions on this node remain, such as calls to bluetoothd, so that its controllers keep
+    working. Writes to the API server, changes of the bond storage and unpairings are dropped.
     """
     kinds = BluezCall | UpdateClaimNodes | SwitchOff | TakeDown
     local = (action for action in whole.actions if isinstance(action, kinds))
@@ -84,7 +88,11 @@ def _without_writes(whole: Plan) -> Plan:
 
 
 def _plan(world: World) -> Plan:
-    """Collect the decisions of all plan modules. During an uninstall, only release the objects."""
+    """Return the actions and desired states for radios, devices, keys, pairings and claims.
+
+    While the operator is being uninstalled, the plan only removes the finalizers of its objects,
+    and checks whether the uninstall is still going on.
+    """
     if world.uninstall.active:
         return Plan(tuple(uninstall.uninstall(world)))
     deadlines = (

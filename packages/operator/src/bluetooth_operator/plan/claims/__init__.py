@@ -1,1 +1,1 @@
-"""Decisions for claims: the ResourceSlice, the desired state of the relay, and evictions."""
+"""Decides which devices the ResourceSlice offers, what input pods get, and when to evict pods."""

@@ -1,9 +1,10 @@
-"""Handles prepared claims whose controller's mirrors have changed since the claim was prepared.
+"""Updates CDI files and explains evictions when a claimed controller's device files have changed.
 
-This happens, for example, when a firmware update gives a controller other input nodes. A running
-container keeps its old device nodes, so the taint node-moved evicts its pod. If a container of the
-pod is restarted before the eviction, it is created from the claim's CDI file. So the operator also
-writes the new mirrors into that file.
+Pods read a controller through mirrors, which are virtual input devices. These change, for example,
+when a firmware update gives a controller other input nodes. A running container keeps its old
+device nodes, so the taint node-moved evicts its pod. If a container of the pod is restarted before
+the eviction, it is created from the claim's CDI file. So the operator also writes the new mirrors
+into that file.
 """
 
 from __future__ import annotations
@@ -20,7 +21,11 @@ from ..controllers.descriptions import input_kind_of
 
 
 def claims_to_update(world: World) -> Iterator[UpdateClaimNodes]:
-    """Yield an update of the CDI file for each prepared claim that lists outdated mirrors."""
+    """Yield an action that rewrites a claim's CDI file, for each controller with old nodes in it.
+
+    The file then lists the controller's current virtual input devices, so that a restarted
+    container gets working device files.
+    """
     for claimed in world.prepared:
         mirrors = world.mirrors(claimed.address)
         if claimed.outdated(mirrors):
@@ -64,7 +69,11 @@ def reason_to_evict(world: World, address: Address) -> str:
 
 
 def _why_moved(moved: Sequence[PreparedController], mirrors: Sequence[NodeState]) -> str:
-    """Return a sentence that says why the mirrors differ from the mirrors that these claims got."""
+    """Return a sentence that says why the device files that these claims got are no longer valid.
+
+    Either the relay has created the same virtual input devices again, or the controller's own input
+    nodes have changed.
+    """
     present = {mirror.snapshot.fingerprint for mirror in mirrors}
     delivered = {node.fingerprint for claimed in moved for node in claimed.nodes}
     if delivered <= present:

@@ -20,10 +20,12 @@ from .tolerations import MARK_AHEAD, evicted_at
 
 
 def marks(world: World, devices: Sequence[Device]) -> Iterator[MarkClaim]:
-    """Yield a status write for each claim in which the wrong devices are marked as Evicting.
+    """Yield a status write for each ResourceClaim whose list of Evicting devices has to change.
 
-    A device has to be marked if one of its taints evicts the claim's pods now or within
-    `MARK_AHEAD` seconds. `devices` are the desired devices of the ResourceSlice, with their taints.
+    A device gets the condition Evicting in the claim's status if one of its taints evicts the
+    claim's pods now or within `MARK_AHEAD` seconds, and loses it otherwise. The condition keeps new
+    pods from joining the claim. `devices` are the desired devices of the ResourceSlice, with their
+    taints.
     """
     taints = {device.name: device.taints for device in devices if world.taints_supported}
     for claim in world.allocated or ():

@@ -120,9 +120,9 @@ def _lacks_service_records(controller: Controller) -> bool:
 
 
 def sends_nothing(mirrors: Sequence[NodeState]) -> bool:
-    """Return whether there are mirrors, and none of them declares a key, an axis or a switch.
+    """Return whether a device has virtual input devices, but none with a key, an axis or a switch.
 
-    A device with an empty HID descriptor has such mirrors.
+    That is the case for a device with an empty HID descriptor.
     """
     kinds = (EV_KEY, EV_REL, EV_ABS, EV_SW)
     return bool(mirrors) and not any(
@@ -131,7 +131,7 @@ def sends_nothing(mirrors: Sequence[NodeState]) -> bool:
 
 
 def _differences(mirrors: Sequence[NodeState]) -> str:
-    """Return a sentence that lists how the mirrors differ from the device, or "" if they do not."""
+    """Return a sentence on how the virtual input devices differ from the real device, or ""."""
     texts = list(dict.fromkeys(text for node in mirrors for text in node.differences))
     more = f"; and {len(texts) - MAX_DIFFERENCES} more" if len(texts) > MAX_DIFFERENCES else ""
     listed = "; ".join(texts[:MAX_DIFFERENCES])

@@ -1,4 +1,8 @@
-"""Derives the relay's desired state: the mirrors of each controller, and the events to forward."""
+"""Derives the configuration of the relay, the daemon that forwards input events to pods.
+
+The configuration says which virtual input devices (mirrors) each controller has, which events they
+forward, and the settings for rumble, lights and the idle timeout.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +22,11 @@ from ..controllers.wake_press import gets_wake_press, is_awake
 
 
 def desired_state(world: World) -> DesiredState:
-    """Return the relay's desired state, including controllers that are asleep or not claimed."""
+    """Return the configuration for the relay, the daemon that forwards input events to pods.
+
+    It lists the input nodes and settings of each controller, even if that is asleep or not claimed,
+    up to the relay's limit. It also lists the device numbers that prepared claims use.
+    """
     relayed = (
         candidate for candidate in controllers(world) if candidate.address in relayed_devices(world)
     )
@@ -45,7 +53,11 @@ def relayed_devices(world: World) -> frozenset[Address]:
 
 
 def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
-    """Return the desired state of the relay for one controller."""
+    """Return one controller's entry in the configuration of the relay, which forwards its events.
+
+    The entry lists the controller's input nodes and the event types to forward, and its settings
+    such as axis filters, rumble, lights and the idle timeout.
+    """
     peripheral = world.objects.peripherals.get(controller.address)
     parameters = [claimed.parameters for claimed in world.claims_on(controller.address)]
     kind = input_kind_of(world, controller.address)

@@ -1,5 +1,7 @@
 """Lists the devices of the node's ResourceSlice: each controller, and a media bus for each radio.
 
+A media bus is the device that gives a pod access to bluetoothd, so that it can play sound.
+
 A controller is listed because it is bonded, and its taints say whether it is usable. Only its
 attributes `address` and `connected` are always present. Any other attribute is absent until its
 value is known. A selector that reads an absent attribute fails visibly, whereas a selector that
@@ -167,7 +169,10 @@ def _taints(world: World, controller: Controller) -> Iterator[Taint]:
 
 
 def _media_bus(world: World, adapter: Address) -> Device:
-    """Return the slice entry for a radio's media bus, tainted while the radio is absent."""
+    """Return the ResourceSlice device that a pod claims in order to play sound through a radio.
+
+    The device has a NoSchedule taint while the radio is absent.
+    """
     present = adapter in world.radios()
     return Device(
         name=f"{adapter.dashes}{names.MEDIA_SUFFIX}",

@@ -38,7 +38,10 @@ def preferred(world: World) -> list[Controller]:
 
 
 def _rank(world: World, controller: Controller) -> tuple[bool, bool, float]:
-    """Return a sort key: unshared before shared, connected first, then most recently connected."""
+    """Return a sort key that puts connected controllers first, then the most recently connected.
+
+    Controllers with `spec.sharedWithNode` come after all others, whether they are connected or not.
+    """
     peripheral = world.objects.peripherals.get(controller.address)
     is_shared = peripheral is not None and peripheral.spec.shared_with_node
     last = seconds(last_connected_at(world, controller)) or 0

@@ -85,7 +85,8 @@ def _ends(world: World) -> Iterator[tuple[str, float]]:
     """Yield (device name, eviction time) for each allocation with a limited toleration.
 
     Only the taint `DISCONNECTED` is considered. Allocations that tolerate it forever, or not at
-    all, are left out.
+    all, are left out. The time is in seconds since the epoch. It is `-math.inf` if the toleration
+    names no effect, because such a toleration does not delay the eviction.
     """
     for claim in world.allocated or () if world.taints_supported else ():
         for allocation in claim.allocations:

@@ -42,7 +42,11 @@ def _reading(world: World, device: Device | None) -> Battery | None:
 
 
 def _zero_counts_at(world: World, device: Device) -> float:
-    """Return the time from which a reported charge of 0 counts, in seconds since the epoch."""
+    """Return the time from which a battery charge of 0 % is believed, in seconds since the epoch.
+
+    That is `IGNORE_ZERO_FOR` seconds after the device has connected, because some remotes report 0
+    until they have measured their battery.
+    """
     link = world.bluez.link(device)
     return link.since + IGNORE_ZERO_FOR if link else 0
 
@@ -81,7 +85,11 @@ def recorded_battery(status: PeripheralStatus, ended: float) -> LastBattery | No
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """Yield the time from which each reported charge of 0 counts, in seconds since the epoch."""
+    """Yield, for each device that reports a battery charge of 0 %, when that value is believed.
+
+    A charge of 0 is ignored during the first `IGNORE_ZERO_FOR` seconds of a connection, so the
+    operator has to update the status afterwards. The times are in seconds since the epoch.
+    """
     for controller in controllers(world):
         reading = _reading(world, controller.device)
         if controller.device and reading and reading.percentage == 0:

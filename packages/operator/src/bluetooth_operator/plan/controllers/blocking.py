@@ -1,4 +1,7 @@
-"""Decides which bonded devices are blocked: devices with a foreign bond, and untrusted devices.
+"""Decides which bonded devices bluetoothd has to block, and whether unblocking needs a restart.
+
+A device is blocked if a user has set its `spec.trusted` to false, or if its bond belongs to neither
+the operator nor the host computer, for example because it has paired without approval.
 
 Clearing bluetoothd's property Trusted is not enough, because a bonded input device can connect
 without it (BlueZ profiles/input/server.c). The property Blocked refuses new connections, and also
@@ -29,10 +32,11 @@ def awaits_restart(world: World, controller: Controller) -> bool:
 
 
 def devices_to_block(world: World, adapter: Address) -> Iterator[Device]:
-    """Yield the devices of a radio that must be blocked.
+    """Yield the bonded devices of a radio whose connections bluetoothd must refuse.
 
-    These are the devices with a foreign bond, and the devices whose `spec.trusted` is false.
-    Devices that are already blocked are included.
+    These are the devices whose `spec.trusted` is false, and the devices whose bond on this radio
+    belongs to neither the operator nor the host computer. Devices that are already blocked are
+    included.
     """
     yield from foreign_bonds(world, adapter)
     for controller in controllers(world):

@@ -51,8 +51,8 @@ def connections(world: World) -> Iterator[Call | Reconnect]:
 def _is_awaited(world: World, adapter: Address, device: Device) -> bool:
     """Return whether a pod needs a device that waits for the host to connect it.
 
-    A speaker may or may not wait for the host. It counts if the media bus of its radio is claimed,
-    unless it declares that it reconnects by itself.
+    A speaker may or may not wait for the host. It counts if a pod has claimed its radio for playing
+    sound (the media bus), unless it declares that it reconnects by itself.
     """
     if "audioSink" in classify.profile_flags(device.uuids) and adapter in world.claimed_buses:
         return device.reconnect_mode != "device"

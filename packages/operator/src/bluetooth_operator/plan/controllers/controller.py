@@ -1,4 +1,7 @@
-"""Defines `Controller`, lists the controllers of this node, and tells whether one is connected."""
+"""Lists the controllers of this node, and tells whether and when each was last connected.
+
+A `Controller` is any bonded Bluetooth device that the operator serves, such as a gamepad.
+"""
 
 from __future__ import annotations
 

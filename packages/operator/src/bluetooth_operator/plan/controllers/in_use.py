@@ -21,8 +21,9 @@ MAX_LISTED = 8  # devices in one message
 def devices_in_use(world: World) -> tuple[Controller, ...]:
     """Return the connected devices of this node that a pod uses.
 
-    A device is in use if it is in a prepared claim, or if it is a speaker and the media bus of its
-    radio is in a prepared claim. A device with a stale link does not count as connected.
+    A device is in use if it is in a prepared claim, or if it is a speaker and a pod has claimed its
+    radio for playing sound (the media bus). A device does not count if bluetoothd shows it as
+    connected although its link no longer works.
     """
     return tuple(controller for controller in controllers(world) if _is_in_use(world, controller))
 

@@ -1,4 +1,4 @@
-"""Derives the kernel settings of each LE input device that bluetoothd does not set itself.
+"""Derives the kernel settings that bluetoothd does not make for Low Energy (LE) input devices.
 
 The kernel has a list of the LE devices that it connects when they advertise. bluetoothd adds its
 devices to that list while the radio is off. The kernel keeps them but reports a failure, so

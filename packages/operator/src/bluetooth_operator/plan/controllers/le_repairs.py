@@ -20,11 +20,12 @@ from .in_use import devices_in_use_on
 
 
 def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
-    """Yield the actions that disconnect stale LE links, and that reset stalled radios.
+    """Yield the actions that end stale LE connections, and that switch stalled radios off and on.
 
-    A radio is stalled if an LE connection attempt on it does not end. It is reset only while none
-    of its devices is in use and no pairing runs. Devices that belong to the computer's own
-    bluetoothd are never disconnected.
+    A link is stale if bluetoothd shows it as connected although it carries no input. A radio
+    is stalled if an LE connection attempt on it does not end. It is reset only while no pod uses
+    any of its devices and no pairing runs. Devices that belong to the computer's own bluetoothd are
+    never disconnected.
     """
     faults = world.le_faults
     host_devices = host_bonds(world)
@@ -39,8 +40,8 @@ def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
 def has_failed(world: World, controller: Controller) -> bool:
     """Return whether a failed LE connection keeps a button press from connecting this controller.
 
-    This is the case if the controller's link is stale, or if the controller is disconnected and a
-    connection attempt on its radio is stuck.
+    This is the case if bluetoothd shows the controller as connected although its link carries no
+    input, or if the controller is disconnected and a connection attempt on its radio does not end.
     """
     device = controller.device
     faults = world.le_faults

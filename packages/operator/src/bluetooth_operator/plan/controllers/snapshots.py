@@ -16,12 +16,12 @@ from .controller import Controller
 
 
 def snapshots_of(world: World, controller: Controller) -> tuple[Snapshot, ...]:
-    """Return the snapshots of a controller's input nodes, from its Secret and from the relay.
+    """Return a snapshot (a description of the keys and axes) of each of a controller's input nodes.
 
-    The snapshots that are stored with the bond come first, followed by any others that the relay
-    reports. An input node that the controller no longer has, for example after a firmware update,
-    is left out. If both sources have a snapshot, the relay's version is used, because the relay
-    adds the rest positions of the axes when it has found them.
+    The snapshots that are stored in the controller's Secret come first, followed by any others that
+    the relay reports. An input node that the controller no longer has, for example after a firmware
+    update, is left out. If both sources have a snapshot, the relay's version is used, because the
+    relay adds the rest positions of the axes when it has found them.
     """
     nodes = [
         node

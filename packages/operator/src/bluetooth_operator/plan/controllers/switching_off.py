@@ -26,10 +26,10 @@ PAUSE = 60.0
 
 
 def switching_off(world: World) -> Iterator[SwitchOff]:
-    """Yield an action to disconnect each controller that is idle, or that a user has asked for.
+    """Yield an action to disconnect each controller that is idle, or that a user has marked.
 
-    A user's request yields an action even if the connection has already ended. The action then only
-    removes the annotation with the request.
+    A user marks it with the disconnect annotation on its Peripheral. That yields an action even if
+    the connection has already ended. The action then only removes the annotation.
     """
     for controller in controllers(world):
         key = controller.adapter, controller.address

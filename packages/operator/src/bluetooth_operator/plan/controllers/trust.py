@@ -1,4 +1,4 @@
-"""Tells whether a user has blocked a device. `blocking` decides what follows from that."""
+"""Tells whether a user has blocked a device by setting its `spec.trusted` to false."""
 
 from __future__ import annotations
 

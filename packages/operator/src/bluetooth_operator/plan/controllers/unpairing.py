@@ -34,10 +34,11 @@ def unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iter
     pods that use it. When their claims are released, the bond is removed from bluetoothd. The
     Secret and the finalizer are removed last.
 
-    If the user may not have meant the key that bluetoothd has, the unpairing waits until that key
-    is held in a Secret of its own. The device then stays blocked in bluetoothd, and keeps that bond
-    there. Nothing is done until it is certain that a user has deleted the Peripheral; see
-    `plan.uninstall`.
+    If the device may have been paired again after the deletion, bluetoothd's key may be the only
+    copy of a valid key. The unpairing then waits until that key is saved in a separate Secret, for
+    a user to adopt or discard. The device stays blocked in bluetoothd, and keeps that bond there.
+    Nothing is done until it is certain that a user has deleted the Peripheral, and not an uninstall
+    of the operator; see `plan.uninstall`.
     """
     device = controller.device
     adapter = controller.adapter

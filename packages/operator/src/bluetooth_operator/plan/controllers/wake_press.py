@@ -1,8 +1,8 @@
-"""Decides which controllers get a wake press when they return after at least ten seconds asleep.
+"""Decides which controllers get an extra key press when they wake after ten seconds or more.
 
-A wake press is one key press that the relay sends when the controller has returned, for programs
-that have turned off their screen (`uinputrelay.engine._wakepress`). A remote that lost its
-connection while it was awake returns within seconds, and needs no wake press.
+The relay sends this wake press when the controller has returned, for programs that have turned off
+their screen (`uinputrelay.engine._wakepress`). A remote that lost its connection while it was awake
+returns within seconds, and needs no wake press.
 """
 
 from __future__ import annotations
@@ -58,9 +58,10 @@ def is_awake(world: World, controller: Controller) -> bool | None:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """Yield the time at which each sleeping controller has slept long enough for a wake press.
+    """Yield when each sleeping controller will have been asleep for `SHORTEST_SLEEP` seconds.
 
-    The times are in seconds since the epoch.
+    From then on, the relay may send an extra key press when the controller wakes. The times are in
+    seconds since the epoch.
     """
     for controller in controllers(world):
         reason, since = last_disconnection(world, controller)

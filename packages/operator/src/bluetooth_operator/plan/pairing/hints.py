@@ -111,9 +111,10 @@ def _is_next_to(address: Address, other: Address) -> bool:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """Yield the time at which each open request on a busy radio may get `nothing_found_hint`.
+    """Yield when each open PairingRequest may get the hint to switch off other connected devices.
 
-    A radio is busy if other devices are connected to it. The times are in seconds since the epoch.
+    The hint is given if the search has found nothing by then. Requests whose radio has no other
+    connected device are left out. The times are in seconds since the epoch.
     """
     for request in world.objects.requests:
         if request.status.phase == "Open" and busy_radio_hint(world, request):

@@ -1,4 +1,4 @@
-"""Builds the status of a PairingRequest whose device needs a passkey or a PIN.
+"""Builds the passkey and the instructions that a PairingRequest's status shows during a prompt.
 
 The Bluetooth link gives the user about 30 seconds to answer (Core Specification, LMP response
 timeout and vol. 3 part H 3.4). Each message therefore says only what the user has to do now.

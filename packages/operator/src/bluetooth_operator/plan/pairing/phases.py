@@ -105,8 +105,9 @@ def pairing_requests(world: World) -> Iterator[Action]:
 def step(world: World, request: PairingRequest) -> Iterator[Action]:
     """Yield the next action for one PairingRequest, if there is any.
 
-    An unfinished request gets a status write if its status has changed. A finished request is
-    deleted when its time to live has passed.
+    An unfinished request gets a status write if its status has changed, except while its radio is
+    starting. A finished request is deleted when its time to live has passed, unless a deployment
+    tool might create it again.
     """
     if request.metadata.deleting:
         return
@@ -298,7 +299,10 @@ def _approving_too(world: World, request: PairingRequest) -> list[PairingRequest
 def _finish(
     world: World, status: PairingRequestStatus, phase: Phase, reason: Reason, message: str
 ) -> _Outcome:
-    """Return the outcome that ends a request now, in the given phase."""
+    """Return the final state of a PairingRequest, with the given phase, reason and message.
+
+    Its status gets the current time as `finishedAt`, and no longer shows a passkey.
+    """
     status = replace(status, finished_at=rfc3339(world.now), passkey=None)
     return _Outcome(phase, reason, message, status=status)
 
@@ -373,7 +377,11 @@ def _causes(world: World, request: PairingRequest, outcome: _Outcome) -> str:
 
 
 def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator[WriteStatus]:
-    """Yield a write of the status that follows from `outcome`, unless it is unchanged."""
+    """Yield an action that writes a PairingRequest's new status, unless the status is unchanged.
+
+    The phase, the conditions and the message come from `outcome`. Hints about likely causes are
+    appended to the message, and the write includes the Kubernetes events about the change.
+    """
     metadata = request.metadata
     causes = _causes(world, request, outcome)
     outcome = replace(outcome, message=outcome.message + causes)

@@ -50,6 +50,9 @@ def delete(world: World, request: PairingRequest) -> Iterator[Delete]:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """Yield the time at which to delete each finished request, in seconds since the epoch."""
+    """Yield the time at which to delete each finished request, in seconds since the epoch.
+
+    Requests that are kept, because a deployment tool might create them again, are left out.
+    """
     due = (_delete_at(request) for request in world.objects.requests if request.finished)
     return (deadline for deadline in due if deadline is not None)

@@ -25,7 +25,7 @@ MAX_OPEN = 4
 
 @dataclass(frozen=True, slots=True)
 class DesiredWindow:
-    """One PairingRequest's need for an open pairing window on a radio, and the device to pair."""
+    """The desired state that a radio searches for devices, and pairs one, for a PairingRequest."""
 
     # The UID of the PairingRequest.
     uid: str
@@ -40,7 +40,11 @@ class DesiredWindow:
 
 
 def desired_windows(world: World) -> Iterator[DesiredWindow]:
-    """Yield a `DesiredWindow` for each PairingRequest whose pairing window has to be open now."""
+    """Yield a `DesiredWindow` for each PairingRequest for which a radio has to search or pair now.
+
+    These are the Open requests that have neither expired nor paired their device, and whose radio
+    is on this node and switched on.
+    """
     radios = world.radios()
     for request in world.objects.requests:
         adapter = request.adapter
@@ -112,7 +116,7 @@ def has_to_wait(world: World, request: PairingRequest) -> bool:
 
 
 def _is_counted(world: World, request: PairingRequest) -> bool:
-    """Return whether a request counts towards `MAX_OPEN`.
+    """Return whether a PairingRequest counts towards its namespace's limit of open requests.
 
     It counts if it is open on this node, or would open here as soon as the limit allows that.
     """

@@ -1,4 +1,8 @@
-"""Reconciles the Adapter of each radio: creates it, writes its status, and applies its spec."""
+"""Reconciles the Adapter of each radio: creates it, writes its status, and applies its spec.
+
+The module also switches radios on and blocks unwanted devices, and explains why a radio cannot be
+used.
+"""
 
 from __future__ import annotations
 
@@ -173,7 +177,10 @@ def _conditions(
 
 
 def _ignored(problems: Sequence[str]) -> Condition:
-    """Return the condition SettingsIgnored, which lists faults in bluetoothd's ConfigMap."""
+    """Return the condition SettingsIgnored, which says that bluetoothd's ConfigMap has faults.
+
+    Its message lists the first `MAX_FAULTS` of the `problems`, and says how to see them all.
+    """
     message = (
         "Correct the ConfigMap bluetoothd, and restart the operator. The command"
         " bluetooth-operator doctor lists all faults of the ConfigMap."

@@ -13,10 +13,11 @@ from ..actions import TakeDown
 
 
 def resets(world: World) -> Iterator[TakeDown]:
-    """Yield an action that closes each unresponsive radio whose reset is due, unless it is blocked.
+    """Yield an action that shuts down each radio that no longer answers and is due for a reset.
 
-    A later plan switches the radio on again like any other radio. Devices that bluetoothd lists as
-    connected do not delay the reset, because their links no longer work.
+    Radios that rfkill blocks are skipped. The operator later switches the radio on again like any
+    other radio that is off. Devices that bluetoothd lists as connected do not delay the reset,
+    because their links no longer work.
     """
     for address in sorted(world.radio_faults.to_reset & world.radios().keys()):
         radio = world.radios()[address]

@@ -55,6 +55,10 @@ def waiting_reset(world: World, radio: Address) -> str:
 
 
 def pending(world: World, radio: Address) -> Iterator[Condition]:
-    """Yield the condition RestartPending if a bluetoothd restart or a radio reset has to wait."""
+    """Yield an Adapter's condition RestartPending if devices that pods use delay a restart.
+
+    That is a restart of bluetoothd, or switching this radio off and on. Both would disconnect the
+    devices. The message of the condition names them.
+    """
     if message := waiting_restart(world) or waiting_reset(world, radio):
         yield condition("RestartPending", True, Reason.DEVICES_IN_USE, message)

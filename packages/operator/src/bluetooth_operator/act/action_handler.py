@@ -1,4 +1,7 @@
-"""Executes actions against the API server, bluetoothd and the CDI files."""
+"""Executes a plan's actions on the API server, bluetoothd, the kernel and the node's files.
+
+The files are the stored Bluetooth keys and the CDI files of prepared claims.
+"""
 
 from __future__ import annotations
 
@@ -57,10 +60,11 @@ UpdateClaim = Callable[[str, Callable[[Prepared], Prepared]], Awaitable[bool]]
 
 
 class ActionHandler:
-    """Executes single actions of a plan against the API server, bluetoothd or the disk.
+    """Executes single actions of a plan on the API server, bluetoothd, the kernel or the disk.
 
-    `update_claim` is `draplugin.Plugin.update_claim`. The attribute `uninstall` contains the result
-    of the last `CheckUninstall` action.
+    `update_claim` is `draplugin.Plugin.update_claim`, which rewrites the CDI file of a claim. The
+    attribute `uninstall` says whether the last `CheckUninstall` action found that the operator is
+    being uninstalled.
     """
 
     def __init__(
@@ -93,8 +97,9 @@ class ActionHandler:
     async def execute(self, action: Action) -> None:
         """Execute one action of a plan, and pass on any error that it raises.
 
-        A write to the API server first waits for a free connection. An `IfAbandoned` action is
-        skipped unless the radio is still without an operator.
+        Most writes to the API server first wait for a free connection. An `IfAbandoned` action,
+        which the leader executes for a radio whose node is gone, is skipped unless that radio is
+        still without an operator.
         """
         # This check comes before the write limiter, so that all actions of a plan share one request
         # for the list of Leases.
@@ -133,7 +138,8 @@ class ActionHandler:
         """Restart bluetoothd with a privacy setting and the identity keys from the radios' Secrets.
 
         Raises Conflict if that would overwrite a different identity key on this node, unless the
-        plan has allowed it for that radio and the node's Lease still lists the receipts.
+        plan has allowed it for that radio and the node's Lease still lists the same hashes of keys
+        (receipts), which shows that no restore of the datastore has removed these keys.
         """
         identities = {}
         for radio in sorted(action.privacy.radios):
@@ -168,7 +174,7 @@ class ActionHandler:
         await call_bluez(self._bluez, self._storage, action)
 
     async def _change_keys(self, action: LoadBonds | HoldBond | RemoveFiles | Unpair) -> None:
-        """Execute an action that loads, holds or removes a bond.
+        """Load bonds into bluetoothd, remove a bond, or set a bond aside in a separate Secret.
 
         Each of these actions can destroy a key. So the objects on which the plan was based are
         first read again from the API server, and Conflict is raised if they have changed.

@@ -1,4 +1,7 @@
-"""Passes each part of a plan to the component that applies it."""
+"""Starts a plan's actions, and passes its desired states to the components that apply them.
+
+Examples are the desired state of the relay, the pairing windows and the ResourceSlice.
+"""
 
 from __future__ import annotations
 

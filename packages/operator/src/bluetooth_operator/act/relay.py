@@ -1,4 +1,7 @@
-"""Keeps the operator connected to the relay, and reconnects if another client replaces it."""
+"""Keeps the operator connected to the relay, and reconnects if another client replaces it.
+
+The relay is the process that creates the virtual input devices that pods read.
+"""
 
 from __future__ import annotations
 
@@ -18,9 +21,10 @@ FIRST_STATE = 3.0  # seconds; a running relay answers within milliseconds
 class RelayConnection:
     """Sends the desired state to the relay; calls `changed` whenever the observed state changes.
 
-    The relay has one client at a time, and a new client replaces the old one. That can be a user
-    with the command `uinputrelay`. The operator then reconnects, because only it knows which
-    mirrors the claims need.
+    The relay is the process that creates the virtual input devices (mirrors) that pods read. It has
+    one client at a time, and a new client replaces the old one. That can be a user with the command
+    `uinputrelay`. The operator then reconnects, because only it knows which mirrors the claims
+    need.
     """
 
     def __init__(self, path: str, changed: Callable[[], None]) -> None:

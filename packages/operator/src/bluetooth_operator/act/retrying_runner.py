@@ -41,8 +41,9 @@ class _Attempt:
 class RetryingRunner:
     """Runs actions in the background, one at a time for each target, with back-off after errors.
 
-    `execute` performs one action. `changed` is called when an action has ended, and again when it
-    may be retried.
+    The target is the label of what an action changes, such as the status of one object. `execute`
+    performs one action. `changed` is called when an action has ended, and again when it may be
+    retried. A failed action runs again only if it is submitted again.
 
     A conflict at the API server is normal, and the changed object then leads to a different action.
     If the same action conflicts again, a watch has missed the change, and `relist` is called.
@@ -63,8 +64,9 @@ class RetryingRunner:
     def submit(self, actions: Iterable[Action]) -> None:
         """Start each action in the background, unless its target is busy or has to wait.
 
-        A target waits during a back-off, during its rate limit, and briefly after the same action
-        has succeeded. A skipped action is not queued.
+        The target is the label of what an action changes. It is busy while another action with that
+        label runs. It waits during a back-off, during its rate limit, and briefly after the same
+        action has succeeded. A skipped action is not queued.
         """
         loop = asyncio.get_running_loop()
         now = loop.time()
@@ -79,9 +81,10 @@ class RetryingRunner:
                 self._running[action.target] = task
 
     def failures(self) -> dict[str, str]:
-        """Return the last error of each target that has failed at least three times in a row.
+        """Return the last error message for the actions that failed at least three times in a row.
 
-        A target is left out if its last error only means that the API server is unavailable.
+        The key is the action's `target`, a label of what it changes. An action is left out if its
+        last error only means that the API server is unavailable.
         """
         return {
             target: str(attempt.error).rstrip(".") or type(attempt.error).__name__
@@ -115,7 +118,11 @@ class RetryingRunner:
         self._changed()
 
     def _failed(self, action: Action, error: Exception, before: _Attempt) -> _Attempt:
-        """Log a failed action, and return its attempt with the time of the next retry."""
+        """Log a failed action, and return a record of the error and of when it may be retried.
+
+        The wait doubles with each failure, up to a limit. If the same action fails again because
+        its object is outdated, the watches are told to list their objects again.
+        """
         is_outdated = _is_outdated(error)
         is_first_conflict = is_outdated and (before.action != action or before.error is None)
         failures = 1 if is_first_conflict else 1 + before.failures

@@ -17,8 +17,9 @@ def without_adverts(
 ) -> Callable[[State], None]:
     """Return a subscriber to bluetoothd's state that calls `changed`, except for advertisements.
 
-    While `is_listening` returns a true value, a pairing window lists the devices in range, and so
-    every change calls `changed`.
+    Changes of devices that are neither bonded, connected nor blocked are ignored too. But while
+    `is_listening` returns a true value, a pairing window lists the devices in range, and so every
+    change calls `changed`.
     """
     last: object = None
 
@@ -33,7 +34,11 @@ def without_adverts(
 
 
 def _relevant_state(state: State) -> object:
-    """Return the part of bluetoothd's state that plans use while no pairing window is open."""
+    """Return bluetoothd's state without the values that change with each advertisement.
+
+    The result serves to detect changes that matter. It contains the radios, and only the devices
+    that are bonded, connected or blocked, without their signal strength.
+    """
     known = (
         device
         for device in state.devices.values()

@@ -34,7 +34,10 @@ class Batteries:
         self._due = asyncio.Event()
 
     def follow(self, *_: object) -> None:
-        """Schedule a read if the devices to poll have changed. This subscribes to bluetoothd."""
+        """Schedule a read of the batteries if the devices to poll have changed.
+
+        This is a callback for changes of bluetoothd's state, and ignores its arguments.
+        """
         if self._unknown() != self._devices:
             self._due.set()
 

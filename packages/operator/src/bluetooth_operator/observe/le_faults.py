@@ -39,10 +39,14 @@ CHECK_EVERY = 1.0
 
 
 class LeFaultWatch:
-    """Finds stale LE links, stuck connection attempts and stalled radios.
+    """Finds dead LE connections, and attempts to connect an LE device that last too long.
 
-    It compares the state of bluetoothd with the kernel's connections, and remembers since when each
-    fault has lasted. `read` returns the kernel's connections on the given radios.
+    A link is stale if bluetoothd shows it although the kernel has lost it, or if it stays
+    unencrypted. An attempt is stuck after a few seconds, and its radio counts as stalled if the
+    attempt lasts longer than any attempt that succeeds.
+
+    The class compares the state of bluetoothd with the kernel's connections, and remembers since
+    when each fault has lasted. `read` returns the kernel's connections on the given radios.
     """
 
     def __init__(self, read: Callable[[Set[Address]], Mapping[Address, Links]]) -> None:
@@ -114,7 +118,7 @@ class LeFaultWatch:
         return self._last
 
     def _count_returns(self, bluez: State, devices: Iterable[Device]) -> Mapping[BondKey, int]:
-        """Count each connection that works after the device has refused its key.
+        """Update and return how often each device has connected again after refusing its key.
 
         After a refusal bluetoothd removes the device from the kernel and adds it again, which loses
         its connection parameters (BlueZ 5.87, src/device.c, device_remove_connection).
@@ -133,7 +137,7 @@ class LeFaultWatch:
 
 
 def _is_unencrypted(device: Device, links: Links) -> bool:
-    """Return whether a device has a link that is neither encrypted nor in use by bluetoothd."""
+    """Return whether a device is connected without encryption and without resolved services."""
     is_unused = device.connected and not device.services_resolved
     return is_unused and device.address in links.established - links.encrypted
 

@@ -1,4 +1,4 @@
-"""Tracks since when each connected input device has been without an input node."""
+"""Tracks since when a connected input device has been without a /dev/input/eventN node."""
 
 from __future__ import annotations
 
@@ -25,9 +25,10 @@ class MissingNodes:
     def observe(
         self, bluez: State, relay: Observed | None, now: float
     ) -> Mapping[Address, MissingInputNode]:
-        """Return the connected input devices that have no input node, and since when.
+        """Return the connected input devices that have no evdev node, and since when.
 
-        `now` is in seconds since the epoch. The result is empty while the relay is unavailable.
+        Audio devices and devices for which the relay reports an error are left out. `now` is in
+        seconds since the epoch. The result is empty while the relay is unavailable.
         """
         self._connections = {
             state.address: self._connections.get(state.address, 0)
@@ -44,7 +45,11 @@ class MissingNodes:
         return self._missing
 
     def _record(self, address: Address, now: float) -> MissingInputNode:
-        """Return the record of a device without an input node, and count a new connection."""
+        """Return since when a connected device has lacked an evdev node, and how often before.
+
+        The second value counts its earlier connections in a row without such a node. The first call
+        during a connection adds that connection to the count.
+        """
         if (known := self._missing.get(address)) is not None:
             return MissingInputNode(min(known.since, now), known.earlier)
         self._connections[address.colons] += 1

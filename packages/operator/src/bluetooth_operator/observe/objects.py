@@ -135,7 +135,7 @@ class Objects:
         )
 
     def relist(self) -> None:
-        """Make every watch list its objects again. The copies count as stale until it has."""
+        """Make every watch list its objects again; until then the cached objects count as stale."""
         for reflector, _ in self._watches.values():
             reflector.relist()
 
@@ -146,11 +146,11 @@ class Objects:
         await asyncio.gather(*tasks, return_exceptions=True)
 
     def _ahead_of(self, own: Sequence[Selection]) -> Iterator[Selection]:
-        """Yield the watches by name that are ahead of the watch of the object's radio.
+        """Yield each single-object watch that has delivered a newer version than `own` has.
 
-        Such a watch has delivered a later version of its object, and has to be kept for now.
-        Otherwise the cached copy would return to an earlier version, and a device that was just
-        blocked would be unblocked.
+        `own` are the watches of the objects of this node's radios. A yielded watch has to be kept
+        for now. Otherwise the cached copy would return to an earlier version, and a device that was
+        just blocked would be unblocked.
         """
         versions = {
             (selection.resource, entry["metadata"]["name"]): _version(entry)

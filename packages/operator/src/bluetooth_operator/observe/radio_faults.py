@@ -39,7 +39,7 @@ class RadioWatch:
         self._faults = RadioFaults()
 
     def faults(self) -> RadioFaults:
-        """Return the current faults of the radios.
+        """Return which radios have stopped answering, lack LE, or could not be initialised.
 
         If a radio is unresponsive, the radios are checked again first, so that no reset is decided
         from an outdated observation.
@@ -61,7 +61,7 @@ class RadioWatch:
             self._close()
 
     def _look(self) -> None:
-        """Check all radios once, send the probes that are due, and update the faults."""
+        """Read the kernel's radios, send the test commands that are due, and update the faults."""
         radios = self._read()
         bluez = self._bluez()
         known = {
@@ -92,7 +92,7 @@ class RadioWatch:
             return []
 
     def _follow(self, radio: KernelRadio, bluez: State) -> Liveness:
-        """Return the next state of a radio, and send the probe that this state calls for."""
+        """Return the new record of whether a radio answers, and send it a test command if due."""
         now = asyncio.get_running_loop().time()
         fresh = Liveness(radio=radio, silent_since=now)
         before = self._states.get(radio.index, fresh)

@@ -21,7 +21,10 @@ REPORT_FOR = 24 * 3600.0  # seconds
 
 
 class Restores:
-    """Finds the bonds and the privacy settings that a restore of the datastore has changed.
+    """Finds the devices that a restore of the datastore has allowed again, and lost settings.
+
+    An older datastore snapshot can bring back an unpaired or blocked device, and can undo a radio's
+    `spec.privacy`.
 
     A restore is noticed when the node's Lease is renewed, but a watch can show the restored objects
     before that. So the objects after a restore are compared with all states of the objects since
@@ -52,8 +55,9 @@ class Restores:
     def observe(self, cluster: Cluster | None, now: float) -> DatastoreRestore | None:
         """Return the last restore of the datastore, or None if there was none within a day.
 
-        The result lists the revived devices that are still allowed to connect. While `cluster` is
-        missing or stale, the previous result is returned.
+        The result lists the devices that were unpaired or blocked before the restore and may
+        connect now, and the values of `spec.privacy` that the restore has undone. While `cluster`
+        is missing or stale, the previous result is returned.
         """
         if cluster is None or cluster.is_stale:
             return self._restore

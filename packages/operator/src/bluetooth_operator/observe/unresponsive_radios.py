@@ -31,7 +31,10 @@ FORGET_RESETS_AFTER = 3600.0  # seconds
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Liveness:
-    """The record of whether one radio answers probes. Times are seconds of a monotonic clock."""
+    """The record of how long one radio has been silent, and of its unanswered test commands.
+
+    Such a command is called a probe. Times are seconds of a monotonic clock.
+    """
 
     # The radio and its counters at the last check.
     radio: KernelRadio
@@ -49,17 +52,18 @@ class Liveness:
 
     @property
     def needs_reset(self) -> bool:
-        """Whether so many probes have stayed unanswered that the radio has to be reset."""
+        """Whether so many test commands have stayed unanswered that the radio has to be reset."""
         return self.unanswered >= UNANSWERED_PROBES << min(self.recent_resets, MOST_DOUBLINGS)
 
 
 def next_liveness(
     before: Liveness, radio: KernelRadio, now: float, *, is_answered: bool, has_devices: bool
 ) -> Liveness:
-    """Return the new liveness of a radio, from its previous liveness and its current counters.
+    """Return the updated record of whether a radio answers, given its current packet counters.
 
-    The caller has to send a probe if `probed_at` of the result has become `now`. `is_answered` says
-    whether the radio has answered a probe, and `has_devices` whether a device is connected to it.
+    The caller has to send a probe, which is a harmless test command, if `probed_at` of the result
+    has become `now`. `is_answered` says whether the radio has answered a probe, and `has_devices`
+    whether a device is connected to it.
     """
     state = replace(before, radio=radio)
     if not radio.is_up:  # it is off, blocked by rfkill, or loading its firmware
@@ -80,7 +84,11 @@ def next_liveness(
 
 
 def _with_probes_cleared(state: Liveness, now: float) -> Liveness:
-    """Return the state with its silence and probes cleared, and count a reset if one was due."""
+    """Return a radio's record with no unanswered test commands, and its silence counted from now.
+
+    If the radio was due for a reset, that reset is counted. Otherwise the count of resets is
+    cleared once the last reset is `FORGET_RESETS_AFTER` seconds old.
+    """
     if state.needs_reset:
         state = replace(state, recent_resets=state.recent_resets + 1, reset_at=now)
     elif now >= state.reset_at + FORGET_RESETS_AFTER:

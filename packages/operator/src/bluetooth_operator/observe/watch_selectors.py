@@ -69,7 +69,10 @@ def of_radio(radio: Address) -> tuple[Selection, ...]:
 
 
 def of_identity(radio: Address) -> tuple[Selection, ...]:
-    """Return the selections for the Secret with a radio's identity key, and for a held copy."""
+    """Return what to watch for a radio's identity key: its Secret, and the radio's held Secrets.
+
+    A held Secret stores a key until a user adopts or discards it, and can store an identity key.
+    """
     return (
         Selection(SECRETS, fields=f"metadata.name={identity_name(radio)}"),
         Selection(SECRETS, f"{names.HELD_LABEL}={radio.dashes}"),
@@ -93,7 +96,7 @@ def last_seen_on(node: str, values: Iterable[Value]) -> set[Address]:
 
 
 def by_name(own: Iterable[Value], paired: Iterable[Address]) -> Iterator[tuple[Address, Selection]]:
-    """Yield a watch by name for each Secret and Peripheral that a device lacks among `own`.
+    """Yield a single-object watch for each Secret and Peripheral of a device that `own` lacks.
 
     `own` are the objects of this node's radios. A device that they mention can have a Secret or a
     Peripheral that belongs to another radio, or is being moved to one. So that object does not

@@ -123,8 +123,9 @@ class ApiCalls:
         """Read a device's objects again, and raise Conflict if they differ from what the plan saw.
 
         The Secret must be unchanged, the Peripheral must have the same UID and deletion state, and
-        the node's Lease must still list all receipts. The Lease is read last, so that it reveals a
-        restore of the datastore that has affected one of the other two reads. None checks nothing.
+        the node's Lease must still list each key hash (receipt) that it listed then. The Lease is
+        read last, so that it reveals a restore of the datastore that has affected one of the other
+        two reads. None checks nothing.
         """
         if observed_versions is None:
             return
@@ -170,10 +171,10 @@ class ApiCalls:
         await self._api.patch(SECRETS, bond.name, manifest, self._namespace)
 
     async def hold(self, bond: StoredBond) -> None:
-        """Create the separate Secret in which a possibly valid key waits for a user's decision.
+        """Save a bond in a separate Secret, where it stays until a user adopts or discards it.
 
-        If the Secret already exists, nothing is written. Its name contains a hash of the key, so it
-        stores the same key.
+        This is for a key that may or may not be valid. If the Secret already exists, nothing is
+        written. Its name contains a hash of the key, so it stores the same key.
         """
         manifest = self._keyring.encrypt(bond, secret_manifest(bond, self._namespace))
         with suppress(AlreadyExists):

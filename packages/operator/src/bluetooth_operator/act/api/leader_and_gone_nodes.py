@@ -1,8 +1,8 @@
-"""Elects one of the operators as the leader. Only the leader reads the Leases of all nodes.
+"""Elects one of the operators as the leader, which finds the nodes whose operator is gone.
 
-A Lease counts as expired when it has been seen unchanged for `GONE_AFTER` seconds. The time in a
-Lease is never compared with a clock, because the clocks of nodes differ, and a Raspberry Pi has no
-real-time clock.
+Only the leader reads the Leases of all nodes. A Lease counts as expired when it has been seen
+unchanged for `GONE_AFTER` seconds. The time in a Lease is never compared with a clock, because the
+clocks of nodes differ, and a Raspberry Pi has no real-time clock.
 """
 
 from __future__ import annotations
@@ -50,15 +50,17 @@ class Leadership:
     def operators(self) -> Mapping[str, frozenset[Address]] | None:
         """The addresses of the radios of each node that runs an operator, by node name.
 
-        The value is None unless this operator is the leader.
+        The value is None unless this operator is the leader. It is also None while a new leader
+        waits for operators of release 0.1.0, which do not take part in the election.
         """
         return self._operators if self._held and _now() < self._held[1] else None
 
     async def step(self, owner: Mapping[str, str], time_of_day: float) -> None:
         """Run one round of the election: renew the leader's Lease, or take it if it is free.
 
-        The leader then lists the Leases of all nodes. `owner` is the owner reference to this Node,
-        and `time_of_day` is the renewal time in seconds since the epoch. Raises ApiError.
+        The leader then lists the Leases of all nodes. A round is skipped if the previous round saw
+        that another leader had renewed the Lease. `owner` is the owner reference to this Node, and
+        `time_of_day` is the renewal time in seconds since the epoch. Raises ApiError.
         """
         if self._may_skip:
             self._may_skip = False

@@ -1,8 +1,9 @@
 """Renews this node's Lease, and notices from that when the cached objects cannot be trusted.
 
 The operator renews the Lease every 15 seconds. That shows the leader that this operator runs, and
-publishes the node's radios and receipts (see `kinds.ledger.receipt`). Each renewal also checks two
-things for the operator itself.
+publishes the node's radios and receipts. A receipt is a hash of a key that the node has seen in a
+Secret (see `kinds.ledger.receipt`). Each renewal also runs one round of the leader election, and
+checks two things for the operator itself.
 
 The first is whether the API server is reachable. While it is not, the leader may act for this node,
 and this operator's watches may die without an error. So all objects are listed again when a renewal
@@ -57,9 +58,10 @@ RETRY_AFTER = 5.0
 class NodeLease:
     """Keeps this node's Lease renewed, and detects outages and restores of the API server.
 
-    The Lease lists the node's radios, which `radios` returns, and its receipts. The attribute
-    `receipts` contains the receipts that the Lease on the server is known to list. Each renewal
-    also runs one round of the leader election. There are three callbacks:
+    The Lease lists the node's radios, which `radios` returns, and its receipts, which are hashes of
+    the keys that the node has seen in Secrets. The attribute `receipts` contains the receipts that
+    the Lease on the server is known to list. Each renewal also runs one round of the leader
+    election. There are three callbacks:
 
     * `changed` is called when `receipts`, `api_reachable` or the result of the election changes.
     * `returned` is called when the cached objects may be outdated: when the API server answers
@@ -138,10 +140,10 @@ class NodeLease:
             await self.leadership.step(self._owner, now)
 
     async def _write(self, lease: Object, over: Version | None) -> bool:
-        """Write the Lease with the desired receipts, provided that it still has the version `over`.
+        """Write the node's Lease, provided that it still has the version `over`.
 
-        If `over` is None, the Lease is created. Returns whether the write succeeded, and False
-        after a conflict.
+        The desired hashes of keys (receipts) are added as an annotation. If `over` is None, the
+        Lease is created. Returns True if the write succeeded, and False after a conflict.
         """
         receipts = self.receipts if self._desired is None else self._desired
         listed = {names.RECEIPTS_ANNOTATION: " ".join(sorted(receipts))}
@@ -162,8 +164,8 @@ class NodeLease:
         """Read the Lease from the server and write over it, at the start or after a conflict.
 
         A resource version below the last written version is reported as a restore of the datastore.
-        Only the receipts in the server's Lease are kept, until a plan sets new receipts from
-        freshly listed objects. Raises Conflict if this write conflicts too.
+        Only the key hashes (receipts) in the server's Lease are kept, until a plan sets new
+        receipts from freshly listed objects. Raises Conflict if this write conflicts too.
         """
         try:
             found = parse_lease(

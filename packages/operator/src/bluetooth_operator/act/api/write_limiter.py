@@ -40,8 +40,8 @@ class WriteLimiter:
     async def of(self, action: Action) -> AsyncIterator[None]:
         """Wait until the action may write to the API server, and count it while the block runs.
 
-        An action that is not limited enters at once. Raises Unavailable if the wait takes longer
-        than `LONGEST_WAIT`.
+        An action that is not an API call enters at once, and so does `MarkClaim`, which must not be
+        delayed. Raises Unavailable if the wait takes longer than `LONGEST_WAIT`.
         """
         if not _is_limited(action):
             yield

@@ -46,7 +46,11 @@ _LONGEST_ACCEPT_LIST = 128
 
 
 def _always_uses_accept_list() -> bool:
-    """Return whether this kernel lets even a radio without LL Privacy filter by address."""
+    """Return whether the running kernel is Linux 6.14 or later.
+
+    Such a kernel makes even a radio without LL Privacy, which cannot resolve private addresses,
+    filter advertisements by its accept list.
+    """
     release = tuple(int(number) for number in re.findall(r"\d+", platform.release())[:2])
     return release >= (6, 14)
 
@@ -84,10 +88,11 @@ class LeCommands:
             self._task = asyncio.create_task(self._run(), name="the LE devices")
 
     async def wait_for_blocks(self) -> None:
-        """Wait until a radio can be switched on without connecting a blocked device.
+        """Wait until the pending commands for LE devices are sent, if any device is blocked.
 
-        The wait is limited, so that a helper that does not answer cannot keep the other devices
-        from connecting.
+        After that a radio can be switched on without connecting a blocked device. The wait is
+        limited, so that a helper that does not answer cannot keep the other devices from
+        connecting.
         """
         if self._task is not None and any(device.is_blocked for device in self._desired):
             await asyncio.wait([self._task], timeout=RETRY_AFTER)

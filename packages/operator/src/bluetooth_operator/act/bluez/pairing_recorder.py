@@ -1,6 +1,7 @@
-"""Writes a pairing record into the ledger for each attempt to pair a device.
+"""Records each attempt to pair a device in the ledger, this node's file about its keys.
 
-`plan.keys.pairing_records` explains what the records are for.
+A record names the PairingRequest and lists hashes of the keys that existed before, so that the
+operator can later recognise the new key. `plan.keys.pairing_records` explains that in detail.
 """
 
 from __future__ import annotations
@@ -24,10 +25,11 @@ from ...world import World
 
 
 class PairingRecorder:
-    """Records each attempt to pair in the ledger, so that the new key is later recognised as new.
+    """Records each attempt to pair in a local file, so that the new key is recognised as new.
 
-    `observe` returns the current World. `relist` makes the watches list all objects again, and is
-    called if the cached copy of the device's Secret is outdated.
+    `ledger` is that file. `observe` returns everything that the operator has observed. `relist`
+    makes the watches list all objects again, and is called if the cached copy of the device's
+    Secret is outdated.
     """
 
     def __init__(
@@ -43,7 +45,10 @@ class PairingRecorder:
         self._relist = relist
 
     async def begin(self, request: DesiredWindow, device: Address) -> None:
-        """Write the pairing record for a device into the ledger, just before the device is paired.
+        """Record on disk that a device is about to be paired, and for which PairingRequest.
+
+        The record also lists hashes of the radio's present keys, so that the new key can be told
+        from them later.
 
         Raises ApiError or OSError. The caller must not pair the device then, because the new keys
         would be lost. One such error is Conflict, if the device's Secret differs from the cached
@@ -74,7 +79,7 @@ class PairingRecorder:
         )
 
     def paired(self, request: DesiredWindow, identity: Address) -> None:
-        """Update the pairing record after a successful pairing, so that the bond counts as new.
+        """Update the record that `begin` wrote, so that the bond just made counts as new.
 
         The bond counts as new even if its key is the same as before. The record is stored under
         `identity`, which differs from the approved address if the device advertised a private

@@ -50,7 +50,8 @@ MAX_SEEN = 64
 class PairingWindows:
     """Opens and closes the pairing windows of this node's radios, and pairs the approved devices.
 
-    `changed` is called whenever the state of a window changes.
+    While its window is open, a radio scans for devices and pairs only a device that a user has
+    approved in a PairingRequest. `changed` is called whenever the state of a window changes.
     """
 
     def __init__(
@@ -96,7 +97,11 @@ class PairingWindows:
 
 
 class _Window:
-    """The pairing window of one radio, and the task that keeps it open."""
+    """Scans on one radio in a background task, and pairs the approved devices one at a time.
+
+    All PairingRequests for the radio share this pairing window. It is opened again after each
+    attempt to pair, and after an error.
+    """
 
     def __init__(
         self,
@@ -169,7 +174,7 @@ class _Window:
             unsubscribe()
 
     async def _open(self) -> None:
-        """Open the window, and keep it open until one attempt to pair a device has ended."""
+        """Start scanning on the radio, wait for an approved device, and try once to pair it."""
         opened = self._client.pairing_window(self._adapter, self._agent, on_prompt=self._answer)
         async with opened as window:
             self._window = window
@@ -191,10 +196,11 @@ class _Window:
             pairing.result()
 
     async def _next(self) -> DesiredWindow:
-        """Wait for a request whose approved device is unpaired and in pairing mode, and return it.
+        """Wait for a request that still has to pair its approved device, and return it.
 
-        The namespace with the fewest attempts so far goes first. A device that never answers delays
-        all others for a minute, so one namespace could otherwise occupy the radio.
+        The device must be in pairing mode, and can have an old bond. The namespace with the fewest
+        attempts so far goes first. A device that never answers delays all others for a minute, so
+        one namespace could otherwise occupy the radio.
         """
         while True:
             self._woken.clear()
@@ -305,9 +311,10 @@ class _Window:
         self._changed()
 
     def _all_seen(self) -> dict[Address, SeenDevice]:
-        """Return at most `MAX_SEEN` seen devices, including devices from before the last reopening.
+        """Return at most `MAX_SEEN` of the devices that this radio's scans have found, by address.
 
-        The devices that the currently open window lists come first.
+        The scan starts again after each attempt to pair. The devices of the current scan come
+        first, and the devices of earlier scans follow.
         """
         now = {seen.address: seen for seen in self._window.seen} if self._window else {}
         seen = [*now.items(), *((key, old) for key, old in self._seen.items() if key not in now)]

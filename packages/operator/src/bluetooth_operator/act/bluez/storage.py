@@ -1,4 +1,8 @@
-"""Changes bluetoothd's storage directory: loads and removes bonds, and writes the ledger."""
+"""Writes and removes bonds in bluetoothd's storage directory, and restarts it to load them.
+
+The module also writes the privacy setting, the radios' identity keys, and the ledger, which is the
+file that records where this node's keys came from.
+"""
 
 from __future__ import annotations
 
@@ -34,8 +38,9 @@ Call = Callable[[], Awaitable[None]]
 class BondStorage:
     """Writes bonds, the ledger and settings into bluetoothd's storage directory `root`.
 
-    It restarts bluetoothd when the daemon has to read new files. While `is_loading` is true, such a
-    restart is in progress, so bluetoothd is expected to be unavailable.
+    The ledger is the file that records where this node's keys came from. This class restarts
+    bluetoothd when the daemon has to read new files. While `is_loading` is true, such a restart is
+    in progress, so bluetoothd is expected to be unavailable.
     """
 
     def __init__(self, root: Path, bluez: Client) -> None:
@@ -57,7 +62,10 @@ class BondStorage:
         bluetoothd.release(root)
 
     def apply(self, storage: DesiredStorage) -> None:
-        """Prune the cache, delete the leftover files of removed bonds, and write the ledger.
+        """Delete the leftover files of removed bonds, and save the record of the keys' origins.
+
+        That record is the ledger in `storage`. If the volume is filling up, bluetoothd's old cache
+        files about unpaired devices are deleted first.
 
         An OSError is not raised, and is logged only once while it repeats. The next plan contains
         the same desired state, so the write is tried again.
@@ -74,7 +82,10 @@ class BondStorage:
             self._problem = str(error)
 
     def remove(self, key: BondKey) -> None:
-        """Remove the files of a bond from disk, and its entries from the ledger. Raises OSError."""
+        """Delete the files of a bond from disk, and the record of where its key came from.
+
+        `key` is the pair of the radio's address and the device's address. Raises OSError.
+        """
         adapter, device = key
         if restore(self._root, adapter, (), unpaired=[device]).removed:
             keys = {"adapter": str(adapter), "peripheral": str(device)}

@@ -1,4 +1,7 @@
-"""Disconnects a device for `plan.controllers.switching_off`, and remembers when and why."""
+"""Disconnects a device that is idle or that a user wants off, and remembers when and why.
+
+`plan.controllers.switching_off` decides which devices these are.
+"""
 
 from __future__ import annotations
 
@@ -26,10 +29,11 @@ class SwitchOffs:
         self.last: Mapping[Address, SwitchedOff] = {}
 
     async def execute(self, action: SwitchOff) -> None:
-        """Disconnect the device if the action says so, and mark a user's request as handled.
+        """Disconnect an idle device, or a device whose disconnection a user has requested.
 
-        A request is marked by removing its annotation from the Peripheral. Errors of bluetoothd and
-        of the API server are passed on.
+        Nothing is disconnected unless `action.is_connected` is true. A user's request is an
+        annotation on the Peripheral, which is then removed. Errors of bluetoothd and of the API
+        server are passed on.
         """
         if action.is_connected:
             self.last = {**self.last, action.device: SwitchedOff(time.time(), action.idle_seconds)}

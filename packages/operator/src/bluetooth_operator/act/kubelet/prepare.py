@@ -51,10 +51,10 @@ Warn = Callable[[ClaimRef, str, str], Awaitable[None]]
 
 
 class _Preparation(NamedTuple):
-    """A claim whose preparation has begun, and which gets the current mirrors of its controllers.
+    """The in-memory record of a claim that is being prepared and has no CDI file yet.
 
-    The plugin writes the claim's CDI file only after `prepare` has returned. Until then, this entry
-    keeps another claim from getting the same mirrors.
+    The plugin writes that file only after `prepare` has returned. Until then, this record keeps
+    another claim from getting the same virtual input devices (mirrors).
     """
 
     # When the preparation began, in seconds since the epoch.
@@ -66,9 +66,10 @@ class _Preparation(NamedTuple):
 class ControllerHandler:
     """Handles the kubelet's calls to prepare and unprepare claims on controllers and media buses.
 
-    `observe` returns the current World. `changed` is called when the result of `refused_devices`
-    or `awaiting_rumble` may have changed. `cdi` is the folder of the CDI files, and `warn` creates
-    an event about a claim, with a reason and a note.
+    A media bus gives a pod the D-Bus socket of bluetoothd. `observe` returns everything that the
+    operator has observed. `changed` is called when the result of `refused_devices` or
+    `awaiting_rumble` may have changed. `cdi` is the folder of the CDI files, and `warn` creates an
+    event about a claim, with a reason and a note.
     """
 
     def __init__(
@@ -101,17 +102,21 @@ class ControllerHandler:
     def awaiting_rumble(self) -> frozenset[Address]:
         """Return the controllers for which a claim with rumble is being or was just prepared.
 
-        Their mirrors need force feedback even if no CDI file records that claim yet.
+        The relay has to give their virtual input devices force feedback, even if no CDI file
+        records that claim yet.
         """
         wants_rumble = (item for begun in self._begun.values() for item in begun.rumble.items())
         return frozenset(address for address, rumble in wants_rumble if rumble)
 
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
-        """Return the device nodes, mounts and records that the containers of a claim get.
+        """Return the device nodes, mounts and environment that the containers of a claim get.
 
-        The relay replaces the mirrors of a controller after its last claim has ended, so that no
-        pod gets a mirror that another pod had. It replaces them again for a claim with rumble. This
-        method waits for both replacements. Raises Refused if a device cannot be used.
+        The result also contains annotations that record the claim's parameters in its CDI file. A
+        parameter that has no effect causes a warning event.
+
+        The relay replaces a controller's virtual input devices after its last claim has ended, so
+        that no pod gets a device that an earlier pod had. It replaces them again for a claim with
+        rumble. This method waits for both replacements. Raises Refused if a device cannot be used.
         """
         try:
             world = await self._with_new_mirrors(claim)
@@ -139,7 +144,12 @@ class ControllerHandler:
             self._changed()
 
     async def _with_new_mirrors(self, claim: Claim) -> World:
-        """Wait until the relay has the right mirrors for a claim, and return that World."""
+        """Wait until the relay's virtual input devices suit a claim, and return the observed state.
+
+        The relay has to replace the devices that an ended claim has used, and to switch rumble on
+        or off as this claim requests. Raises Refused after a timeout, or if a controller is
+        unusable.
+        """
         controllers = {_address(allocation): allocation for allocation in _controllers(claim)}
         world = self._observe()
         self._begun = {
@@ -170,7 +180,10 @@ class ControllerHandler:
         )
 
     async def _until(self, world: World, is_done: Callable[[World], bool], refusal: str) -> World:
-        """Return the first World that satisfies `is_done`. Raises Refused after a timeout."""
+        """Poll the operator's observed state until it satisfies `is_done`, and return that state.
+
+        Raises Refused with the message `refusal` after `REPLACEMENT_TIMEOUT` seconds.
+        """
         end = world.now + REPLACEMENT_TIMEOUT
         while not is_done(world):
             if world.now > end:
@@ -180,10 +193,10 @@ class ControllerHandler:
         return world
 
     def _is_used(self, world: World, claim: Claim, address: Address) -> bool:
-        """Return whether a claim has to wait because another claim is using a controller's mirrors.
+        """Return whether a claim has to wait for a controller because of another claim.
 
-        That is the case if the mirrors are still reserved for claims that have ended, or if another
-        claim is being prepared with them and has no CDI file yet.
+        That is the case if the controller's virtual input devices are still reserved for claims
+        that have ended, or if another claim is being prepared with them and has no CDI file yet.
         """
         recorded = {claimed.claim.uid for claimed in world.claims_on(address)}
         begun = {uid for uid, preparation in self._begun.items() if address in preparation.rumble}
@@ -205,9 +218,10 @@ def _places(world: World, claim: Claim, order: str | None) -> list[str]:
 
 
 def _changes_rumble(world: World, address: Address, rumble: bool) -> bool:
-    """Return whether the relay still has to replace a mirror to switch its rumble on or off.
+    """Return whether a controller's virtual input devices still have the wrong rumble setting.
 
-    The relay never replaces the mirrors of a controller that is already in a prepared claim.
+    The relay has to replace such a device to switch its rumble on or off. The result is False for a
+    controller that is already in a prepared claim, because the relay never replaces its devices.
     """
     mirrors = () if world.claims_on(address) else world.mirrors(address)
     return any(mirror.can_rumble and mirror.rumble != rumble for mirror in mirrors)
@@ -256,7 +270,7 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
 
 
 def _gamepads(world: World, claim: Claim) -> set[str]:
-    """Return the names of the claim's devices that have a mirror of the class joystick."""
+    """Return the names of the claim's controllers for which the relay has a virtual joystick."""
     addresses = map(_address, _controllers(claim))
     return {
         address.dashes
@@ -301,7 +315,11 @@ def _address(allocation: Allocation) -> Address:
 
 
 def _refuse_silent(world: World, address: Address, parameters: Parameters) -> None:
-    """Refuse a claim that would never receive an event."""
+    """Raise Refused if a claim would never receive an input event from this controller.
+
+    That is the case if the controller's HID descriptor is missing, or if the controller offers none
+    of the classes in the claim's parameter `inputs`.
+    """
     mirrors = world.mirrors(address)
     if sends_nothing(mirrors):
         raise Refused(

@@ -22,9 +22,11 @@ _READ_ONLY = ("ro", "nosuid", "nodev", "noexec", "bind")
 
 
 def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
-    """Return the prepared device with the device nodes and the udev entries of a delivery.
+    """Return a copy of `device` with the device nodes and udev entries that `delivery` lists.
 
-    The entries are written to files below `cdi`, the folder of the CDI files. Raises OSError.
+    Each entry of udev's database is written to a file below `cdi`, the folder of the CDI files, and
+    mounted into the container. For a pod with a user namespace, the device nodes are mounted too.
+    Raises OSError.
     """
     # Container runtimes do not read the subfolders of the CDI folder (container-device-interface,
     # scanSpecDirs).

@@ -177,7 +177,10 @@ def runtimes(answer: str) -> Iterator[Finding]:
 
 
 def daemonsets(answer: str) -> Iterator[Finding]:
-    """Check that the DaemonSets of the operator and the relay are ready and up to date."""
+    """Check that the DaemonSets bluetooth-operator and uinputrelay are ready and up to date.
+
+    `answer` is a JSON list of DaemonSets. A missing DaemonSet is a problem too.
+    """
     found = {item["metadata"]["name"]: item for item in _items(answer)}
     for name in DAEMONSETS:
         if name in found:
@@ -223,7 +226,7 @@ def predecessor(answer: str) -> Iterator[Finding]:
 
 
 def policies(answer: str, lacks_rbac: bool = False) -> Iterator[Finding]:
-    """Check that each admission policy of the operator has a binding.
+    """Check that the ValidatingAdmissionPolicies that the operator requires each have a binding.
 
     `answer` is the JSON list of the bindings. `lacks_rbac` says that the cluster does not enforce
     RBAC, which gives a warning because some policies then have no effect.
@@ -243,7 +246,10 @@ def policies(answer: str, lacks_rbac: bool = False) -> Iterator[Finding]:
 
 
 def device_classes(answer: str) -> Iterator[Finding]:
-    """Check that there is a DeviceClass for paired devices, which every claim needs."""
+    """Check that at least one DeviceClass refers to this driver, because every claim needs one.
+
+    `answer` is the JSON list of the DeviceClasses.
+    """
     matching = [item for item in _items(answer) if GROUP in json.dumps(item["spec"])]
     if names := ", ".join(item["metadata"]["name"] for item in matching):
         yield Finding("ok", f"DeviceClasses for paired devices: {names}")
@@ -286,9 +292,10 @@ _GOOD = ("Ready", "Connected", "Bonded", "BondStored", "InputReady")
 def _conditions(kind: str, item: Object, served: Collection[str] | None) -> Iterator[Finding]:
     """Yield the findings for one Adapter or Peripheral: its problems, or else that it is ready.
 
-    It is a problem if Ready is not True, if a condition outside `_GOOD` is True, or if the object
-    belongs to liken's Go operator. An object is not reported as ready if its node is missing from
-    `served`, the nodes on which an operator is running.
+    It is a problem if Ready is not True, if a condition that reports a fault (any type outside
+    `_GOOD`) is True, or if the object belongs to liken's Go operator, which this operator replaces.
+    An object is not reported as ready if its node is missing from `served`, the nodes on which an
+    operator is running.
     """
     name = item["metadata"]["name"]
     if go_operator.has_its_finalizer(item) or go_operator.owners(item):

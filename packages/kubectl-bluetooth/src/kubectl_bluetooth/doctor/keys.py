@@ -1,4 +1,7 @@
-"""The check of `doctor` for bond Secrets that are in another namespace than the operator."""
+"""The check of `doctor` for pairing keys that are stored outside the operator's namespace.
+
+The operator reads the Secrets with the keys only from its own namespace.
+"""
 
 from __future__ import annotations
 
@@ -33,10 +36,10 @@ def left_keys(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
 
 
 def elsewhere(kubectl: Kubectl) -> dict[str, list[str]]:
-    """Return, by namespace, the devices whose bond Secrets exist only outside the operator's.
+    """Return the devices whose pairing keys are stored only outside the operator's namespace.
 
-    Each device is given as the name of its Peripheral. The result is empty if the operator is not
-    installed.
+    The result maps each namespace with such Secrets to the names of the devices' Peripherals. It is
+    empty if the operator is not installed.
     """
     own = {item["metadata"]["namespace"] for item in kubectl.items(*stored.OPERATORS)}
     listed = kubectl.run("get", "secrets", "--all-namespaces", stored.OF_OUR_TYPE, _PLACES)

@@ -1,6 +1,7 @@
 """Finds the device files that a pod with a writable mount of /dev/input has left on a node.
 
-Only the relay's pod mounts the node's /dev, so the check and the suggested repair run in that pod.
+Only the pod of the DaemonSet uinputrelay mounts the node's /dev, so the check and the suggested
+repair run in that pod.
 """
 
 from __future__ import annotations
@@ -16,9 +17,10 @@ _RELAYS = ("--selector=app.kubernetes.io/name=uinputrelay", "--field-selector=st
 
 
 def findings(kubectl: Kubectl) -> list[Finding]:
-    """Return a finding for each node on which a pod has left device files in /dev/input.
+    """Return a finding for each node on which a pod has left device files in /dev/input/by-request.
 
-    A node that cannot be examined gets a finding too.
+    Only nodes with a running uinputrelay pod are examined. If the check cannot be run, a finding
+    says so.
     """
     try:
         pods = kubectl.items("pods", "--all-namespaces", *_RELAYS)
@@ -31,7 +33,11 @@ def findings(kubectl: Kubectl) -> list[Finding]:
 
 
 def _on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
-    """Check through one relay pod whether leftover device files exist on its node."""
+    """Return a problem if a pod has left device files in /dev/input/by-request on one node.
+
+    The check runs with `kubectl exec` in `pod`, the node's uinputrelay pod, which mounts the node's
+    /dev. If that fails, a finding says so.
+    """
     node = pod["spec"]["nodeName"]
     metadata = pod["metadata"]
     place = (metadata["name"], f"--namespace={metadata['namespace']}", "--container=relay")

@@ -58,7 +58,10 @@ def _pod(deployment: Object) -> Iterator[Finding]:
 
 
 def _radios(settings: Object, known: set[str]) -> Iterator[Finding]:
-    """Yield a problem if the web page's setting RADIOS allows none of the `known` radios."""
+    """Yield a problem if the web page's setting RADIOS lets it use none of the cluster's radios.
+
+    `known` contains the names of the Adapters. The values "all" and "*" always pass.
+    """
     listed = _words(settings.get("RADIOS", ""))
     if not listed & {"*", "all", *known}:
         text = f"The web page has no radio, because web.radios names none that exists. {_SET}"

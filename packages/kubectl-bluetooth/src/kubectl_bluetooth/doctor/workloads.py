@@ -38,7 +38,11 @@ def findings(cluster: Cluster) -> list[Finding]:
 
 
 def _of_class(item: Object) -> Iterator[Finding]:
-    """Yield a warning if a DeviceClass of this driver sets an extendedResourceName."""
+    """Yield a warning if a DeviceClass of this driver sets an extendedResourceName.
+
+    A claim that is generated for such a resource has no tolerations, so its pod is deleted when the
+    controller sleeps.
+    """
     if "extendedResourceName" in item["spec"] and GROUP in json.dumps(item["spec"]):
         name = item["metadata"]["name"]
         removal = '{"spec":{"extendedResourceName":null}}'
@@ -47,7 +51,7 @@ def _of_class(item: Object) -> Iterator[Finding]:
 
 
 def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    """Yield warnings about the risky settings of a program that uses controllers.
+    """Yield warnings about the risky settings of a workload that uses controllers.
 
     These are a controller that is requested in `resources.limits`, a rolling update, a mount that
     hides the claim's udev entries, and a privileged container.

@@ -1,6 +1,8 @@
-"""The access review that detects a cluster in which every pod may read Secrets, and its messages.
+"""Defines the SubjectAccessReview that tests whether every pod of a cluster may read Secrets.
 
-MicroK8s without RBAC is such a cluster.
+The Bluetooth keys are stored in Secrets, so any pod could then read them. MicroK8s without RBAC is
+such a cluster. This module also contains the warning for the user, and the command that enables
+RBAC.
 """
 
 from __future__ import annotations

@@ -160,9 +160,9 @@ class Peripheral:
     def shown(self) -> Condition:
         """The condition that is shown to the user as the state of the device.
 
-        It is Ready if no pod can claim the device, or if a device without input is disconnected.
-        Otherwise it is Connected. If a user has unpaired or blocked the device, the result says so
-        even before the operator has reported it.
+        Normally this is the condition `Connected`. It is the condition `Ready` if `Ready` is not
+        True, or if the device is disconnected and is not an input device. If a user has unpaired or
+        blocked the device, the result says so even before the operator has reported it.
         """
         expected_reason = (
             "Unpairing" if self.is_deleted else "NotTrusted" if self.is_blocked else ""
@@ -194,7 +194,9 @@ class Peripheral:
     def users(self) -> tuple[str, ...]:
         """The workloads that use the device, each as namespace/name.
 
-        Operators up to 0.2.0 report no pods. Without pods, the entries are "claim namespace/name".
+        The names are derived from the names of the pods, so a pod of a StatefulSet keeps its
+        number. Operators up to 0.2.0 report no pods. Without pods, the entries are "claim
+        namespace/name".
         """
         workloads = tuple(dict.fromkeys(map(workload_of, self.pods)))
         return workloads or tuple(f"claim {claim}" for claim in self.claims)
@@ -303,10 +305,10 @@ class Request:
 
     @property
     def sentence(self) -> str:
-        """The status message for a user who pairs with the plugin or the page and writes no YAML.
+        """The text about the progress of a pairing that the plugin and the web page show.
 
-        It is the operator's message, unless the request has ended with a reason for which
-        `words_for` returns a sentence.
+        It is the operator's status message, which can assume that the user writes YAML. So for some
+        reasons of a finished request, such as PinRequired, a sentence from `words_for` replaces it.
         """
         return (self.finished and words_for(self.reason).sentence) or self.message
 

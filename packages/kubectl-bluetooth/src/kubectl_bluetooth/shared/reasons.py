@@ -41,8 +41,8 @@ _WORDS = {
 def words_for(reason: str) -> Words:
     """Return the plain words that are shown to the user for the reason of a condition.
 
-    If the table names no state for the reason, the state is the reason in lower-case words:
-    LinkLost becomes "link lost".
+    For example, KeyMissing becomes the state "key refused". If this module defines no state for the
+    reason, the state is the reason in lower-case words: LinkLost becomes "link lost".
     """
     known = _WORDS.get(reason, Words())
     plain = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", reason).lower()

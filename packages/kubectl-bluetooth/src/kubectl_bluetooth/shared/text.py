@@ -25,5 +25,9 @@ def folded(name: str) -> str:
 
 
 def readable(text: str) -> str:
-    """Return a text on one line and without control characters, but otherwise unchanged."""
+    """Return a text on one line and without control characters, so that it is safe to display.
+
+    Each run of spaces, line breaks and control characters becomes one space, or is removed at
+    either end. Characters that reorder bidirectional text and lone surrogates are removed.
+    """
     return _SPACES.sub(" ", _REMOVED.sub("", text)).strip()

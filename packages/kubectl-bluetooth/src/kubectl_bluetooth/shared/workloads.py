@@ -1,4 +1,8 @@
-"""Finds the workload name of a pod, and defines the marks that `kubectl bluetooth use` sets."""
+"""Derives a workload's name from a pod's name, and finds a workload's ResourceClaimTemplate.
+
+This module also defines the label, the annotation and the claim name that `kubectl bluetooth use`
+sets, and the service account and the admission policy for restarts by the web page.
+"""
 
 from __future__ import annotations
 

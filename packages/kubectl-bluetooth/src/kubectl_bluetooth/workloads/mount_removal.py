@@ -38,11 +38,12 @@ class _Removed(NamedTuple):
 
 
 def removable(item: Object, found: Sequence[Collision], *, force: bool) -> list[Collision]:
-    """Return the colliding mounts that `use` may remove from the workload `item`.
+    """Return which of the mounts `found` may be removed from the workload `item`.
 
-    Raises Problem if a mount cannot be removed safely and permanently, because it may have another
-    use or a tool would undo the change. With `force`, such a mount stays without an error if it
-    hides only the claim's udev entries.
+    These mounts hide the device files or udev entries of the workload's claim. Raises Problem if a
+    mount cannot be removed safely and permanently, because it may have another use or a tool such
+    as Helm would undo the change. With `force`, such a mount stays without an error if it hides
+    only the claim's udev entries.
     """
     source = source_of(item)
     unremovable = [collision for collision in found if source or collision.other_use]
@@ -147,7 +148,10 @@ def other_ways_to_input(container: Object) -> Iterator[str]:
 
 
 def _whole(entries: list[Object]) -> list[Object]:
-    """Mark a list so that a strategic merge patch replaces the old list, which keeps this order."""
+    """Append the directive that makes a strategic merge patch replace a list as a whole.
+
+    The patched list then contains exactly these entries, in this order.
+    """
     return [*entries, {"$patch": "replace"}]
 
 

@@ -136,7 +136,11 @@ def without_use(item: Object) -> Object:
 
 
 def _templates(item: Object) -> list[str]:
-    """Return the template or claim names in a workload's claim annotation and `OWN_CLAIM` entry."""
+    """Return the names of the templates or claims from which a workload's pods get controllers.
+
+    Only the two places that `kubectl bluetooth use` writes are read: the pods' annotation
+    bluetooth.liken.sh/claim, and the entry "bluetooth" of their resourceClaims.
+    """
     pod = item["spec"]["template"]
     own = (entry for entry in pod["spec"].get("resourceClaims", ()) if entry["name"] == OWN_CLAIM)
     names = (entry.get("resourceClaimTemplateName") or entry["resourceClaimName"] for entry in own)

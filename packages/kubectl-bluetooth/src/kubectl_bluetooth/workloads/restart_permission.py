@@ -28,7 +28,7 @@ def name_for(workload: Workload) -> str:
 
 
 def guards(kubectl: Kubectl) -> list[Object]:
-    """Fetch the admission policy that limits the web page to restarts, and the policy's binding.
+    """Fetch the admission policy that lets the web page only restart workloads, and its binding.
 
     The result is empty if either is missing or cannot be read, or if the binding does not deny
     requests.
@@ -85,10 +85,11 @@ def objects(workload: Workload, policy: Object, binding: Object) -> list[Object]
 
 
 def granting(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
-    """Yield the step of a plan that lets the web page restart a workload.
+    """Yield a description and a function that grant the web page the right to restart a workload.
 
-    Nothing is yielded if the right exists already, if the page's policy is missing or allows no
-    restarts, or if the user may not grant the right.
+    The function applies a Role and a RoleBinding. Nothing is yielded if the right exists already,
+    if the page's admission policy is missing or allows no restarts, or if the user may not grant
+    the right.
     """
     found = guards(kubectl)
     if obstacle(kubectl, found):
@@ -101,7 +102,11 @@ def granting(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
 
 
 def revoking(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
-    """Yield the step of a plan that revokes the web page's right to restart a workload, if any."""
+    """Yield a description and a function that revoke the web page's right to restart a workload.
+
+    The function deletes the Role and the RoleBinding. Nothing is yielded if neither exists, or if
+    the user may not read them.
+    """
     if _existing(kubectl, workload):
         delete = partial(kubectl.delete, "rolebindings,roles", name_for(workload))
         yield f"Stop the web page from restarting {workload}", delete

@@ -60,7 +60,11 @@ def follow(
 
 
 def progress(now: Cluster, workload: Workload, is_new: Callable[[Object], bool]) -> Diagnosis:
-    """Return the diagnosis of a workload as if it had only the pods that `is_new` accepts."""
+    """Check whether a workload's new pods run with their controllers, and if not, say why.
+
+    `is_new` tells the new pods from the old pods. While only old pods exist, the result says that
+    the old pod is ending.
+    """
     program = program_of(now, workload)
     new = [pod for pod in program.pods if is_new(pod)]
     describe = f"kubectl describe {workload.arguments}"

@@ -1,4 +1,8 @@
-"""Tells the user which controllers a second `use` replaces, and how to keep the old and the new."""
+"""Tells the user which controllers a workload loses when `kubectl bluetooth use` runs again.
+
+Each call of `use` replaces the earlier choice of controllers. So this module also builds a command
+that keeps both the old and the new controllers.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +36,10 @@ def comparison(
 def combined(
     now: Cluster, program: Program, before: Selection, after: Selection
 ) -> Selection | None:
-    """Merge two selections of controllers, or return None if no `use` command can express that."""
+    """Merge a workload's earlier and new choice of controllers, so that it would get both.
+
+    The result is None if no single `kubectl bluetooth use` command can express that.
+    """
     named = [*before.named]
     known = {_device(now, text) for text in named}
     named += (text for text in after.named if _device(now, text) not in known)
@@ -56,7 +63,10 @@ def combined(
 
 
 def _device(now: Cluster, text: str) -> str:
-    """Return the slice's name for the device with this address or name, or else the text itself."""
+    """Return the name in the ResourceSlice of the device whose address or display name is `text`.
+
+    If there is no such device, the result is `text` itself.
+    """
     found = (
         controller.name
         for controller in now.controllers

@@ -125,7 +125,11 @@ def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
 
 
 def _parameters(preset: str, earlier_players: int) -> Object:
-    """Return the claim parameters of a preset. For "game" they include the next player number."""
+    """Return the claim parameters of a preset, which is "game", "kiosk" or "reader".
+
+    For "game" they include the player number that the gamepad's lights show. It is one more than
+    `earlier_players`, and starts again at 1 after 4.
+    """
     numbered = {"lights": {"player": earlier_players % _LIGHTS + 1}, "order": "connected"}
     return PRESETS[preset] | (numbered if preset == "game" else {})
 
@@ -143,7 +147,11 @@ def _selector(known: Peripheral, by_name: bool) -> str:
 
 
 def _option(requirements: Requirements, *expressions: str) -> Object:
-    """Return one alternative of a request, with these CEL selectors and a toleration for sleep."""
+    """Return one alternative of a device request, with the DeviceClass and these CEL selectors.
+
+    It tolerates the taint of a disconnected device, so that the pod is not evicted when its
+    controller sleeps.
+    """
     selectors = {"selectors": [{"cel": {"expression": text}} for text in expressions]}
     option = {"deviceClassName": requirements.device_class, **(selectors if expressions else {})}
     return {**option, "tolerations": [TOLERATES_SLEEP]}

@@ -83,7 +83,11 @@ class _Goal:
     collisions: Sequence[Collision]
 
     def patch_for(self, item: Object) -> Object:
-        """Return the patch that makes the pods of the workload `item` use the goal's template."""
+        """Return the patch that makes the pods of the workload `item` claim their controllers.
+
+        The claim is generated from the ResourceClaimTemplate `self.template`, and goes to
+        `self.container`.
+        """
         names = self.template["metadata"]["name"], self.container["name"]
         return patch.patch_to_add_claim(item, *names, by_annotation=self.by_annotation)
 
@@ -129,7 +133,11 @@ def _read(kubectl: Kubectl, workload: Workload, *, may_fail: bool) -> Cluster:
 def _goal(
     kubectl: Kubectl, now: Cluster, program: Program, item: Object, options: Options
 ) -> _Goal:
-    """Build the claim template that the options ask for, and choose the container that gets it."""
+    """Build the claim template that the options ask for, and choose the container that gets it.
+
+    The result also lists the container's mounts that would hide the files of the claim, and says
+    whether the pods get the claim through an annotation. Nothing in the cluster is changed.
+    """
     spec = item["spec"]["template"]["spec"]
     requirements = Requirements(
         named=named_controllers(kubectl, options.devices),
@@ -171,7 +179,12 @@ def _give(
     goal: _Goal,
     options: Options,
 ) -> int:
-    """Print the plan that gives a workload its controllers, run it, and wait for the new pod."""
+    """Print the changes that give a workload its controllers, make them, and wait for the new pod.
+
+    With --dry-run, the changes are only printed. The user must agree before a mount is removed.
+    Raises Problem if the controllers are not available (unless --force is given), or if the new pod
+    does not start with them. Returns the exit status.
+    """
     item = goal.item
     workload = program.workload
     removed = mount_removal.removable(item, goal.collisions, force=options.force)
@@ -228,7 +241,8 @@ def _creations(
 ) -> Iterator[Step]:
     """Yield the steps that create the default DeviceClass and the claim template, if missing.
 
-    If the template `wanted` exists already, a step updates its annotations where necessary.
+    Each step is a description and a function to call. If the ResourceClaimTemplate `wanted` exists
+    already, a step updates its annotations where necessary.
     """
     if device_class == claims.DEVICE_CLASS and device_class not in now.classes:
         yield (
@@ -255,8 +269,8 @@ def _changes(
 ) -> Iterator[Step]:
     """Yield the steps that patch a workload, and delete the pods that it would not replace itself.
 
-    `change` is the patch. `of_mounts` is a phrase for the plan that says what the patch does to the
-    mounts, or is empty.
+    Each step is a description and a function to call. `change` is the patch. `of_mounts` is a
+    phrase for the description that says what the patch does to the volume mounts, or is empty.
     """
     workload = Workload.of(item)
     spec = change.get("spec", {})
@@ -279,7 +293,11 @@ def _changes(
 
 
 def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
-    """Yield the remarks that follow the plan, such as which controllers the workload loses."""
+    """Yield the remarks that `kubectl bluetooth use` prints below its list of planned changes.
+
+    For example, they say which controllers the workload loses, which container gets the
+    controllers, and that a GitOps tool can undo the change.
+    """
     item = goal.item
     chosen = goal.container["name"]
     if before := now.templates.get(f"{program.workload.namespace}/{template_of(item)}"):
@@ -314,7 +332,10 @@ def _notes_on_mounts(goal: _Goal, removed: Sequence[Collision]) -> Iterator[str]
 
 
 def _show(terminal: Terminal, steps: Sequence[Step], notes: Iterable[str] = ()) -> None:
-    """Print the numbered steps of a plan and then its notes, or say that there is nothing to do."""
+    """Print the planned changes as a numbered list, and then the notes.
+
+    If there are no changes, print only that nothing has to be changed.
+    """
     for number, (text, _) in enumerate(steps, 1):
         terminal.result(f"{number:2}. {text}.")
     for note in notes if steps else ["Nothing has to be changed."]:
@@ -392,7 +413,8 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: _Goal) -> None:
     """Print the claim template and the patch for the workload as YAML, without applying them.
 
     The patch is printed as a comment, because `kubectl apply` would treat it as the whole workload.
-    The default DeviceClass is printed too if the template needs it and the cluster lacks it.
+    Further comments name the mounts that the user has to remove. The default DeviceClass is printed
+    too if the template needs it and the cluster lacks it.
     """
     item = goal.item
     change = goal.patch_for(patch.without_use(goal.item))

@@ -12,7 +12,12 @@ from .cluster import CONTAINER_ANNOTATION, Workload, annotations_of, claims_of
 
 
 def misplaced(item: Object) -> Iterator[Finding]:
-    """Yield a finding if the claim annotation is on a workload instead of on its pod template."""
+    """Yield a problem if the annotation that requests controllers is in the wrong metadata.
+
+    The annotation bluetooth.liken.sh/claim belongs on the pod template of the workload `item`. It
+    has no effect on the workload itself. The finding includes a command that adds it to the pod
+    template.
+    """
     template = annotations_of(item).get(CLAIM_ANNOTATION)
     if template is not None and CLAIM_ANNOTATION not in annotations_of(item["spec"]["template"]):
         text = f"The annotation {CLAIM_ANNOTATION} belongs on its pods, in spec.template.metadata."

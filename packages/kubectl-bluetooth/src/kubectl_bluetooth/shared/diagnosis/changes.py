@@ -12,7 +12,7 @@ from .shortage import can_get
 
 
 def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
-    """Return the programs whose claims match a device now, but would not match it after a rename.
+    """Return the workloads whose claims match a device now, but would not match it after a rename.
 
     `device` is the name of the Peripheral. `name` is its new alias or, if the alias is removed, the
     name that the device reports.
@@ -37,9 +37,10 @@ def controller_of(cluster: Cluster, device: str) -> Controller | None:
 
 
 def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
-    """Return whether a claim of the program's next pod may match a controller that is switched on.
+    """Return whether a workload's claims may match the given controller once it is connected.
 
-    If the next pod is not known, the claims of the existing pods count.
+    The claims of the pod that the workload would create next are examined. If that pod is not
+    known, the claims of the existing pods count.
     """
     pods = [program.next_pod] if program.next_pod else program.pods
     claims = (claim for pod in pods for claim in our_claims(cluster, pod))
@@ -47,9 +48,9 @@ def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
 
 
 def with_room_for(cluster: Cluster, controller: Controller) -> Iterator[Program]:
-    """Yield the running programs that would get the given free controller if they were restarted.
+    """Yield the running workloads that would get the given free controller by a restart.
 
-    Such a program already uses a controller on the same node. It has received fewer controllers
+    Such a workload already uses a controller on the same node. It has received fewer controllers
     than its claim allows, or one of its controllers is off.
     """
     for program in programs(cluster):
@@ -75,7 +76,7 @@ def with_room_for(cluster: Cluster, controller: Controller) -> Iterator[Program]
 
 
 def can_restart(program: Program) -> bool:
-    """Return whether `kubectl rollout restart` would stop the program's pod and then start another.
+    """Return whether `kubectl rollout restart` would stop a workload's pod, then start another.
 
     That requires a Deployment or StatefulSet that has replicas and is not paused. A Deployment must
     not use rolling updates, and a StatefulSet must not use the strategy OnDelete.

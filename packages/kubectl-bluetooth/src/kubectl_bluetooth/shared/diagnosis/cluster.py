@@ -103,7 +103,11 @@ class Workload(NamedTuple):
         return f"kubectl patch {self.arguments} --patch={shlex.quote(patch)}"
 
     def has_pod(self, pod: str) -> bool:
-        """Return whether a pod belongs to this workload, judging only by its namespace/name."""
+        """Return whether a pod's namespace/name has the form that this workload gives its pods.
+
+        Only the forms of a Deployment and a StatefulSet are known, such as kodi-5d9f7c8b64-x7k2p
+        and kodi-0.
+        """
         suffix = r"-\d+" if self.kind == "statefulset" else "-[a-z0-9]+-[a-z0-9]{5}"
         own = re.escape(f"{self.namespace}/{self.name}") + suffix
         # The API server cuts the generated name of a pod after 58 characters.
@@ -114,7 +118,10 @@ class Workload(NamedTuple):
 
 @dataclass(frozen=True)
 class Controller:
-    """A device that a ResourceSlice of this driver lists: a paired device, or a media bus."""
+    """A Bluetooth device, such as a gamepad, as a ResourceSlice of this driver lists it.
+
+    It can also be the media bus of a radio, which a pod claims to provide Bluetooth audio.
+    """
 
     # The name in the slice. For a paired device, it is also the name of the Peripheral.
     name: str
@@ -131,7 +138,7 @@ class Controller:
 
     @property
     def is_media_bus(self) -> bool:
-        """Whether this device is the media bus of a radio, and not a paired device."""
+        """Whether this is a radio's media bus, which pods claim for audio, not a paired device."""
         return "kind" in self.attributes
 
     @property
@@ -142,9 +149,11 @@ class Controller:
 
 @dataclass(frozen=True)
 class Cluster:
-    """The Kubernetes objects that a diagnosis examines, as they were read at one point in time.
+    """The pods, claims and other Kubernetes objects of a cluster, as they were read at one time.
 
-    `workloads` is indexed by Workload. The other mappings are indexed by the result of `key_of`.
+    They are examined to find out whether workloads have received their Bluetooth controllers.
+    `workloads` is indexed by Workload. The other mappings are indexed by namespace/name, or by the
+    name of an object without a namespace.
     """
 
     pods: Mapping[str, Object] = field(default_factory=dict)
@@ -219,7 +228,10 @@ class Cluster:
 
     @cached_property
     def all_connected(self) -> Cluster:
-        """A copy of this cluster in which every controller is connected."""
+        """A copy of these cluster objects in which every Bluetooth device is marked as connected.
+
+        The copy shows whether a claim would match if the user switched the controllers on.
+        """
         return self.with_attribute("connected", True)
 
     def paired(self, name: str) -> Peripheral:
@@ -238,10 +250,10 @@ class Cluster:
         return None
 
     def refusal_of(self, pod: Object) -> str:
-        """Return the latest error with which preparing a claim failed for a pod that is waiting.
+        """Return the latest error message from the kubelet's attempts to prepare a pod's claims.
 
-        The result is empty if there is no such event, or if the pod has since got past the creation
-        of its containers.
+        The message comes from the pod's events. The result is empty if there is no such event, or
+        if the pod has since got past the creation of its containers.
         """
         statuses = pod["status"].get("containerStatuses", ())
         reasons = {status.get("state", {}).get("waiting", {}).get("reason") for status in statuses}

@@ -1,4 +1,4 @@
-"""Reads from the status of a pod whether the container with the claim is running."""
+"""Explains from a pod's status why a container is not running, or has only just restarted."""
 
 from __future__ import annotations
 

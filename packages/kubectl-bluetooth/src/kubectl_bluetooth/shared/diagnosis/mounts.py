@@ -64,7 +64,7 @@ class Collision:
 
 
 def has_udev_entries(cluster: Cluster, claim: PodClaim) -> bool:
-    """Return whether a claim puts udev entries into its containers.
+    """Return whether a claim adds entries for its devices to udev's database in a container.
 
     It does if the parameter `discovery` of the claim or of one of its DeviceClasses lists `udev`.
     """
@@ -127,9 +127,11 @@ def removal(spec: Object, removed: Sequence[Collision]) -> Object:
 
 
 def what_to_edit(found: Sequence[Collision], source: str) -> str:
-    """Return a message that tells the user which colliding mounts to remove by hand, and where.
+    """Return a message that tells the user which volume mounts to remove by hand, and where.
 
-    `source` is the result of `programs.source_of`, such as the values of a Helm release, or empty.
+    `found` lists mounts that hide the device files or udev entries of a claim. `source` is a phrase
+    that names the place to edit, such as the values of a Helm release, or is empty. The message
+    also says what else the pod may need the mounts for.
     """
     paths = " and ".join(collision.path for collision in found)
     uses = [collision.other_use for collision in found if collision.other_use]

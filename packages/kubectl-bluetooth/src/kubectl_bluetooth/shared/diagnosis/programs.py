@@ -61,7 +61,10 @@ class PodClaim:
 
 @dataclass(frozen=True)
 class Program:
-    """A workload together with its pods and claim templates, which is what a diagnosis examines."""
+    """A workload, such as a Deployment, together with its pods and its ResourceClaimTemplates.
+
+    This is the unit that is examined to find out whether it has received its Bluetooth controllers.
+    """
 
     workload: Workload
     # The Kubernetes object of the workload. None for a single pod, a Job, or an object that the
@@ -76,9 +79,9 @@ class Program:
     def next_pod(self) -> Object | None:
         """The pod that the workload would create now, without a status, or None if it is unknown.
 
-        The pod includes the claim that the component claim-by-annotation would add. If only a
-        template of the workload is known, the result is a minimal pod with a claim from that
-        template.
+        If an annotation of the pod names a ResourceClaimTemplate, the pod includes the claim that
+        the admission policy claim-by-annotation would add. If only a ResourceClaimTemplate of the
+        workload is known, the result is a minimal pod with a claim from that template.
         """
         if self.item is not None:
             pod = self.item["spec"]["template"]
@@ -92,18 +95,25 @@ class Program:
 
     @property
     def all_pods(self) -> list[Object]:
-        """The program's existing pods, followed by the pod that it would create next, if known."""
+        """The workload's running or starting pods, then the pod it would create next, if known."""
         return [*self.pods, *filter(None, [self.next_pod])]
 
     @property
     def stated_container(self) -> str:
-        """The container that the user has named with `use --container`, or an empty string."""
+        """The container that the user has named with `kubectl bluetooth use --container`, or empty.
+
+        That container is meant to get the workload's controllers.
+        """
         marks = annotations_of(self.templates[0]) if self.templates else {}
         return marks.get(CONTAINER_ANNOTATION, "")
 
 
 def programs(cluster: Cluster) -> list[Program]:
-    """Return a program for each workload of the cluster, even if it uses no controller."""
+    """Group a cluster's pods and claim templates by workload, and return one Program for each.
+
+    Workloads that use no controller are included. Pods that have ended or are being deleted are
+    left out.
+    """
     pods: dict[Workload, list[Object]] = defaultdict(list)
     for pod in filter(is_live, cluster.pods.values()):
         pods[Workload.of(pod)].append(pod)
@@ -127,7 +137,10 @@ def programs(cluster: Cluster) -> list[Program]:
 
 
 def program_of(cluster: Cluster, workload: Workload) -> Program:
-    """Return the Program of one workload. It contains no objects if the workload was deleted."""
+    """Collect the Kubernetes object, the pods and the claim templates of one workload.
+
+    The result contains none of these if the workload and its pods were deleted.
+    """
     found = (program for program in programs(cluster) if program.workload == workload)
     return next(found, Program(workload))
 
@@ -135,7 +148,8 @@ def program_of(cluster: Cluster, workload: Workload) -> Program:
 def revision_of(template: Object) -> int:
     """Return the revision number that `kubectl bluetooth use` has recorded on a claim template.
 
-    A missing or invalid number counts as 0. The templates of release 0.3.0 carry no number.
+    Among the templates of a workload, the highest number marks the user's latest choice. A missing
+    or invalid number counts as 0. The templates of release 0.3.0 carry no number.
     """
     text = annotations_of(template).get(REVISION, "")
     return int(text) if text.isdecimal() and len(text) < 10 else 0
@@ -147,9 +161,11 @@ def _age(template: Object) -> tuple[int, str]:
 
 
 def _with_annotated_claim(pod: Object) -> Object:
-    """Return the spec of a pod, with the claim added that the pod's claim annotation requests.
+    """Return a pod's spec with a claim added from the template that the pod's annotation names.
 
-    This imitates the admission policy in deploy/components/claim-by-annotation.
+    The annotation is bluetooth.liken.sh/claim. This imitates the admission policy in
+    deploy/components/claim-by-annotation. The spec is unchanged if the pod lacks the annotation or
+    already lists the claim.
     """
     spec: Object = pod["spec"]
     annotations = annotations_of(pod)
@@ -187,7 +203,11 @@ def our_claims(cluster: Cluster, pod: Object) -> Iterator[PodClaim]:
 
 
 def allocated_to(cluster: Cluster, program: Program) -> list[Controller]:
-    """Return the controllers that are allocated to the pods of a program."""
+    """Return the Bluetooth devices that the scheduler has allocated to the pods of a workload.
+
+    If `cluster` lacks pods and claims, as in the web page, the pod names in the status of the
+    Peripherals decide.
+    """
     if cluster.is_partial:
         return [
             controller
@@ -237,7 +257,10 @@ def class_specs(cluster: Cluster, devices: Object) -> list[Object]:
 
 
 def is_for_media_bus(cluster: Cluster, claim: PodClaim) -> bool:
-    """Return whether a claim is for a radio's media bus, which provides no device files."""
+    """Return whether a claim is for Bluetooth audio, through the media bus of a radio.
+
+    Unlike a claim for a controller, such a claim provides no device files.
+    """
     if claim.held:
         return all(controller.is_media_bus for controller in claim.held)
     return "mediaBus" in json.dumps([claim.devices, class_specs(cluster, claim.devices)])

@@ -57,13 +57,22 @@ def better_controller(
 
 
 def _is_waiting(cluster: Cluster, controller: Controller, option: Object) -> bool:
-    """Return whether a controller is connected, unused, and not kept from a request by a taint."""
+    """Return whether a controller is connected and available to the device request `option`.
+
+    That requires that no claim uses it, that it is not shared with the node, and that the request
+    tolerates its taints.
+    """
     is_taken = controller.claim or cluster.paired(controller.name).is_shared
     return controller.is_on and not (is_taken or untolerated(controller, option))
 
 
 def _restart(pods: list[Object], entry: Object, why: str) -> Finding:
-    """Return a finding that gives the reason `why`, and says how to restart these pods."""
+    """Return a problem that advises restarting these pods so that they get other controllers.
+
+    `why` is the first sentence of the message. For a Deployment or a StatefulSet, the finding
+    includes the command. `entry` is the item of the pods' resourceClaims that requests the
+    controllers.
+    """
     workload = Workload.of(pods[0])
     text = f"{why} A pod gets its controllers when it starts"
     if not workload.use:

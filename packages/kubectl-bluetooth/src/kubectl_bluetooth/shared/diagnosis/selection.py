@@ -34,7 +34,10 @@ class Selection:
 
     @classmethod
     def of(cls, template: Object) -> Selection:
-        """Reconstruct the user's selection from a claim template that `use` has created."""
+        """Reconstruct the controllers and options that a user gave to `kubectl bluetooth use`.
+
+        They are derived from `template`, the ResourceClaimTemplate that the command has created.
+        """
         devices = devices_of(template)
         named: list[str] = []
         players = 0
@@ -68,7 +71,7 @@ class Selection:
         return " and ".join(filter(None, (*named, gamepads, others.get(self.any_other))))
 
     def command(self, workload: Workload, *more: str) -> str:
-        """Return the `kubectl bluetooth use` command line that gives a workload this selection.
+        """Return the `kubectl bluetooth use` command line that gives a workload these controllers.
 
         `more` lists further options for the command.
         """

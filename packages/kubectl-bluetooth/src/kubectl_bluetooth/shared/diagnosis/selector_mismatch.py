@@ -88,8 +88,8 @@ def describe(selectors: Sequence[str]) -> str:
 def mismatch(cluster: Cluster, option: Object, suspects: Sequence[Controller] = ()) -> Finding:
     """Return a finding that explains why no paired device matches a request, and what to do.
 
-    `option` is one alternative of the request. `suspects` are controllers that may have matched
-    before, which the advice considers first.
+    `option` is one alternative of a device request in a claim. `suspects` are controllers that may
+    have matched before. The advice, such as to rename a controller, considers them first.
     """
     selectors = expressions(cluster, option)
     paired = [controller for controller in cluster.controllers if not controller.is_media_bus]

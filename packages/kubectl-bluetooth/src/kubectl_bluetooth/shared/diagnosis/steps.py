@@ -48,7 +48,7 @@ from .shortage import can_get, matching, shortage, unmatched
 
 
 class Step(Enum):
-    """The conditions for a program to receive its controllers, in the order of their checks."""
+    """The conditions for a workload to receive its Bluetooth controllers, in the order checked."""
 
     REQUEST = auto()  # the workload asks for controllers, with a claim that exists
     MATCH = auto()  # a usable controller exists, and matches
@@ -62,7 +62,7 @@ class Step(Enum):
 
 @dataclass(frozen=True)
 class Diagnosis:
-    """The result of checking whether a program has received its controllers."""
+    """The result of checking whether a workload has received its Bluetooth controllers."""
 
     # The first step that fails, or None if all steps are fine.
     step: Step | None
@@ -71,7 +71,7 @@ class Diagnosis:
 
     @property
     def can_play(self) -> bool:
-        """Whether nothing keeps the program from using its controllers now.
+        """Whether the checks have found nothing that keeps the workload from using controllers now.
 
         This is also true if only its next start would fail, or if a restart would get it better
         controllers.
@@ -80,10 +80,10 @@ class Diagnosis:
 
 
 def diagnose(cluster: Cluster, program: Program) -> Diagnosis | None:
-    """Check whether a program has received its controllers, and report the first step that fails.
+    """Check whether a workload has received its controllers, and report the first failed check.
 
-    The result is None for a program that requests no controllers. If the cluster is partial, the
-    steps that need pods examine the workload and the Peripherals instead.
+    The result is None for a workload that requests no controllers. If `cluster` lacks pods and
+    claims, as in the web page, the workload's object and the Peripherals are examined instead.
     """
     for step, check in _CHECKS.items():
         for finding in check(cluster, program):
@@ -113,10 +113,10 @@ def collisions_in(cluster: Cluster, pod: Object) -> Iterator[tuple[PodClaim, lis
 
 
 def use_again(program: Program, *more: str) -> str:
-    """Return the command line that repeats the program's last `kubectl bluetooth use`.
+    """Return the command line that repeats the last `kubectl bluetooth use` for a workload.
 
-    `more` lists further options. The result is empty if `use` has created no template for the
-    program.
+    `more` lists further options. The command is reconstructed from the ResourceClaimTemplate that
+    `use` has created for the workload, and is empty if there is none.
     """
     if not program.templates:
         return ""
@@ -126,12 +126,16 @@ def use_again(program: Program, *more: str) -> str:
 
 
 def _claims(cluster: Cluster, pods: Sequence[Object]) -> Iterator[tuple[Object, PodClaim]]:
-    """Yield a pair of pod and claim for each claim of these pods that requests our devices."""
+    """Yield a pair of pod and claim for each claim of these pods for this driver's devices."""
     return ((pod, claim) for pod in pods for claim in our_claims(cluster, pod))
 
 
 def _request(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    """Yield findings about wrong annotations, and about claims that are missing or were removed."""
+    """Yield findings about mistakes in the way that a workload requests its controllers.
+
+    An annotation that requests them can be wrong, the ResourceClaim of a pod can be missing, or
+    something can have removed the claim that `kubectl bluetooth use` added.
+    """
     if program.item is not None:
         yield from misplaced(program.item)
         yield from _undone(cluster, program, program.item)
@@ -143,10 +147,10 @@ def _request(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _undone(cluster: Cluster, program: Program, item: Object) -> Iterator[Finding]:
-    """Yield a finding if something has removed the claim that `use` added to a workload.
+    """Yield a problem if a workload has lost the claim that `kubectl bluetooth use` added.
 
-    A remaining template proves that the workload should still have the claim, because `use --undo`
-    deletes the template.
+    A remaining ResourceClaimTemplate proves that the workload should still have the claim, because
+    `use --undo` deletes the template.
     """
     pod = program.next_pod
     if not program.templates or pod is None or any(our_claims(cluster, pod)):
@@ -173,8 +177,8 @@ def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Fin
     """Yield a finding for an entry of a pod's resourceClaims whose ResourceClaim does not exist.
 
     Without the claim, only names show whether the pod waits for this driver. So the entry is
-    reported only if it is named `OWN_CLAIM`, or if it refers to a name that equals or resembles the
-    name of a claim or template for this driver.
+    reported only if it is named "bluetooth" (`OWN_CLAIM`), or if it refers to a name that equals or
+    resembles the name of a claim or template for this driver.
     """
     namespace = pod["metadata"]["namespace"]
     if "resourceClaimTemplateName" in entry:
@@ -217,7 +221,11 @@ def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _allocation(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    """Yield a finding for each pod that is not scheduled, or whose claim could not be prepared."""
+    """Yield a finding for each claim for controllers that keeps a workload's pod from starting.
+
+    Either the scheduler has not allocated the claim and placed the pod, or the kubelet could not
+    prepare the claim.
+    """
     for pod, claim in _claims(cluster, program.pods):
         if not (claim.is_allocated and pod["spec"].get("nodeName")):
             yield _pending(cluster, program.workload, pod, claim)
@@ -247,7 +255,11 @@ def _pending(cluster: Cluster, workload: Workload, pod: Object, claim: PodClaim)
 
 
 def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    """Yield a finding for each claim that no container uses, or that the wrong container uses."""
+    """Yield a finding for each of a workload's claims for controllers that no container uses.
+
+    The claim that `kubectl bluetooth use` or a pod's annotation adds is also reported if it seems
+    to have gone to a sidecar instead of the main container.
+    """
     for pod, claim in _claims(cluster, program.all_pods):
         holders = [container["name"] for container in containers_with(pod, claim.name)]
         if not holders:
@@ -282,7 +294,11 @@ def _sidecar(program: Program, pod: Object, holders: Sequence[str]) -> Iterator[
 
 
 def _device_files(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    """Yield findings if a mount hides the device files, or a user namespace makes them unusable."""
+    """Yield findings if a workload's pods cannot open the device files of their controllers.
+
+    A volume mount, such as /dev/input, can hide the files. Or the pod sets `hostUsers: false` while
+    its claim lacks the parameter for that.
+    """
     for pod in program.all_pods:
         for claim, found in collisions_in(cluster, pod):
             if covering := [collision for collision in found if collision.covers_device_files]:
@@ -302,10 +318,11 @@ def _device_files(cluster: Cluster, program: Program) -> Iterator[Finding]:
 def how_to_remove(
     program: Program, pod: Object, claim: PodClaim, found: Sequence[Collision]
 ) -> tuple[str, str]:
-    """Return advice on removing a pod's colliding mounts, and a command that removes them.
+    """Return advice and a command for removing the volume mounts that hide a claim's files.
 
-    The command is empty if no command can remove the mounts safely and permanently: the workload's
-    object is unknown, a tool would undo the change, or a mount may have another use.
+    `found` lists these mounts. The command is empty if no command can remove them safely and
+    permanently: the workload's object is unknown, a tool such as Helm would undo the change, or a
+    mount may have another use.
     """
     source = source_of(program.item) if program.item is not None else ""
     if program.item is None or source or any(collision.other_use for collision in found):
@@ -326,7 +343,11 @@ def _is_for_user_namespace(claim: PodClaim) -> bool:
 
 
 def _running(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    """Yield findings if a container with the claim does not run, or a workload lacks its pod."""
+    """Yield findings if a container that uses controllers is not running, or its pod is missing.
+
+    If `cluster` lacks pods, as in the web page, the workload's status must show that its pods are
+    up to date and ready.
+    """
     for pod, claim in _claims(cluster, program.pods):
         for container in containers_with(pod, claim.name):
             yield from filter(None, [not_running(pod, container["name"], cluster.now)])
@@ -345,7 +366,7 @@ def _running(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _wants_pods(program: Program) -> bool:
-    """Return whether the program's workload is known and should run at least one pod."""
+    """Return whether a workload should run at least one pod; false if its object is unknown."""
     if program.item is None:
         return False
     of_daemonset = program.item.get("status", {}).get("desiredNumberScheduled", 0)
@@ -374,7 +395,11 @@ def _why_no_pod(item: Object) -> str:
 
 
 def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    """Yield findings if the program's next pod would not start, or would get another controller."""
+    """Yield findings if a workload's next pod would not get the controllers that it uses now.
+
+    Its claim or claim template was deleted, no paired device matches the claim, or a controller
+    that it uses no longer matches, for example after a rename.
+    """
     held = allocated_to(cluster, program)
     pods = [program.next_pod] if program.next_pod else program.pods
     for pod in pods:
@@ -404,7 +429,10 @@ def _best_controllers(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _success(cluster: Cluster, program: Program) -> Finding:
-    """Return the "ok" finding for a program that passed all steps, which lists its controllers."""
+    """Return the "ok" finding for a workload without problems, which lists its controllers.
+
+    If the workload uses no controller, the finding says that it is stopped.
+    """
     held = allocated_to(cluster, program)
     if not held:
         return Finding("ok", "It is stopped. A controller matches for its next start.")

@@ -1,8 +1,9 @@
 """Stores each radio's identity key, by which LE devices recognise the radio's private addresses.
 
 The operator makes the key once and keeps it in a Secret, because bluetoothd makes a new key
-whenever its file is missing (BlueZ src/adapter.c, load_irk). `plan.keys.identity_keys` decides
-which copy is valid.
+whenever its file is missing (BlueZ src/adapter.c, load_irk). The module also reads and writes the
+key files and the privacy setting in bluetoothd's storage directory. `plan.keys.identity_keys`
+decides which copy of a key is valid.
 """
 
 from __future__ import annotations

@@ -19,10 +19,11 @@ _DAMAGED = (ValueError, KeyError, TypeError, AttributeError, OverflowError, Recu
 
 
 class LedgerFile:
-    """The JSON file that stores the ledger. The attribute `value` is the current ledger.
+    """The JSON file that stores the ledger, this node's record of where its keys came from.
 
-    The file is in bluetoothd's storage directory `root`; bluetoothd ignores files that it does not
-    know. A missing file gives an empty ledger. So does a damaged file, which is renamed.
+    The attribute `value` is the current ledger. The file is in bluetoothd's storage directory
+    `root`; bluetoothd ignores files that it does not know. A missing file gives an empty ledger. So
+    does a damaged file, which is renamed.
     """
 
     def __init__(self, root: Path) -> None:

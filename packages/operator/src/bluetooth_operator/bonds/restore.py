@@ -1,7 +1,8 @@
 """Writes the bonds from the Secrets to disk, before bluetoothd starts and reads them.
 
-A new pod gets the bonds of the radios that are plugged into its node or were last seen there. If
-another radio appears later, `plan.storage` decides when its bonds are loaded.
+A new pod gets bluetoothd's settings, and the bonds of the radios that are plugged into its node or
+were last seen there. The module also asks the kernel which radios are plugged in. If another radio
+appears later, `plan.storage` decides when its bonds are loaded.
 """
 
 from __future__ import annotations
@@ -79,7 +80,9 @@ async def _read(
     """Return the bonds in the Secrets that `secrets` fetches, retrying until that succeeds.
 
     `report` is called with a message after each failed attempt. bluetoothd must not start before
-    this returns: it reads the bonds only when it starts, and without them no controller works.
+    this returns: it reads the bonds only when it starts, and without them no controller works. The
+    Secrets with the identity keys of the bonds' radios are also re-encrypted if they do not use the
+    current encryption key.
     """
     _check_network()
     keyring = Keyring.read(config.bond_keys)
@@ -115,7 +118,7 @@ async def _secrets_of_node(api: Api, config: Config) -> list[Object]:
     """Return the bond Secrets of the radios that are plugged into this node or were last seen here.
 
     A radio that was last seen here may appear late, because it loads its firmware first. Raises
-    UnmigratedError if such a radio belongs to liken's Go operator.
+    UnmigratedError if an Adapter whose status names this node still belongs to liken's Go operator.
     """
     try:
         adapters = await api.list(ADAPTERS, field_selector=f"status.node={config.node}")
@@ -149,7 +152,10 @@ def kernel_radios() -> dict[str, Address]:
 
 
 def stored_bonds(secrets: Iterable[Object], keyring: Keyring) -> Iterator[StoredBond]:
-    """Yield the decrypted bond in each Secret. A malformed Secret is logged and skipped."""
+    """Yield the decrypted bond in each Secret. A malformed Secret is logged and skipped.
+
+    A Secret that cannot be decrypted gives a bond without files, whose `problem` says why.
+    """
     for secret in secrets:
         try:
             yield keyring.parse(cast("RawObject", secret))

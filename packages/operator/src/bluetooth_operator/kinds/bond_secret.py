@@ -1,7 +1,8 @@
 """Parses and builds the Secret that stores one bond.
 
-The Secret contains bluetoothd's files for the device, and snapshots of the device's input nodes
-(`nodes.json`). The relay creates the mirrors from the snapshots before the device connects again.
+The Secret contains bluetoothd's files for the device, and the capabilities (snapshots) of the
+device's evdev nodes in `nodes.json`. From these, the relay creates the virtual input devices for
+pods before the device connects again.
 
 The identity key of a radio is read and written in the same way, as a bond with the device address
 zero and one file.
@@ -191,9 +192,10 @@ def _decode_data(data: object) -> tuple[dict[str, bytes], str]:
 
 
 def read_snapshots(text: bytes) -> tuple[Snapshot, ...]:
-    """Parse the content of `nodes.json` into snapshots of a device's input nodes.
+    """Parse a bond Secret's entry `nodes.json` into the capabilities of a device's evdev nodes.
 
-    Raises InvalidValueError with a message that says what is wrong.
+    The result has one snapshot for each node. Raises InvalidValueError with a message that says
+    what is wrong.
     """
     try:
         forms = json.loads(text)
@@ -211,7 +213,10 @@ def read_snapshots(text: bytes) -> tuple[Snapshot, ...]:
 
 
 def write_snapshots(snapshots: Sequence[Snapshot]) -> bytes:
-    """Return the content of `nodes.json` for these snapshots. Equal snapshots give equal bytes."""
+    """Serialise the capabilities of a device's evdev nodes for a bond Secret's entry `nodes.json`.
+
+    Equal snapshots give equal bytes.
+    """
     forms = [json.loads(snapshot.to_json()) for snapshot in snapshots]
     return json.dumps(forms, separators=(",", ":"), sort_keys=True).encode()
 

@@ -1,8 +1,8 @@
-"""The format version of the data that the operator stores: Secrets, key files and claim records.
+"""The format version of the data that the operator stores, and the check that it can read it.
 
-Data without a format marker is of format 1 or 2, and is recognised by its structure. The number is
-raised only if an earlier release would misread the data. So the operator refuses to read data with
-a higher number.
+The version applies to Secrets, key files and the records of prepared claims. Data without a format
+marker is of format 1 or 2, and is recognised by its structure. The number is raised only if an
+earlier release would misread the data. So the operator refuses to read data with a higher number.
 """
 
 from __future__ import annotations

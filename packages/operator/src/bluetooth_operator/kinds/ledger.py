@@ -54,8 +54,8 @@ def receipt(key: BondKey, keys: Digests, *, is_held: bool = False) -> str:
 
     The node lists it after it has seen the key in a Secret. A restore of the datastore rolls back
     the Lease together with the Secrets. So if the Lease lists a receipt and the Secret is missing,
-    somebody has deleted the Secret. `is_held` gives a different receipt, for the copy of the key in
-    a held Secret.
+    somebody has deleted the Secret. `is_held` gives a different receipt, for a copy of the key that
+    waits in a separate Secret for a user's decision.
     """
     words = (*map(str, key), *(digest for _, digest in sorted(keys.items())), str(is_held))
     return hashlib.sha256(" ".join(words).encode()).hexdigest()[:12]
@@ -63,7 +63,10 @@ def receipt(key: BondKey, keys: Digests, *, is_held: bool = False) -> str:
 
 @dataclass(frozen=True, slots=True)
 class StoredPairing:
-    """The ledger's entry for a key that was both on this node's disk and in its Secret."""
+    """A node's record of a key that was both on its disk and in the key's Secret.
+
+    It is an entry of the `Ledger`, and contains the key's digests and origin, but not the key.
+    """
 
     # The digests of the key.
     keys: Digests
@@ -113,19 +116,20 @@ class Ledger:
     identities: Mapping[Address, StoredPairing] = field(default_factory=dict)
 
     def pairing_of(self, key: BondKey) -> StoredPairing | None:
-        """Return the entry for the key that this node last shared with a bond's Secret, or None.
+        """Return the digests and origin of the last key that both this node and a Secret contained.
 
-        If the device address is zero, the entry for the radio's identity key is returned.
+        `key` is the radio and device address of the bond. If the device address is zero, the entry
+        for the radio's identity key is returned. Returns None if the ledger has no such entry.
         """
         return self.identities.get(key[0]) if key[1] == Address.ZERO else self.stored.get(key)
 
     @property
     def bonds(self) -> frozenset[BondKey]:
-        """The radio and device address of each bond with a stored entry or a pairing record."""
+        """The radio and device address of each bond with a recorded key or pairing attempt."""
         return frozenset((*self.stored, *self.pairing_records))
 
     def without(self, bond: BondKey) -> Ledger:
-        """Return a copy of the ledger without the stored entry and the pairing record of a bond."""
+        """Return a copy of the ledger that records no saved key and no pairing for this bond."""
         stored = {key: pairing for key, pairing in self.stored.items() if key != bond}
         pairing_records = {
             key: pairing_record
@@ -137,7 +141,7 @@ class Ledger:
     def with_restored(self, bonds: Iterable[StoredBond]) -> Ledger:
         """Return a copy of the ledger that records these bonds as both on disk and in Secrets.
 
-        The pairing records of these bonds are dropped.
+        Any record of an attempt to pair these devices on these radios is dropped.
         """
         restored = {
             (bond.adapter, bond.device): StoredPairing(
@@ -153,5 +157,8 @@ class Ledger:
         return replace(self, stored={**self.stored, **restored}, pairing_records=pairing_records)
 
     def with_pairing_record(self, key: BondKey, pairing_record: PairingRecord) -> Ledger:
-        """Return a copy of the ledger in which this is the pairing record of the bond `key`."""
+        """Return a copy of the ledger that records an attempt to pair a device.
+
+        `key` is the address of the radio and of the device. An earlier record for them is replaced.
+        """
         return replace(self, pairing_records={**self.pairing_records, key: pairing_record})

@@ -89,7 +89,10 @@ def liken_reason(reason: str) -> str:
 
 
 def split_adapter(raw: RawObject) -> LikenAdapter | None:
-    """Return the members of an Adapter's status that only liken's Go operator defines, or None."""
+    """Return the members of an Adapter's status that only liken's Go operator defines.
+
+    These are `privacy`, `btmon` and `deletionRefused`. Returns None if none of them is set.
+    """
     liken, _ = section(LikenAdapter, raw, "status")
     return None if liken == LikenAdapter() else liken
 

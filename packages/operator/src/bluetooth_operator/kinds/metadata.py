@@ -1,4 +1,8 @@
-"""Parses the fields of a Kubernetes object's metadata that the operator uses."""
+"""Parses the fields of a Kubernetes object's metadata that the operator uses.
+
+The module also parses Bluetooth addresses, such as object names, and builds the precondition that
+limits a write to one version of an object.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Parses the ResourceClaims that use devices of this node, and marks their devices as evicting."""
+"""Parses the ResourceClaims that use devices of this node, and builds their status updates.
+
+An update gives a device the condition Evicting, to show that the claim's pods are being evicted.
+"""
 
 from __future__ import annotations
 

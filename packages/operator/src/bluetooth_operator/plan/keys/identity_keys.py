@@ -29,7 +29,11 @@ def _digests(world: World, radio: Address) -> Digests:
 
 @derived
 def identity_states(world: World) -> Mapping[Address, BondState]:
-    """Return the state of each identity key that the operator has written on this node."""
+    """Return, by radio, how the identity key on this node compares with the key in its Secret.
+
+    The `BondState` decides whether the key is kept, saved or replaced. Only the identity keys that
+    the operator has written on this node are included.
+    """
     return {radio: _state(world, radio) for radio in world.identities}
 
 
@@ -81,10 +85,11 @@ def identity_steps(world: World) -> Iterator[SaveBond | HoldBond]:
 
 
 def ledger_entries(world: World) -> dict[Address, StoredPairing]:
-    """Return the desired ledger entry for the identity key of each radio.
+    """Return what the ledger, this node's record of its keys, should store about identity keys.
 
-    An entry contains the digest of the key on this node, and the pairing number that the Secret had
-    when it last contained that key.
+    There is an entry for each radio whose identity key the operator has written on this node. It
+    contains the digest of that key, and the pairing number that the Secret had when it last
+    contained that key.
     """
     entries = {}
     for radio, state in identity_states(world).items():

@@ -41,12 +41,18 @@ def owned_bonds(world: World) -> Mapping[Address, Address | None]:
 
 @derived
 def _loaded(world: World) -> Mapping[BondKey, BondState]:
-    """Return the state of each bond that bluetoothd has loaded."""
+    """Return the `BondState` of the bonds that bluetoothd has loaded, by radio and device.
+
+    The state says how a key compares with its Secret, such as equal, newer or superseded.
+    """
     return {key: state for key, state in bond_states(world).items() if key in loaded_keys(world)}
 
 
 def _number(world: World, key: BondKey) -> int:
-    """Return the number of the recorded pairing that made a bond, or 0 if there is no record."""
+    """Return the number that orders the pairing which made a bond; a later pairing's is higher.
+
+    The number is from the record that this node wrote before the pairing, and is 0 without one.
+    """
     pairing_record = pairing_record_of(world, key)
     return pairing_record.number if pairing_record else 0
 

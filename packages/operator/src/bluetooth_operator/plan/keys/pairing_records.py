@@ -51,8 +51,10 @@ def local_keys(world: World) -> Mapping[BondKey, Digests]:
 def pairing_record_of(world: World, key: BondKey) -> PairingRecord | None:
     """Return the record of the pairing that made the present key of a bond on this node.
 
-    Returns None if this node has no such bond, if no pairing of the device is recorded, or if the
-    key already existed before the recorded pairing. If several records match, the latest counts.
+    The operator writes such a record just before it pairs a device, and names the PairingRequest in
+    it. Returns None if this node has no such bond, if no pairing of the device is recorded, or if
+    the key already existed before the recorded pairing. If several records match, the latest
+    counts.
     """
     adapter, device = key
     keys = local_keys(world).get(key)

@@ -51,10 +51,10 @@ def _modes(world: World) -> frozenset[str]:
 
 
 def desired(world: World) -> Privacy:
-    """Return the privacy setting with which bluetoothd should run on this node.
+    """Return the LE privacy mode with which bluetoothd should run, and the radios that use it.
 
-    If the radios need different modes, privacy is off. The present setting is kept while the node
-    serves no radio, or while the objects of a radio have not been listed.
+    If the radios of this node need different modes, privacy is off. The present setting is kept
+    while the node serves no radio, or while the Kubernetes objects of a radio have not been listed.
     """
     if not world.radios() or world.unread_radios():
         return world.privacy
@@ -63,10 +63,11 @@ def desired(world: World) -> Privacy:
 
 
 def records(world: World) -> Iterator[Annotate]:
-    """Yield the actions that annotate each Adapter with the privacy mode that its radio follows.
+    """Yield the actions that record in an Adapter's annotation which privacy mode it has adopted.
 
     A radio without `spec.privacy` can follow the mode of the node's other radios. The annotation is
-    removed when a user sets `spec.privacy`.
+    removed when a user sets `spec.privacy`. Nothing is yielded for an annotation that is already
+    correct, or while the radios need different modes.
     """
     if world.unread_radios() or len(_modes(world)) > 1:
         return

@@ -71,10 +71,11 @@ class BondState(Enum):
 
 @derived
 def bond_states(world: World) -> Mapping[BondKey, BondState]:
-    """Return the `BondState` of each bond on this node, by radio and device.
+    """Return for each bond on this node whether its key is to be kept, saved, replaced or removed.
 
-    A bond is included if the ledger lists it or this operator serves its radio. The bonds of a
-    radio whose Kubernetes objects have not been listed yet are left out.
+    The result maps the addresses of the radio and the device to a `BondState`. A bond is included
+    only if this operator serves its radio, or if the ledger (the node's record of its keys) lists
+    it. The bonds of a radio whose Kubernetes objects have not been listed yet are left out.
     """
     recorded = {key for key in world.ledger.bonds if key[0] not in world.unread_radios()}
     keys = (key for key in local_keys(world) if key in recorded or key[0] in world.radios())
@@ -83,7 +84,11 @@ def bond_states(world: World) -> Mapping[BondKey, BondState]:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KeyFacts:
-    """The facts from which `judge` derives the state of one key: the node's copy and the Secret."""
+    """The facts from which `judge` decides whether to keep, save, replace or remove one key.
+
+    They describe the key on this node and its origin, its Secret, and whether its Peripheral or
+    Adapter exists.
+    """
 
     # The digests of the key on this node.
     keys: Digests
@@ -101,7 +106,13 @@ class KeyFacts:
 
 
 def _state(world: World, key: BondKey) -> BondState:
-    """Return the state of a device's bond: the result of `judge`, corrected for special cases."""
+    """Return the `BondState` that decides whether a bond is kept, saved, replaced or removed.
+
+    The state comes from `judge`, with three corrections. A key that would be saved is DOUBTFUL if
+    this operator does not serve its radio. It is also DOUBTFUL if its Peripheral is being deleted,
+    and that deletion may come from a restored datastore snapshot. A doubtful bond without a key on
+    disk is FOREIGN.
+    """
     adapter, device = key
     peripheral = world.objects.peripherals.get(device)
     pairing_record = pairing_record_of(world, key)
@@ -129,10 +140,11 @@ def _state(world: World, key: BondKey) -> BondState:
 
 
 def judge(world: World, key: BondKey, copies: KeyFacts) -> BondState:
-    """Return the state of a device's key or a radio's identity key by comparing it with its Secret.
+    """Compare a key on this node with its Secret, and return the resulting `BondState`.
 
-    The first row of the decision table that applies gives the state. If no row applies, the state
-    is DOUBTFUL.
+    The state decides whether the key is kept, saved, replaced or removed. The key is a device's key
+    or a radio's identity key. The first row of the decision table that applies gives the state. If
+    no row applies, the state is DOUBTFUL.
     """
     keys = copies.keys
     pairing_record = copies.pairing_record
@@ -161,10 +173,11 @@ def judge(world: World, key: BondKey, copies: KeyFacts) -> BondState:
 
 
 def _is_of_this_history(world: World, key: BondKey, copies: KeyFacts) -> bool:
-    """Return whether the present datastore provably knows about a key on this node.
+    """Return whether the cluster's datastore provably was not restored to before a key was made.
 
-    For a key with a pairing record, the proof is that its PairingRequest exists. For any other key,
-    the proof is its receipt in the node's Lease.
+    If this node has recorded the pairing that made the key, the proof is that its PairingRequest
+    still exists. For any other key, the proof is that the node's Lease lists the key's hash (its
+    receipt).
     """
     if copies.pairing_record is not None:
         return _has_request(world, copies.pairing_record)
@@ -202,8 +215,9 @@ def _is_valid(world: World, key: BondKey, pairing_record: PairingRecord) -> bool
 def _was_unpaired(world: World, key: BondKey, pairing_record: PairingRecord | None) -> bool:
     """Return whether a bond's Secret is missing because it was deleted, and not lost in a restore.
 
-    That requires proof that the present datastore once contained the Secret: a receipt in the
-    node's Lease, or the PairingRequest of a pairing that began while the Secret existed.
+    That requires proof that the cluster's present datastore once contained the Secret. Either the
+    node's Lease lists the hash (the receipt) of the saved key, or the PairingRequest of a pairing
+    that began while the Secret existed is still there.
     """
     if pairing_record is None:
         return has_receipt(world, key)
@@ -213,7 +227,7 @@ def _was_unpaired(world: World, key: BondKey, pairing_record: PairingRecord | No
 
 
 def _is_behind(world: World, stored: StoredBond) -> bool:
-    """Return whether the Secret of a bond contains an earlier key than this node's disk.
+    """Return whether the Secret of a bond provably contains an earlier key than this node's disk.
 
     The caller has already found that the two keys differ, and that no recorded pairing has made the
     key on disk.
@@ -239,8 +253,9 @@ def _is_ahead(
 ) -> bool:
     """Return whether the Secret provably contains the key of a later pairing than this node's key.
 
-    The pairing numbers count only if the datastore knows about this node's key, through the
-    PairingRequest that made it or through its receipt in the Lease.
+    A later pairing has a higher number, but a restored datastore issues the same numbers again. So
+    the numbers count only if the PairingRequest that made this node's key still exists, or, for a
+    key without a recorded pairing, if the node's Lease lists the key's hash.
     """
     if pairing_record is not None:
         return stored.pairing >= pairing_record.number and _has_request(world, pairing_record)
@@ -249,21 +264,27 @@ def _is_ahead(
 
 
 def has_receipt(world: World, key: BondKey) -> bool:
-    """Return whether the Lease lists the key that this node last shared with a bond's Secret.
+    """Return whether this node's Lease lists the hash (the receipt) of a bond's last saved key.
 
-    If it does, the present datastore once contained that key. So the datastore was not restored to
-    a time before the key was saved.
+    That is the last key that both this node and the bond's Secret contained. If the Lease lists it,
+    the cluster's datastore was not restored to a time before the key was saved.
     """
     shared = world.ledger.pairing_of(key)
     return shared is not None and receipt(key, shared.keys) in world.receipts
 
 
 def _has_request(world: World, pairing_record: PairingRecord) -> bool:
-    """Return whether the PairingRequest of a pairing record still exists, in any phase."""
+    """Return whether the PairingRequest for which a recorded pairing was made still exists.
+
+    The request may be in any phase.
+    """
     return any(request.metadata.uid == pairing_record.request for request in world.objects.requests)
 
 
 @derived
 def held_receipts(world: World) -> frozenset[str]:
-    """Return the receipts (hashes) of the keys that wait in held Secrets for a user's decision."""
+    """Return the hashes (receipts) of the keys that wait for a user to adopt or discard them.
+
+    A node saves such a "held" key in a separate Secret if it cannot tell whether the key is valid.
+    """
     return frozenset(bond.held for bond in world.objects.held)

@@ -1,6 +1,8 @@
 """Builds the conditions of an Adapter that ask a user to decide about keys.
 
-They report foreign bonds, held keys, and changes that a restore of the datastore has undone.
+They report devices that were paired without a PairingRequest, keys of unknown validity that wait in
+separate Secrets, and changes that a restore of the datastore has undone. The module also builds the
+text that lists the host computer's own devices, which the operator leaves alone.
 """
 
 from __future__ import annotations
@@ -58,9 +60,11 @@ def key_conditions(world: World, radio: Address) -> Iterator[Condition]:
 
 
 def _held_keys(world: World, radio: Address) -> Iterator[str]:
-    """Yield the sentences that tell a user which keys of a radio are held, and how to decide.
+    """Yield the texts that tell a user which keys of a radio await a decision, and what to run.
 
-    One text covers the keys of the radio's devices, and another covers its identity key.
+    These "held" keys may or may not be valid, and stay in separate Secrets until the user adopts or
+    discards them. One text covers the keys of the radio's devices, and another covers its identity
+    key.
     """
     held = [bond for bond in world.objects.held if bond.adapter == radio]
     if devices := sorted({bond.device.dashes for bond in held if not bond.is_identity}):

@@ -1,6 +1,9 @@
-"""Derives what this node records about its keys: its ledger file and the receipts in its Lease.
+"""Derives what this node should record about its keys, and which leftover bond files to delete.
 
-`kinds.ledger` explains both.
+The ledger is a file on the node that records which keys were saved in Secrets and which pairings
+are in progress. The receipts are hashes of saved keys in the node's Lease, by which the node tells
+a deleted Secret from a Secret that a restore of the datastore has lost. `kinds.ledger` explains
+both.
 """
 
 from __future__ import annotations
@@ -18,7 +21,11 @@ from ..keys.states import BondState, bond_states, held_receipts
 
 @dataclass(frozen=True, slots=True)
 class DesiredStorage:
-    """The desired state of bluetoothd's storage directory: the ledger, and leftovers to delete."""
+    """The desired state of bluetoothd's storage directory.
+
+    It consists of the content of the ledger, the file in which this node records where its keys
+    came from, and of the bonds whose leftover files are to be deleted.
+    """
 
     # The ledger to write.
     ledger: Ledger
@@ -27,10 +34,11 @@ class DesiredStorage:
 
 
 def storage(world: World) -> DesiredStorage:
-    """Return the desired ledger, and the bonds whose leftover files are to be deleted.
+    """Return the desired content of the ledger, and the bonds with leftover files to delete.
 
-    The ledger records each bond whose key is also in its Secret. It drops finished pairing records,
-    and the bonds that this node no longer needs.
+    The ledger is the file in which this node records where its keys came from. It gets an entry for
+    each bond whose key is also in its Secret, and for the radios' identity keys. The records of
+    finished pairings are dropped, and so are the bonds that this node no longer needs.
     """
     ledger = world.ledger
     pairing_records = {
@@ -58,8 +66,10 @@ def storage(world: World) -> DesiredStorage:
 def receipts(world: World) -> frozenset[str]:
     """Return the receipts (hashes of keys) that this node should list in its Lease.
 
-    A receipt is added when an ordinary or a held Secret contains a key of this node. A receipt that
-    is already listed stays for as long as the state of a key on this node can depend on it.
+    A receipt proves later that the cluster's datastore once contained the key. It is added when a
+    Secret contains a key of this node, even if the key only waits there for a user's decision. A
+    receipt that is already listed stays for as long as a decision about a key on this node can
+    depend on it.
     """
     bonds = world.objects.bonds
     keys = local_keys(world)
@@ -80,10 +90,10 @@ def _in_state(world: World, wanted: BondState) -> list[BondKey]:
 
 
 def _is_needed(world: World, key: BondKey) -> bool:
-    """Return whether the ledger must keep its entries for a bond.
+    """Return whether the ledger, this node's record of its keys, must keep a bond's entries.
 
     It must while the key is on this node, while the bond is loaded on or belongs to a radio that
-    this operator serves, and while the objects that would show this have not been read.
+    this operator serves, and while the Kubernetes objects that would show this have not been read.
     """
     adapter, device = key
     if local_keys(world).get(key) or adapter in world.unread_radios():
@@ -93,16 +103,21 @@ def _is_needed(world: World, key: BondKey) -> bool:
 
 
 def _is_running(world: World, key: BondKey) -> bool:
-    """Return whether a pairing record's request is open, and its bond is not yet in a Secret."""
+    """Return whether the pairing that this node has recorded for a bond is still in progress.
+
+    It is while its PairingRequest is open, and the device's Secret does not yet contain a bond from
+    that request.
+    """
     request = world.ledger.pairing_records[key].request
     stored = world.objects.bonds.get(key[1])
     return request in open_requests(world) and not (stored and stored.request == request)
 
 
 def _is_used_up(world: World, key: BondKey) -> bool:
-    """Return whether a pairing record is obsolete: it has led to no bond, or the bond is saved.
+    """Return whether the record that this node wrote before pairing a device is obsolete.
 
-    Only a radio that is switched on shows this, so the result is False for any other radio.
+    It is if the pairing has led to no bond, or if the bond is saved in its Secret. Only a radio
+    that is switched on shows this, so the result is False for any other radio.
     """
     radio = world.radios().get(key[0])
     if radio is None or not radio.powered:

@@ -1,7 +1,9 @@
 """Plans when keys are loaded into bluetoothd, removed from this node, or held for a user.
 
-The action for each key follows from its `BondState`. The module `saving_to_secrets` plans the
-writes of the ordinary bond Secrets.
+A key of unknown validity is "held": it is saved in a separate Secret until a user adopts or
+discards it. The action for each key follows from its `BondState`. The module also plans the restart
+of bluetoothd for a new privacy setting, and the saving of the radios' identity keys. The module
+`saving_to_secrets` plans the writes of the ordinary bond Secrets.
 """
 
 from __future__ import annotations
@@ -38,9 +40,10 @@ from .radio_readiness import to_load
 def key_actions(world: World) -> Iterator[Action]:
     """Yield the actions that load, remove or hold keys, so that bluetoothd has the right bonds.
 
-    The actions also save identity keys, apply the privacy setting, and maintain the held Secrets.
-    Actions that restart bluetoothd wait until no pod uses a connected device. During a pairing,
-    only identity keys are handled.
+    To "hold" a key of unknown validity is to save it in a separate Secret until a user decides. The
+    actions also save identity keys, apply the privacy setting, and delete or re-encrypt the Secrets
+    of held keys. Actions that restart bluetoothd wait until no pod uses a connected device. During
+    a pairing, only identity keys are handled.
     """
     yield from identity_steps(world)
     if is_pairing(world):
@@ -67,7 +70,11 @@ def key_actions(world: World) -> Iterator[Action]:
 
 
 def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
-    """Yield the action that removes or holds one key on this node, if its state calls for one."""
+    """Yield the action, if any, that removes one key from this node or sets it aside for a user.
+
+    A key is removed if it is obsolete, or if a Secret contains it and its radio has left this node.
+    A key of unknown validity is saved in a separate Secret until a user decides.
+    """
     has_left = key[0] not in world.owned_adapters()
     stored = world.objects.bonds.get(key[1])
     match state:
@@ -90,7 +97,10 @@ def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
 
 
 def _remove(world: World, key: BondKey) -> Iterator[Unpair | RemoveFiles]:
-    """Yield the action that removes a bond: through bluetoothd if it is loaded, else from disk."""
+    """Yield the action that removes a bond: through bluetoothd if it is loaded, else from disk.
+
+    Nothing is yielded for a loaded bond while its radio is off.
+    """
     radio = world.radios().get(key[0])
     observed_versions = ObservedVersions.of(world, key[1])
     if key not in loaded_keys(world):
@@ -101,7 +111,10 @@ def _remove(world: World, key: BondKey) -> Iterator[Unpair | RemoveFiles]:
 
 
 def _held(world: World, key: BondKey) -> StoredBond:
-    """Return the content of the separate Secret that is to hold a doubtful key of this node."""
+    """Return the content of the separate Secret for a key of this node whose validity is unknown.
+
+    The key waits in that Secret until a user adopts or discards it.
+    """
     last = world.ledger.stored.get(key, StoredPairing({}))
     origin = pairing_record_of(world, key) or last
     name = receipt(key, local_keys(world)[key], is_held=True)
@@ -112,11 +125,12 @@ def _held(world: World, key: BondKey) -> StoredBond:
 
 
 def _keep(world: World, held: StoredBond) -> Iterator[Delete | SaveBond]:
-    """Yield the action that deletes an obsolete held Secret, or updates its encryption key.
+    """Yield the action that deletes a held Secret if it is obsolete, or else re-encrypts it.
 
-    A held key is obsolete if a PairingRequest has paired the device since. The pairing number alone
-    does not prove that, because a Secret from a backup can carry a number from another history of
-    the datastore. So the request must also still exist.
+    A held Secret stores a key of unknown validity until a user decides. It is re-encrypted only if
+    it does not use the current encryption key. It is obsolete if a PairingRequest has paired the
+    device since. The pairing number alone does not prove that, because a Secret from a backup can
+    carry a number from another history of the datastore. So the request must also still exist.
     """
     stored = world.objects.bonds.get(held.device)
     version = held.version

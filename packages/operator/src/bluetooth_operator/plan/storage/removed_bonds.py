@@ -101,9 +101,10 @@ def _is_in_use(world: World) -> bool:
 
 
 def _serves_the_node(world: World, device: Device) -> bool:
-    """Return whether programs of the node may be using a device.
+    """Return whether programs that run on the node itself, outside pods, may be using a device.
 
-    That is assumed for every device except the operator's input devices that only pods can use.
+    That is assumed for every device, except for an input device whose bond the operator has stored
+    and whose Peripheral does not set `spec.sharedWithNode`.
     """
     own: dict[Address, StoredBond | None] = {
         controller.address: controller.stored for controller in controllers(world)
@@ -136,9 +137,10 @@ def missing_bond_message(world: World, bond: StoredBond | None) -> str:
 
 
 def deadlines(world: World) -> Iterator[float]:
-    """Yield when each bond that another client has removed may be loaded again.
+    """Yield the times at which bonds that another client has removed may be loaded again.
 
-    The times are in seconds since the epoch.
+    The times are in seconds since the epoch. Only the bonds of input devices count, and a bond on
+    which the operator has given up is left out.
     """
     times = (reload_at(world, bond) for bond in removed_bonds(world))
     yield from (due for due in times if due is not None)

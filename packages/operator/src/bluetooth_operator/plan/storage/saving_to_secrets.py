@@ -1,6 +1,7 @@
-"""Plans the writes of the Secrets that store bonds.
+"""Plans the writes of the Secrets that store bonds, and explains why a bond cannot be saved.
 
-A Secret gets the complete files of a bond from the disk, and snapshots of the device's input nodes.
+A Secret gets the complete files of a bond from the disk, and the capabilities (snapshots) of the
+device's evdev nodes.
 """
 
 from __future__ import annotations
@@ -23,7 +24,10 @@ from ..keys.states import BondState, bond_states, has_receipt
 
 
 def secrets(world: World) -> Iterator[SaveBond]:
-    """Yield a `SaveBond` action for each bond whose Secret is missing or out of date.
+    """Yield the actions that create or update the missing or outdated Secrets of bonds.
+
+    A device is skipped if its Secret is unreadable or has not been fetched yet, or if its
+    Peripheral is being deleted. A missing Secret is created only if the Peripheral exists.
 
     The files on disk are normally used only while bluetoothd reports the device as bonded. After a
     failed restore the files exist without a bond, and they must not replace a complete Secret.
@@ -99,12 +103,13 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
 
 
 def _number(world: World, key: BondKey) -> int:
-    """Return the pairing number with which to save a key that has no pairing record.
+    """Return the pairing number to save with a key whose pairing this node has not recorded.
 
-    Normally that is the higher of the numbers in the ledger and in the Secret. But without a
-    receipt, the ledger's number may be from before a restore of the datastore, and could outrank a
-    pairing that was made after the restore. The key then counts as made just after the key that it
-    replaces.
+    The number orders the pairings of a device: a later pairing has a higher number. Normally the
+    result is the higher of the numbers in the node's ledger file and in the Secret. But unless the
+    node's Lease lists the hash of the last saved key, the ledger's number may be from before a
+    restore of the datastore, and could outrank a pairing that was made after the restore. The key
+    then counts as made just after the key that it replaces.
     """
     stored = world.objects.bonds.get(key[1])
     own = world.ledger.stored.get(key, StoredPairing({})).number
@@ -113,10 +118,11 @@ def _number(world: World, key: BondKey) -> int:
 
 
 def _made_with(pairing_record: PairingRecord | None, bond: StoredBond) -> StoredBond:
-    """Return the bond with the number, the namespace and the request from its pairing record.
+    """Return a copy of the bond that says which pairing and which PairingRequest have made it.
 
-    If another namespace already owns the device, only the number is set. Without a record, the bond
-    is returned unchanged.
+    The pairing number and the request's namespace and UID come from `pairing_record`, which the
+    operator wrote before the pairing. If another namespace already owns the device, only the number
+    is set. Without a record, the bond is returned unchanged.
     """
     if pairing_record is None:
         return bond

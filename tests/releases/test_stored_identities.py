@@ -11,7 +11,7 @@ from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
 from bluetooth_operator.bonds.identity import read_privacy, stored_identity
 from bluetooth_operator.plan.actions import SetPowered, SetPrivacy
 from bluetooth_operator.plan.plan import plan
-from bluetooth_operator.plan.radios.adapters import radio_problem
+from bluetooth_operator.plan.radios.not_ready_reasons import radio_problem
 from bluetooth_operator.world import Privacy
 from draplugin.kube import SECRETS
 

@@ -9,7 +9,8 @@ from bluetooth_operator.plan.claims.relay import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.controllers.blocking import devices_to_block
 from bluetooth_operator.plan.pairing.approval import approved_device
-from bluetooth_operator.plan.pairing.window import MAX_OPEN, desired_windows, has_to_wait
+from bluetooth_operator.plan.pairing.open_request_limit import MAX_OPEN, has_to_wait
+from bluetooth_operator.plan.pairing.window import desired_windows
 from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.world import Uninstall

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 from bluetooth_operator.act.kubelet.prepare import ControllerHandler
-from bluetooth_operator.claims.parameters_per_player import folder_of, parameters_of
+from bluetooth_operator.claims.by_request_folders import folder_of
+from bluetooth_operator.claims.parameters_per_player import parameters_of
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.plan.claims.relay import desired_state
 from draplugin import Allocation, ClaimRef, PreparedClaim, Refused

@@ -6,7 +6,7 @@ import pytest
 from bluetooth_operator.plan.actions import SetPowered, SetPrivacy
 from bluetooth_operator.plan.keys.privacy import conflict
 from bluetooth_operator.plan.plan import plan
-from bluetooth_operator.plan.radios.adapters import radio_problem
+from bluetooth_operator.plan.radios.not_ready_reasons import radio_problem
 from bluetooth_operator.world import Privacy
 from bluezclient import Address
 

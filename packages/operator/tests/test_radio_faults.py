@@ -16,8 +16,8 @@ from bluetooth_operator.observe.unresponsive_radios import Liveness, next_livene
 from bluetooth_operator.plan.actions import SetPowered, TakeDown
 from bluetooth_operator.plan.pairing import hints
 from bluetooth_operator.plan.plan import plan
-from bluetooth_operator.plan.radios.adapters import radio_problem
 from bluetooth_operator.plan.radios.node_problem import node_problem
+from bluetooth_operator.plan.radios.not_ready_reasons import radio_problem
 from bluetooth_operator.settings.validation import check
 from bluetooth_operator.world import RadioFaults
 from bluezclient import Availability, State

@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from bluetooth_operator.claims.combined_parameters import event_types
+from bluetooth_operator.claims.inputs_filter import event_types
 from bluetooth_operator.claims.parameters import AxisFilter, Parameters
 from bluetooth_operator.plan.actions import UpdateClaimNodes
 from bluetooth_operator.plan.claims import relay

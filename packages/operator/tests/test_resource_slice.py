@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator.plan.claims.resource_slice import devices
-from bluetooth_operator.plan.radios.adapters import radio_problem
+from bluetooth_operator.plan.radios.not_ready_reasons import radio_problem
 from bluetooth_operator.world import Uninstall
 from bluezclient import Address
 from draplugin import Device, Taint

@@ -8,10 +8,11 @@ import pytest
 from kubectl_bluetooth import __main__
 from kubectl_bluetooth.devices.claims import device_class
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.shared.diagnosis import changes, mounts
+from kubectl_bluetooth.shared.diagnosis import mounts
 from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload
 from kubectl_bluetooth.shared.diagnosis.containers import not_running
 from kubectl_bluetooth.shared.diagnosis.programs import Program
+from kubectl_bluetooth.shared.diagnosis.rename_warning import broken_by_rename
 from kubectl_bluetooth.shared.diagnosis.selection import Selection
 from kubectl_bluetooth.shared.diagnosis.selector_mismatch import (
     ATTRIBUTES,
@@ -21,7 +22,8 @@ from kubectl_bluetooth.shared.diagnosis.selector_mismatch import (
 )
 from kubectl_bluetooth.shared.objects import Condition, Peripheral
 from kubectl_bluetooth.shared.selectors import may_match
-from kubectl_bluetooth.workloads import mount_removal, patch
+from kubectl_bluetooth.workloads import mount_removal
+from kubectl_bluetooth.workloads.container_choice import container_of
 from kubectl_bluetooth.workloads.selection_change import combined
 from kubectl_bluetooth.workloads.template import Requirements, knows_order_paired, template
 
@@ -220,7 +222,7 @@ def test_which_container_gets_the_claim(workload, annotations, stated, chosen):
     pod = {"metadata": {"annotations": annotations}, "spec": {"containers": containers}}
     metadata = {"name": workload, "namespace": "n"}
     item = {"kind": "Deployment", "metadata": metadata, "spec": {"template": pod}}
-    assert patch.container_of(item, "", stated)["name"] == chosen
+    assert container_of(item, "", stated)["name"] == chosen
 
 
 # -- selectors
@@ -363,5 +365,5 @@ def test_a_rename_breaks_only_a_workload_that_selects_by_the_name(by_name, new_n
     now = replace(
         cluster_with(PAD), templates={f"games/{made['metadata']['name']}": made}, is_partial=True
     )
-    broken = changes.broken_by_rename(now, "a0-00-00-00-00-00", new_name)
+    broken = broken_by_rename(now, "a0-00-00-00-00-00", new_name)
     assert [it.workload for it in broken] == [GAME] * is_broken

@@ -7,6 +7,7 @@ import stat
 import pytest
 from kubectl_bluetooth.keys.adopt import adopt
 from kubectl_bluetooth.keys.backup import backup
+from kubectl_bluetooth.keys.key_comparison import has_same_key
 from kubectl_bluetooth.keys.restore import restore
 from kubectl_bluetooth.keys.stored import (
     BLOCKED,
@@ -16,7 +17,6 @@ from kubectl_bluetooth.keys.stored import (
     PAIRING,
     RADIO,
     REQUEST,
-    has_same_key,
     new_secret,
 )
 from kubectl_bluetooth.kubectl import Kubectl

@@ -5,8 +5,9 @@ import json
 
 import pytest
 from kubectl_bluetooth.keys import backup, backup_files
+from kubectl_bluetooth.keys.key_comparison import has_same_key
 from kubectl_bluetooth.keys.restore_plan import Restore, Step
-from kubectl_bluetooth.keys.stored import BLOCKED, Objects, has_same_key
+from kubectl_bluetooth.keys.stored import BLOCKED, Objects
 from kubectl_bluetooth.problem import Problem
 
 RADIO, PAD, KEY = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12", "[LinkKey]\nKey=11\n"

@@ -8,8 +8,6 @@ limit. It turns refusals and errors of the API server into error pages.
 from __future__ import annotations
 
 import logging
-from collections import deque
-from dataclasses import dataclass, field
 
 from aiohttp import web
 from aiohttp.typedefs import Handler
@@ -18,6 +16,7 @@ from draplugin.kube import ApiError, Forbidden, Invalid, NotFound, Object
 from . import logins
 from .origins import check_origin, encrypted_address
 from .pages import CLUSTER, Refusal, page
+from .rate_limits import ATTEMPTS, WRITES
 
 COOKIE = "bluetooth-login"
 # A second cookie for logins over plain HTTP. Without TLS, a page cannot replace a cookie that it
@@ -36,30 +35,6 @@ HEADERS = {
     "Cache-Control": "no-store",
 }
 _log = logging.getLogger(__name__)
-
-
-@dataclass
-class Limit:
-    """A rate limiter that allows `each` events a minute for one key, and `total` for all keys."""
-
-    each: int
-    total: int
-    _events: deque[tuple[float, str]] = field(default_factory=deque)
-
-    def count(self, key: str, now: float) -> None:
-        """Record an event for a key, or raise Refusal with status 429 if a limit is reached."""
-        while self._events and not 0 <= now - self._events[0][0] < 60:
-            self._events.popleft()
-        own = sum(other == key for _, other in self._events)
-        if own >= self.each or len(self._events) >= self.total:
-            raise Refusal(429, "Too many attempts", "Wait a minute, and try again.")
-        self._events.append((now, key))
-
-
-# Limits the attempts to log in, by the client's IP address.
-ATTEMPTS = web.AppKey("attempts", Limit)
-# Limits the changes, by login.
-WRITES = web.AppKey("writes", Limit)
 
 
 def _session(request: web.Request) -> str:

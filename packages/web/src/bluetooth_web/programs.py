@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -20,6 +20,7 @@ from kubectl_bluetooth.shared.diagnosis import changes
 from kubectl_bluetooth.shared.diagnosis import programs as shared
 from kubectl_bluetooth.shared.diagnosis.cluster import Cluster as Objects
 from kubectl_bluetooth.shared.diagnosis.cluster import Workload
+from kubectl_bluetooth.shared.diagnosis.rename_warning import broken_by_rename
 from kubectl_bluetooth.shared.diagnosis.selection import Selection
 from kubectl_bluetooth.shared.diagnosis.steps import Step, diagnose
 from kubectl_bluetooth.shared.workloads import LABEL, RESTARTER
@@ -144,24 +145,7 @@ class Program:
 
     def needs_name(self, controller: Controller, new_name: str) -> bool:
         """Return whether renaming a controller would stop the workload's claim from matching it."""
-        return self.known in changes.broken_by_rename(self.objects, controller.name, new_name)
-
-
-def next_steps(
-    programs: Iterable[Program], controller: Controller
-) -> tuple[list[Program], list[Program]]:
-    """Return two lists of the workloads that could take a free controller after a restart.
-
-    The page offers to restart the workloads in the first list, whose claims match the controller.
-    The workloads in the second list have room for it, but the page cannot restart them. Both lists
-    are empty if the controller is not free.
-    """
-    known = list(programs) if controller.is_free else []
-    offered = [program for program in known if program.may_restart and program.wants(controller)]
-    others = [
-        program for program in known if not program.may_restart and program.has_room_for(controller)
-    ]
-    return offered, others
+        return self.known in broken_by_rename(self.objects, controller.name, new_name)
 
 
 def _restarted_at(item: Object) -> float:

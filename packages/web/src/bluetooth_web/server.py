@@ -10,9 +10,10 @@ from aiohttp import web
 from draplugin.kube import Api
 
 from .cluster import Cluster
-from .guard import ATTEMPTS, HEADERS, MAX_BODY, WRITES, Limit, guard
+from .guard import HEADERS, MAX_BODY, guard
 from .pages import CLUSTER
 from .programs import PROGRAMS, Programs
+from .rate_limits import ATTEMPTS, WRITES, Limit
 from .routes import routes
 from .settings import Settings
 from .streams import STREAMS

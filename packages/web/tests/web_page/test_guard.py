@@ -6,8 +6,8 @@ from functools import partial
 
 import pytest
 from bluetooth_web.cluster import Cluster
-from bluetooth_web.guard import Limit
 from bluetooth_web.pages import Refusal
+from bluetooth_web.rate_limits import Limit
 from bluetooth_web.server import application
 from draplugin.kube import SECRETS, Forbidden, Invalid, NotFound, Unavailable
 

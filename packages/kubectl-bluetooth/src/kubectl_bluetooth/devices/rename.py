@@ -7,7 +7,7 @@ from dataclasses import replace
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
 from ..read_cluster import read_if_used
-from ..shared.diagnosis.changes import broken_by_rename
+from ..shared.diagnosis.rename_warning import broken_by_rename
 from ..shared.diagnosis.selection import Selection
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..shared.text import folded, readable

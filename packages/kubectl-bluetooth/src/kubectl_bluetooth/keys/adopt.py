@@ -15,7 +15,9 @@ from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..shared.objects import PERIPHERALS, name_of, parse_address
 from ..terminal import Terminal
 from . import stored
+from .key_comparison import has_same_key
 from .stored import BLOCKED, HELD, IDENTITY, RADIO
+from .which_namespace import operator_namespace
 
 
 def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, yes: bool) -> int:
@@ -30,7 +32,7 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
     stays blocked. Returns the exit status.
     """
     terminal.wait()
-    kubectl = kubectl.without_namespace().with_namespace(stored.operator_namespace(kubectl))
+    kubectl = kubectl.without_namespace().with_namespace(operator_namespace(kubectl))
     cluster = stored.read(kubectl, stored.served_kinds(kubectl) & {PERIPHERALS})
     secrets = cluster.secrets
     held = sorted(name for name in secrets if stored.role(name) == "held")
@@ -49,7 +51,7 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
     present = secrets.get(bond["metadata"]["name"])
     is_identity = stored.role(bond["metadata"]["name"]) == "identity"
     key = f"identity key of radio {address}" if is_identity else f"key of {address}"
-    is_replaced = present is not None and not stored.has_same_key(bond, present)
+    is_replaced = present is not None and not has_same_key(bond, present)
     question = f"Delete the held {key}?" if discard else f"Replace the {key}?"
     if (discard or is_replaced) and not (
         yes or terminal.confirm(question, f"{question} Add --yes.")
@@ -96,12 +98,7 @@ def _keep_block(
         name = peripheral["metadata"]["name"]
         patch = json.dumps({"spec": {"trusted": False}})
         kubectl.run("patch", PERIPHERALS, name, "--type=merge", f"--patch={patch}")
-    elif (
-        was_blocked
-        and not is_blocked
-        and present is not None
-        and stored.has_same_key(bond, present)
-    ):
+    elif was_blocked and not is_blocked and present is not None and has_same_key(bond, present):
         kubectl.run(
             "annotate", "secret", present["metadata"]["name"], f"{BLOCKED}=true", "--overwrite"
         )

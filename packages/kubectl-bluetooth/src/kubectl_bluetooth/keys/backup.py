@@ -13,6 +13,7 @@ from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..terminal import Terminal
 from . import stored
 from .stored import BLOCKED, KEY, Objects
+from .which_namespace import operator_namespace
 
 
 def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
@@ -27,7 +28,7 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
     if file != "-" and path.exists() and not (force and path.is_file()):
         raise Problem(f"{path} exists. Choose another name, or replace a file with --force.", USAGE)
     terminal.wait()
-    namespace = stored.operator_namespace(kubectl)
+    namespace = operator_namespace(kubectl)
     kubectl = kubectl.without_namespace()
     items = contents(stored.read(kubectl.with_namespace(namespace), stored.served_kinds(kubectl)))
     secrets = [item for item in items if item["kind"] == "Secret"]

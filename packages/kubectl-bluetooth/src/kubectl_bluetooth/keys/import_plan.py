@@ -14,6 +14,7 @@ from ..kubectl import Object
 from ..shared.objects import GROUP
 from . import stored
 from .bluez_folder import Bond
+from .key_comparison import has_same_key
 from .stored import BLOCKED, IDENTITY, RADIO, Objects
 
 # The kinds of device that keep working on the node by default. "input" is included because an input
@@ -103,7 +104,7 @@ def _add_radio(
     secret = _secret(name, {IDENTITY: radio}, {"identity": identity})
     if name not in cluster.secrets:
         new.secrets[name] = secret
-    elif not stored.has_same_key(secret, cluster.secrets[name]):
+    elif not has_same_key(secret, cluster.secrets[name]):
         return [f"The cluster keeps its own identity key of radio {radio}."]
     is_known = _exists(cluster, cluster.adapters, f"identity-{radio}")
     if privacy and not is_known:

@@ -13,6 +13,7 @@ from ..shared.objects import address_of, name_of
 from ..terminal import Terminal
 from . import bluez_folder, import_plan
 from .bluez_folder import CONFIG, FOLDER, Bond
+from .import_keyboard_sharing import devices_to_share
 from .restore_plan import Restore
 from .target import Target
 
@@ -70,7 +71,7 @@ def import_bonds(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if asks and not options.chosen and not (bonds := _choose(terminal, bonds)):
         terminal.say("Nothing was changed.")
         return UNFINISHED
-    shared = _shared(terminal, bonds, options.share, asks)
+    shared = devices_to_share(terminal, bonds, options.share, asks)
     new, notes = import_plan.objects(
         bonds, shared, folder.identities, privacy, target.objects, present
     )
@@ -117,30 +118,3 @@ def _choose(terminal: Terminal, bonds: Sequence[Bond]) -> list[Bond]:
         if answer in ("n", "no", "none") or words <= by_number.keys():
             return [bond for number, bond in by_number.items() if number in words]
         terminal.say(f"The numbers are 1 to {len(bonds)}.")
-
-
-def _shared(
-    terminal: Terminal, bonds: Sequence[Bond], share: Sequence[str], asks: bool
-) -> set[str]:
-    """Return the addresses of the imported devices whose input the node itself keeps receiving.
-
-    The input of the other devices reaches only pods.
-
-    `share` lists the devices if it is not empty. By default they are the keyboards, mice and
-    unidentified input devices that are not blocked. With `asks`, the user can decline each of them.
-    """
-    if share:
-        return set(map(name_of, share))
-    return {
-        bond.device
-        for bond in bonds
-        if bond.kind in import_plan.USED_BY_NODE
-        and not bond.is_blocked
-        and not (asks and _is_declined(terminal, bond))
-    }
-
-
-def _is_declined(terminal: Terminal, bond: Bond) -> bool:
-    """Ask whether a device should keep working on the node, and return True if the user says no."""
-    question = f"Should {bond.label} go on working on the node, and not only in pods? [Y/n]"
-    return terminal.ask(question).lower() in ("n", "no")

@@ -19,6 +19,7 @@ from typing import Literal
 from ..kubectl import Object
 from ..shared.text import readable
 from . import stored
+from .key_comparison import has_same_key
 from .stored import BLOCKED, Objects
 
 _WHAT = {
@@ -127,7 +128,7 @@ class Restore:
             secret = stored.annotated(secret, {BLOCKED: "true"})
         if present is None:
             yield Step(f"{self.verb} {what}", "create", secret)
-        elif role in ("held", "spec") or stored.has_same_key(secret, present):
+        elif role in ("held", "spec") or has_same_key(secret, present):
             return
         elif address in self.replaced:
             yield Step(f"REPLACE {what}, which the cluster then loses", "replace", secret, present)

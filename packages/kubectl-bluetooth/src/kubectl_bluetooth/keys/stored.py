@@ -10,14 +10,12 @@ The module also reads the Adapters and Peripherals, because a backup contains th
 
 from __future__ import annotations
 
-import base64
 import json
 import re
 from dataclasses import dataclass, field
 from typing import Literal
 
 from ..kubectl import Kubectl, KubectlError, Object
-from ..problem import USAGE, Problem
 from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS
 
 NAMESPACE = "bluetooth-system"
@@ -138,52 +136,6 @@ def is_blocked(peripheral: Object | None, secret: Object | None) -> bool:
     if peripheral is not None:
         return (peripheral.get("spec") or {}).get("trusted") is False
     return secret is not None and marks(secret, "annotations").get(BLOCKED) == "true"
-
-
-def has_same_key(one: Object, other: Object) -> bool:
-    """Return whether two Secrets are known to store the same key for the same radio.
-
-    Each write encrypts a key differently. So if either Secret is encrypted, the two count as the
-    same only if their data is identical or if they name the same PairingRequest.
-    """
-    if marks(one, "labels").get(RADIO) != marks(other, "labels").get(RADIO):
-        return False
-    if KEY in marks(one, "labels") | marks(other, "labels"):
-        requests = {marks(secret, "annotations").get(REQUEST) for secret in (one, other)}
-        return one["data"] == other["data"] or (len(requests) == 1 and None not in requests)
-    return bool(_keys(one) & _keys(other))
-
-
-def _keys(secret: Object) -> set[bytes]:
-    """Return the link and long-term keys, or the radio's identity key, in an unencrypted Secret.
-
-    The identity key of a device is left out. It cannot tell two bonds apart, because a device keeps
-    it through all pairings (BlueZ, doc/settings-storage.txt).
-    """
-    data = secret.get("data") or {}
-    text = base64.b64decode(data.get("info") or data.get("identity") or "")
-    of_pairing = rb"(?m)^(?:\[\w*L(?:ink|ongTerm)Key\][^[]*?^|IdentityResolving)Key=(\w+)"
-    return {key.upper() for key in re.findall(of_pairing, text)}
-
-
-def operator_namespace(kubectl: Kubectl) -> str:
-    """Return the namespace in which the operator stores its Secrets.
-
-    This is the value of --namespace, or else the namespace of the operator's DaemonSet. It is
-    bluetooth-system if there is no such DaemonSet or the user may not list it. Raises Problem if
-    several operators are installed.
-    """
-    if kubectl.namespace:
-        return kubectl.namespace
-    try:
-        found = sorted(item["metadata"]["namespace"] for item in kubectl.items(*OPERATORS))
-    except KubectlError as error:
-        if error.reason != "Forbidden":
-            raise
-        return NAMESPACE
-    if len(found) > 1:
-        raise Problem(f"There are operators in {', '.join(found)}. Add --namespace.", USAGE)
-    return found[0] if found else NAMESPACE
 
 
 def served_kinds(kubectl: Kubectl) -> set[str]:

@@ -14,6 +14,7 @@ from ..terminal import Terminal
 from . import stored
 from .restore_plan import Step
 from .stored import Objects
+from .which_namespace import operator_namespace
 
 _KINDS = {"Adapter": ADAPTERS, "Peripheral": PERIPHERALS, "Secret": "secrets"}
 
@@ -33,7 +34,7 @@ class Target:
     def read(cls, kubectl: Kubectl) -> Self:
         """Find the operator's namespace, and read the cluster's Adapters, Peripherals and keys."""
         everywhere = kubectl.without_namespace()
-        there = everywhere.with_namespace(stored.operator_namespace(kubectl))
+        there = everywhere.with_namespace(operator_namespace(kubectl))
         kinds = stored.served_kinds(everywhere)
         return cls(there, stored.read(there, kinds), {ADAPTERS, PERIPHERALS} <= kinds)
 

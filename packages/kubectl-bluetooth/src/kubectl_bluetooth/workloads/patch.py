@@ -8,44 +8,15 @@ from contextlib import suppress
 from ..kubectl import Object
 from ..problem import USAGE, Problem
 from ..shared.diagnosis.cluster import CONTAINER_ANNOTATION, Workload, annotations_of
-from ..shared.diagnosis.programs import DEFAULT_CONTAINER, container_named_after
 from ..shared.objects import GROUP
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
+from .container_choice import claim_names, claims_of_container
 from .template import is_made_for
 
 # The annotation in which a workload stores the strategy that it had before the first `use`, as
 # JSON.
 BEFORE = f"{GROUP}/before-use"
 _RECREATE = {"type": "Recreate", "rollingUpdate": None}
-
-
-def container_of(item: Object, wanted: str, stated_before: str = "") -> Object:
-    """Choose the container of a workload that gets the claim for controllers, and return it.
-
-    The first of these that exists is chosen: the container `wanted`, the container that the pods'
-    annotation names or that already uses the claim, the container `stated_before` from an earlier
-    `use --container`, kubectl's default container, the container that is named after the workload,
-    and the first container. Raises Problem if `wanted` is given and does not exist.
-    """
-    pod = item["spec"]["template"]
-    names = [container["name"] for container in pod["spec"]["containers"]]
-    if wanted and wanted not in names:
-        raise Problem(f"There is no container {wanted}. These exist: {', '.join(names)}.", USAGE)
-    annotations = annotations_of(pod)
-    preferred = (
-        wanted,
-        annotations.get(CONTAINER_ANNOTATION),
-        *(
-            container["name"]
-            for container in pod["spec"]["containers"]
-            if OWN_CLAIM in _claim_names(container)
-        ),
-        stated_before,
-        annotations.get(DEFAULT_CONTAINER),
-        container_named_after(Workload.of(item), names),
-    )
-    chosen = next((name for name in preferred if name in names), names[0])
-    return dict(pod["spec"]["containers"][names.index(chosen)])
 
 
 def merged(first: Object, second: Object) -> Object:
@@ -127,7 +98,9 @@ def without_use(item: Object) -> Object:
         {
             "name": container["name"],
             "resources": {
-                "claims": [claim for claim in _claims(container) if claim["name"] != OWN_CLAIM]
+                "claims": [
+                    claim for claim in claims_of_container(container) if claim["name"] != OWN_CLAIM
+                ]
             },
         }
         for container in pod["containers"]
@@ -162,9 +135,9 @@ def _pod(item: Object, annotations: dict[str, str], template: str, container: st
     }
     containers = []
     for present in pod["spec"]["containers"]:
-        if (needs_claim := present["name"] == container) != (OWN_CLAIM in _claim_names(present)):
+        if (needs_claim := present["name"] == container) != (OWN_CLAIM in claim_names(present)):
             # A patch replaces this list as a whole.
-            claims = [claim for claim in _claims(present) if claim["name"] != OWN_CLAIM]
+            claims = [claim for claim in claims_of_container(present) if claim["name"] != OWN_CLAIM]
             claims += [{"name": OWN_CLAIM}] * needs_claim
             containers.append({"name": present["name"], "resources": {"claims": claims or None}})
     entries = pod["spec"].get("resourceClaims", ())
@@ -173,14 +146,6 @@ def _pod(item: Object, annotations: dict[str, str], template: str, container: st
     entry = [] if existing == wanted else [wanted or {"name": OWN_CLAIM, "$patch": "delete"}]
     spec = {"containers": containers, "resourceClaims": entry}
     return {"spec": {"template": {"metadata": {"annotations": changed}, "spec": spec}}}
-
-
-def _claims(container: Object) -> list[Object]:
-    return list(container.get("resources", {}).get("claims", ()))
-
-
-def _claim_names(container: Object) -> list[str]:
-    return [claim["name"] for claim in _claims(container)]
 
 
 def _pruned(patch: Object) -> Object:

@@ -41,6 +41,7 @@ from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
 from . import mount_removal, patch, restart_permission, rollout, selection_change
+from .container_choice import container_of
 from .mount_removal import still_privileged
 from .restart_permission import Step
 from .target import named_controllers, workload_and_devices
@@ -149,7 +150,7 @@ def _goal(
         by_pairing=knows_order_paired(now),
     )
     wanted = template(program.workload, requirements)
-    container = patch.container_of(item, options.container, program.stated_container)
+    container = container_of(item, options.container, program.stated_container)
     wanted["metadata"]["annotations"] = _marks(program, wanted, container["name"], options)
     with_udev = mounts.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
     collisions = mounts.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)

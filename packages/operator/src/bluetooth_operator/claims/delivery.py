@@ -11,10 +11,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 import inputid
-from draplugin import DeviceNode, Mount, Prepared
+from draplugin import DeviceNode
 from uinputrelay import NodeState, main_part
 
-from .. import names
 from .classes import node_classes
 from .parameters import JOYDEV, NAMES, RUMBLE, UDEV, Parameters
 
@@ -23,7 +22,6 @@ from .parameters import JOYDEV, NAMES, RUMBLE, UDEV, Parameters
 NODE_MODE = 0o666
 JOYSTICK_PATH = "/dev/input/js"
 BY_REQUEST = "/dev/input/by-request"
-BY_NUMBER = "/dev/char"
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,23 +64,6 @@ def delivery(
             paths = (f"{BY_REQUEST}/{folder}/{name}{suffix}" for folder in folders if folder)
             nodes += (replace(node, path=path) for path in paths)
     return Delivery(tuple(nodes), entries, not parameters.host_users)
-
-
-def for_user_namespace(device: Prepared) -> Prepared:
-    """Return a prepared device whose nodes a pod with a user namespace can open.
-
-    In a user namespace, the runtime mounts the host's node with the same path, which only root may
-    open (runc, issue 2121). So the relay's openable copy of each node is mounted at that path
-    instead. The device nodes are still needed for access through the device cgroup. They move to
-    /dev/char, where udev keeps a link to each node on the host.
-    """
-    numbered = [(f"{node.major}:{node.minor}", node) for node in device.device_nodes]
-    mounts = (
-        Mount(f"{names.OPENABLE_NODES}/{number}", node.path, ("ro", "nosuid", "bind"))
-        for number, node in numbered
-    )
-    nodes = {number: replace(node, path=f"{BY_NUMBER}/{number}") for number, node in numbered}
-    return replace(device, device_nodes=tuple(nodes.values()), mounts=(*device.mounts, *mounts))
 
 
 def device_nodes(mirrors: Iterable[NodeState]) -> tuple[DeviceNode, ...]:

@@ -1,22 +1,21 @@
-"""Computes the player number and the folder names of each controller in a claim.
+"""Computes the parameters of each controller in a claim, such as its player number.
 
-A request of a claim can be allocated several controllers. For example, a request named "pads" for
-two controllers gets the folders pads-1 and pads-2 in /dev/input/by-request, and consecutive player
-numbers. Both follow from a controller's place, which is its position within its request.
+A request of a claim can be allocated several controllers. For example, a request for two gamepads
+gets two consecutive player numbers. They follow from a controller's place, which is its position
+within its request. A claim with admin access gets no rumble and no lights.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from draplugin import Allocation, Claim, Refused
+from draplugin import Allocation, Claim
 from draplugin.parameters import parameters_for
 from uinputrelay.lights import PLAYERS
 
 from ..names import MEDIA_SUFFIX
-from .delivery import BY_REQUEST
-from .parameters import NAMES, Lights, Parameters
+from .parameters import Lights, Parameters
 
 
 def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Claim:
@@ -53,84 +52,17 @@ def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:
     return replace(parameters, lights=replace(parameters.lights, player=player))
 
 
-def folder_of(claim: Claim, allocation: Allocation) -> str:
-    """Return the name of a controller's folder in /dev/input/by-request.
-
-    The result is empty unless the parameter `discovery` contains `names`. Raises Refused if two
-    requests of the claim would get the same folder.
-    """
-    if NAMES not in parameters_of(claim, allocation).discovery:
-        return ""
-    folder = _folder(claim, allocation)
-    for other in claim.allocations:
-        if other.request != allocation.request and _folder(claim, other) == folder:
-            raise Refused(
-                f"discovery: requests {allocation.request} and {other.request} would both have the"
-                f" name {folder}. Rename one of them.",
-                "InvalidParameters",
-            )
-    return folder
-
-
-def numbered_folder_of(claim: Claim, allocation: Allocation) -> str:
-    """Return a second folder name, such as "pads-1", for the only controller of a request.
-
-    The controller gets it if another alternative of the request allows several controllers, and no
-    controller of the claim uses that name already. Otherwise the result is an empty string.
-    """
-    name = allocation.request.partition("/")[0]
-    options = claim.resource_claim.spec.devices.options if claim.resource_claim else ()
-    specs = (spec for option, spec in options if option.startswith(f"{name}/"))
-    is_due = any(spec.count > 1 or spec.allocation_mode == "All" for spec in specs)
-    is_free = all(_folder(claim, other) != f"{name}-1" for other in claim.allocations)
-    return f"{name}-1" if is_due and is_free and folder_of(claim, allocation) else ""
-
-
-def sdl_order(claim: Claim, gamepads: Collection[str]) -> dict[str, str]:
-    """Return the environment variable that makes SDL open a claim's gamepads in player order.
-
-    Without SDL_JOYSTICK_DEVICE, SDL uses the order in which the relay has created their mirrors.
-    SDL's documentation says that commas separate the paths, but
-    src/joystick/linux/SDL_sysjoystick.c splits at colons. The result is empty unless a gamepad has
-    both the parameter `order` and a folder in /dev/input/by-request.
-    """
-    requests = [allocation.request for allocation in claim.allocations]
-    ordered = sorted(
-        (requests.index(allocation.request), place_of(claim, allocation), folder)
-        for allocation in claim.allocations
-        if allocation.device in gamepads
-        and parameters_of(claim, allocation).order
-        and (folder := folder_of(claim, allocation))
-    )
-    paths = ":".join(f"{BY_REQUEST}/{folder}/joystick" for *_, folder in ordered)
-    return {"SDL_JOYSTICK_DEVICE": paths} if paths else {}
-
-
 def place_of(claim: Claim, allocation: Allocation) -> int:
     """Return the position of a controller among the controllers of its request, counted from 0.
 
     With the order `connected` or `paired`, that is its position in the claim, which `in_order` has
     sorted. Otherwise the controllers are counted by address.
     """
-    devices = _devices(claim, allocation)
+    devices = devices_of_request(claim, allocation)
     is_given = parameters_for(claim, allocation, Parameters).puts_connected_first
     return (devices if is_given else sorted(devices)).index(allocation.device)
 
 
-def _folder(claim: Claim, allocation: Allocation) -> str:
-    """Return a controller's folder name: the name of its request, with a number if needed."""
-    name = allocation.request.partition("/")[0]
-    is_one = len(_devices(claim, allocation)) == 1 and not _takes_all(claim, allocation)
-    return name if is_one else f"{name}-{place_of(claim, allocation) + 1}"
-
-
-def _takes_all(claim: Claim, allocation: Allocation) -> bool:
-    options = claim.resource_claim.spec.devices.options if claim.resource_claim else ()
-    return any(
-        name == allocation.request and spec.allocation_mode == "All" for name, spec in options
-    )
-
-
-def _devices(claim: Claim, allocation: Allocation) -> list[str]:
+def devices_of_request(claim: Claim, allocation: Allocation) -> list[str]:
     """Return the names of all devices that belong to the same request as this allocation."""
     return [other.device for other in claim.allocations if other.request == allocation.request]

@@ -25,8 +25,9 @@ from uinputrelay.lights import PLAYERS
 
 from .. import names
 from ..kinds.formats import FORMAT, format_problem
-from .delivery import BY_NUMBER, JOYSTICK_PATH, Delivery
+from .delivery import JOYSTICK_PATH, Delivery
 from .parameters import Parameters
+from .user_namespace import BY_NUMBER
 
 ADDRESS = "address"
 PARAMETERS = "parameters"

@@ -42,8 +42,8 @@ from .controllers.le_repairs import has_failed
 from .controllers.unpairing import is_being_unpaired, unpair
 from .events import peripheral_events
 from .keys.pairing_records import is_pairing, open_requests, pairing_record_of
-from .radios.adapters import radio_problem
 from .radios.faults import not_responding
+from .radios.not_ready_reasons import radio_problem
 from .radios.restart_pending import waiting_reset, waiting_restart
 from .storage.radio_readiness import is_starting, to_load
 from .storage.removed_bonds import missing_bond_message

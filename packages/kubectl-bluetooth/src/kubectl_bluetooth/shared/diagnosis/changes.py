@@ -4,29 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..text import readable
-from .cluster import Cluster, Controller, as_attribute, options, requests
+from .cluster import Cluster, Controller, options, requests
 from .programs import Program, allocated_to, our_claims, programs
 from .selector_mismatch import expressions, fits
 from .shortage import can_get
-
-
-def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
-    """Return the workloads whose claims match a device now, but would not match it after a rename.
-
-    `device` is the name of the Peripheral. `name` is its new alias or, if the alias is removed, the
-    name that the device reports.
-    """
-    renamed = cluster.with_attribute("name", as_attribute(readable(name)), device)
-    before = controller_of(cluster, device)
-    after = controller_of(renamed, device)
-    if before is None or after is None:
-        return []
-    return [
-        program
-        for program in programs(cluster)
-        if wants(cluster, program, before) and not wants(renamed, program, after)
-    ]
 
 
 def controller_of(cluster: Cluster, device: str) -> Controller | None:

@@ -12,33 +12,25 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from bluezclient import Address, AddressError
+from bluezclient import Address
 from draplugin import Allocation, Claim, ClaimRef, DeviceHealth, Mount, Prepared, Refused
 from draplugin.driver.cdi import DEFAULT_DIRECTORY
 from draplugin.parameters import parameters_for
 
 from ... import names
-from ...claims.classes import input_classes
+from ...claims.by_request_folders import folder_of, numbered_folder_of
 from ...claims.delivery import delivery, joysticks
 from ...claims.parameters import PAIRED, RUMBLE, Parameters
-from ...claims.parameters_per_player import (
-    folder_of,
-    in_order,
-    numbered_folder_of,
-    parameters_of,
-    place_of,
-    sdl_order,
-)
+from ...claims.parameters_per_player import in_order, parameters_of, place_of
 from ...claims.prepared import discovery_record, place_record, record
+from ...claims.sdl_variable import sdl_order
 from ...claims.unmet_parameters import unmet
 from ...kinds.reasons import Reason
-from ...plan.claims.input_ready import relay_error, sends_nothing
 from ...plan.claims.resource_slice import devices
 from ...plan.claims.slice_order import connected_first, preferred
 from ...plan.controllers.descriptions import input_kind_of
-from ...plan.controllers.trust import is_untrusted
-from ...plan.controllers.unpairing import is_being_unpaired
 from ...world import World
+from .claim_refusals import address_of, refuse_unusable
 from .health import HealthReports
 from .udev_entries import deliver
 
@@ -150,7 +142,7 @@ class ControllerHandler:
         or off as this claim requests. Raises Refused after a timeout, or if a controller is
         unusable.
         """
-        controllers = {_address(allocation): allocation for allocation in _controllers(claim)}
+        controllers = {address_of(allocation): allocation for allocation in _controllers(claim)}
         world = self._observe()
         self._begun = {
             uid: begun
@@ -163,7 +155,7 @@ class ControllerHandler:
             "The relay has not replaced the device files of the previous claim yet.",
         )
         for allocation in controllers.values():
-            _refuse_unusable(world, claim, allocation)
+            refuse_unusable(world, claim, allocation)
         wants_rumble = {
             address: RUMBLE in parameters_of(claim, allocation).feedback
             for address, allocation in controllers.items()
@@ -238,7 +230,7 @@ def _controllers(claim: Claim) -> list[Allocation]:
 def _unmet(world: World, claim: Claim) -> Iterator[str]:
     """Yield a message for each parameter of a claim that has no effect on a controller."""
     for allocation in _controllers(claim):
-        address = _address(allocation)
+        address = address_of(allocation)
         asked = parameters_for(claim, allocation, Parameters)
         facts = world.mirrors(address), input_kind_of(world, address)
         yield from unmet(address, asked, *facts, admin_access=bool(allocation.admin_access))
@@ -247,8 +239,8 @@ def _unmet(world: World, claim: Claim) -> Iterator[str]:
 def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> Prepared:
     if allocation.device.endswith(names.MEDIA_SUFFIX):
         return _media_bus(world, allocation)
-    _refuse_unusable(world, claim, allocation)
-    address = _address(allocation)
+    refuse_unusable(world, claim, allocation)
+    address = address_of(allocation)
     parameters = parameters_of(claim, allocation)
     mirrors = world.mirrors(address)
     folder = folder_of(claim, allocation)
@@ -271,87 +263,12 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
 
 def _gamepads(world: World, claim: Claim) -> set[str]:
     """Return the names of the claim's controllers for which the relay has a virtual joystick."""
-    addresses = map(_address, _controllers(claim))
+    addresses = map(address_of, _controllers(claim))
     return {
         address.dashes
         for address in addresses
         if joysticks(world.mirrors(address), input_kind_of(world, address))
     }
-
-
-def _refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
-    address = _address(allocation)
-    parameters = parameters_of(claim, allocation)
-    mirrors = world.mirrors(address)
-    if is_being_unpaired(world, address):
-        message = f"Controller {address} is being unpaired. Claim another controller."
-        raise Refused(message, Reason.UNPAIRING)
-    if is_untrusted(world, address) and not world.claims_on(address):
-        message = f"Controller {address} is blocked. Set spec.trusted of its Peripheral to true."
-        raise Refused(message, Reason.NOT_TRUSTED)
-    if world.relay is None:
-        message = "The relay on this node does not answer. Its pod is probably starting."
-        raise Refused(message, Reason.RELAY_UNAVAILABLE)
-    if not mirrors and (error := relay_error(world, address)):
-        raise Refused(error, Reason.RELAY_ERROR)
-    if not mirrors:
-        raise Refused(
-            f"Controller {address} has no input node on node {world.node} yet. Switch it on once"
-            " while the operator runs, or claim another controller.",
-            Reason.NO_INPUT_NODE,
-        )
-    _refuse_silent(world, address, parameters)
-    if not world.taints_supported:
-        _refuse_untolerated(world, allocation)
-
-
-def _address(allocation: Allocation) -> Address:
-    try:
-        return Address(allocation.device)
-    except AddressError:
-        raise Refused(
-            f"{allocation.device!r} is not a device of this driver.", "UnknownDevice"
-        ) from None
-
-
-def _refuse_silent(world: World, address: Address, parameters: Parameters) -> None:
-    """Raise Refused if a claim would never receive an input event from this controller.
-
-    That is the case if the controller's HID descriptor is missing, or if the controller offers none
-    of the classes in the claim's parameter `inputs`.
-    """
-    mirrors = world.mirrors(address)
-    if sends_nothing(mirrors):
-        raise Refused(
-            f"Controller {address} sends no events, because its HID descriptor is missing. Pair it"
-            " again.",
-            Reason.NO_EVENTS,
-        )
-    present = input_classes((mirror.snapshot for mirror in mirrors), input_kind_of(world, address))
-    if parameters.inputs is not None and parameters.inputs.isdisjoint(present):
-        wanted = ", ".join(sorted(parameters.inputs))
-        raise Refused(
-            f"inputs: controller {address} has none of these classes: {wanted}. It has:"
-            f" {', '.join(present) or 'none'}.",
-            "NoMatchingInput",
-        )
-
-
-def _refuse_untolerated(world: World, allocation: Allocation) -> None:
-    """Raise Refused if the allocated device has a taint that the claim does not tolerate.
-
-    The scheduler normally checks that. It cannot if the API server drops taints, as Kubernetes 1.33
-    to 1.35 do by default. 1.35 then drops tolerations too (kubernetes #132927), so the taint of a
-    disconnected controller is always accepted here.
-    """
-    device = next((listed for listed in devices(world) if listed.name == allocation.device), None)
-    for taint in device.taints if device else ():
-        if taint.key != names.TAINT_DISCONNECTED and not allocation.tolerates(taint):
-            raise Refused(
-                f"{allocation.device} is tainted {taint.key}:{taint.effect}. Run"
-                f' "kubectl describe peripheral {allocation.device}" to see why.',
-                "TaintNotTolerated",
-            )
 
 
 def _media_bus(world: World, allocation: Allocation) -> Prepared:

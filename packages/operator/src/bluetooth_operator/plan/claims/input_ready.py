@@ -14,9 +14,9 @@ from ...kinds.conditions import Condition, condition
 from ...kinds.reasons import Reason
 from ...world import World
 from ..controllers.connected_condition import usb_cable_message
-from ..controllers.connecting import lacks_input_node
 from ..controllers.controller import Controller, is_connected
 from ..controllers.descriptions import description_of
+from ..controllers.missing_input_node import lacks_input_node
 from .cdi_updates import reason_to_evict
 from .relay import relayed_devices
 

@@ -13,6 +13,7 @@ from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState
 from uinputrelay.model import MAX_NODES, MAX_PERIPHERALS
 
 from ...claims import combined_parameters
+from ...claims.inputs_filter import event_types
 from ...world import World, derived
 from ..controllers.controller import Controller, controllers
 from ..controllers.descriptions import description_of, input_kind_of
@@ -62,7 +63,7 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
     parameters = [claimed.parameters for claimed in world.claims_on(controller.address)]
     kind = input_kind_of(world, controller.address)
     nodes = (
-        DesiredNode(snapshot, combined_parameters.event_types(snapshot, parameters, kind))
+        DesiredNode(snapshot, event_types(snapshot, parameters, kind))
         for snapshot in snapshots_of(world, controller)
     )
     return DesiredPeripheral(

@@ -10,7 +10,7 @@ reads an empty value would silently select the wrong device.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 
 from bluezclient import Address, DeviceDescription, classify
 from draplugin import AttributeValue, Device, Taint, cut_string
@@ -24,12 +24,8 @@ from ...world import World
 from ..controllers.controller import Controller, controllers, is_connected
 from ..controllers.descriptions import classes_of, description_of, input_kind_of
 from ..controllers.snapshots import snapshots_of
-from ..controllers.trust import is_untrusted
-from ..controllers.unpairing import is_being_unpaired
-from .cdi_updates import reason_to_evict
-from .input_ready import sends_nothing
 from .slice_order import preferred
-from .tolerations import DISCONNECTED, EXPIRED, has_expired
+from .taints import taints_of
 
 # The names of the service bits 16 to 23 in the class of device. They are published as attributes.
 _SERVICES = (
@@ -111,7 +107,7 @@ def _controller(world: World, controller: Controller) -> Device:
     return Device(
         name=controller.address.dashes,
         attributes=attributes,
-        taints=tuple(_taints(world, controller)),
+        taints=tuple(taints_of(world, controller)),
     )
 
 
@@ -149,23 +145,6 @@ def _unpacked_class(class_of_device: int) -> dict[str, AttributeValue]:
         **{name: word for name, word in words.items() if word},
         **{f"service{word[0].upper()}{word[1:]}": True for word in services},
     }
-
-
-def _taints(world: World, controller: Controller) -> Iterator[Taint]:
-    mirrors = world.mirrors(controller.address)
-    has_input = bool(mirrors) and not sends_nothing(mirrors)
-    is_off = not is_connected(world, controller)
-    if is_off:
-        yield DISCONNECTED
-    # A pod may tolerate the taint `disconnected` forever, so that taint alone does not end its
-    # claim. An unpairing therefore also sets the taint node-moved.
-    unpairing = is_being_unpaired(world, controller.address)
-    if is_off and has_expired(world, controller.address.dashes):
-        yield EXPIRED
-    elif not has_input or unpairing or is_untrusted(world, controller.address):
-        yield Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule")
-    if unpairing or reason_to_evict(world, controller.address):
-        yield Taint(names.TAINT_NODE_MOVED, "NoExecute")
 
 
 def _media_bus(world: World, adapter: Address) -> Device:

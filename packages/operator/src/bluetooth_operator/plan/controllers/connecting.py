@@ -12,17 +12,13 @@ from collections.abc import Iterator
 
 from bluezclient import Address, Device, classify
 
-from ...world import MissingInputNode, World
+from ...world import World
 from ..actions import Call, Reconnect
 from .controller import controllers
+from .missing_input_node import REPORT_AFTER, reconnect_at
 from .switching_off import is_paused
 from .trust import is_untrusted
 from .unpairing import is_being_unpaired
-
-# The seconds that a connected device may be without an input node before the operator reports that,
-# and before it first reconnects the device.
-REPORT_AFTER = 10.0
-RECONNECT_AFTER = 15.0
 
 
 def connections(world: World) -> Iterator[Call | Reconnect]:
@@ -42,7 +38,7 @@ def connections(world: World) -> Iterator[Call | Reconnect]:
         if is_paused(world, controller) or world.relay_state(address).on_usb:
             continue  # the kernel gives a gamepad on a cable no second set of input nodes
         missing = world.missing_nodes.get(address)
-        if missing is not None and _reconnect_at(missing) <= world.now:
+        if missing is not None and reconnect_at(missing) <= world.now:
             yield Reconnect(adapter, address)
         if not device.connected and not world.windows and _is_awaited(world, adapter, device):
             yield Call(adapter, address)
@@ -59,26 +55,10 @@ def _is_awaited(world: World, adapter: Address, device: Device) -> bool:
     return device.reconnect_mode == "host" and bool(world.claims_on(device.address))
 
 
-def lacks_input_node(world: World, address: Address) -> bool:
-    """Return whether a connected device has had no input node for `REPORT_AFTER` seconds."""
-    missing = world.missing_nodes.get(address)
-    return missing is not None and missing.since + REPORT_AFTER <= world.now
-
-
-def _reconnect_at(missing: MissingInputNode) -> float:
-    """Return when to reconnect a device that has no input node, in seconds since the epoch.
-
-    The delay doubles with each consecutive connection without an input node, up to about an hour,
-    because some devices never get one. The first such connection is not counted: it may have been
-    only the last moment of a connection that did have input nodes.
-    """
-    return missing.since + RECONNECT_AFTER * (1 << min(max(missing.earlier - 1, 0), 8))
-
-
 def deadlines(world: World) -> Iterator[float]:
     """Yield the times at which to report each missing input node, and to reconnect its device.
 
     The times are in seconds since the epoch.
     """
     for missing in world.missing_nodes.values():
-        yield from (missing.since + REPORT_AFTER, _reconnect_at(missing))
+        yield from (missing.since + REPORT_AFTER, reconnect_at(missing))

@@ -14,22 +14,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from bluezclient import Address, Device, classify
-from bluezclient.storage import keyfile
+from bluezclient import Address, Device
 
-from ...claims.input_kind import ANNOUNCED_GAMEPADS
 from ...names import HID_OVER_GATT
-from ...settings.values import GAMEPAD, Timing, resolves_addresses, timing
+from ...settings.values import Timing, resolves_addresses
 from ...world import World
 from ..keys.host_bonds import host_bonds
 from .controller import controllers
-from .descriptions import classes_of
+from .le_connection_interval import is_gamepad, timing_of
 from .switching_off import is_paused
 from .trust import is_untrusted
 from .unpairing import is_being_unpaired
-
-# The largest value of a connection parameter.
-_LARGEST = 0xFFFF
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,7 +94,7 @@ def le_devices(world: World) -> Iterator[LeDevice]:
                 is_blocked=device.blocked or is_being_unpaired(world, device.address),
                 resolved=resolves_addresses(world.settings),
                 device_privacy=not world.privacy.mode.endswith("network"),
-                timing=_timing(world, device, was_removed=pauses or returns > 0),
+                timing=timing_of(world, device, was_removed=pauses or returns > 0),
                 is_stuck=device.key in world.le_faults.stuck_connections,
                 is_paused=pauses,
                 is_le_only=device.class_of_device is None,
@@ -110,37 +105,6 @@ def le_devices(world: World) -> Iterator[LeDevice]:
             )
 
 
-def _own_timing(info: bytes) -> Timing | None:
-    """Return the connection parameters in a bond's file `info`, or None if it has no valid ones.
-
-    A missing entry counts as 0, as in BlueZ's src/adapter.c, get_conn_param.
-    """
-    try:
-        group = keyfile.parse(info)["ConnectionParameters"]
-    except (keyfile.KeyFileError, KeyError):
-        return None
-    keys = ("MinInterval", "MaxInterval", "Latency", "Timeout")
-    found = Timing(*(keyfile.number(group.get(key), 10) or 0 for key in keys))
-    return found if found.shortest and all(0 <= value <= _LARGEST for value in found) else None
-
-
-def _timing(world: World, device: Device, *, was_removed: bool) -> Timing | None:
-    """Return the connection parameters to give the kernel for a device, or None to change nothing.
-
-    A device that has chosen its own parameters keeps them. They are sent again only if the device
-    `was_removed` from the kernel, because the kernel then frees them (net/bluetooth/mgmt.c,
-    remove_device), and bluetoothd loads them only when it starts.
-
-    Of the other devices, only gamepads get a short interval, because the kernel does not let a
-    device ask for a longer interval in the link layer (net/bluetooth/hci_event.c,
-    hci_le_remote_conn_param_req_evt).
-    """
-    info = world.files_of(device.key).get("info", b"")
-    if b"[ConnectionParameters]" in info:
-        return _own_timing(info) if was_removed else None
-    return timing(world.settings, GAMEPAD) if _is_gamepad(world, device) else None
-
-
 def _may_use_private_address(world: World, device: Device) -> bool:
     """Return whether a device has an identity key, and is not a gamepad.
 
@@ -149,11 +113,4 @@ def _may_use_private_address(world: World, device: Device) -> bool:
     take air time from their connections.
     """
     info = world.files_of(device.key).get("info", b"")
-    return b"[IdentityResolvingKey]" in info and not _is_gamepad(world, device)
-
-
-def _is_gamepad(world: World, device: Device) -> bool:
-    if classify.kind(device.class_of_device, device.appearance) in ANNOUNCED_GAMEPADS:
-        return True
-    own = (controller for controller in controllers(world) if controller.address == device.address)
-    return any("joystick" in classes_of(world, controller) for controller in own)
+    return b"[IdentityResolvingKey]" in info and not is_gamepad(world, device)

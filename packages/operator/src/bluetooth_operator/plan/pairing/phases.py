@@ -23,16 +23,18 @@ from ..events import PROGRESS, request_events
 from ..keys.ownership import paired_device
 from ..keys.pairing_records import open_requests
 from ..keys.privacy import awaits_privacy
-from ..radios.adapters import MAX_LISTED, operator_gone, radio_problem
+from ..radios.adapters import MAX_LISTED, operator_gone
+from ..radios.not_ready_reasons import radio_problem
 from ..radios.restart_pending import waiting_restart
 from ..storage.radio_readiness import is_starting
 from ..storage.saving_to_secrets import saving_problem
 from . import hints
 from .approval import refusal
+from .open_request_limit import MAX_OPEN, has_to_wait
 from .passkeys import passkey, required_step
 from .retention import delete
 from .seen_devices import seen_devices, warning
-from .window import MAX_OPEN, expires_at, has_expired, has_to_wait
+from .window import expires_at, has_expired
 
 _TRY_AGAIN = "Hold its pairing buttons again. If it was paired with another host, remove it there."
 _SET_PIN = "Set spec.confirm to its PIN, and hold its pairing buttons again."

@@ -9,8 +9,8 @@ from __future__ import annotations
 from ...kinds.liken_takeover import unmigrated_message
 from ...kinds.reasons import Reason
 from ...world import World
-from .adapters import radio_problem
 from .faults import not_set_up
+from .not_ready_reasons import radio_problem
 
 
 def node_problem(world: World) -> tuple[Reason, str] | None:

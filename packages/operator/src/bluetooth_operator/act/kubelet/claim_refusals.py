@@ -1,0 +1,100 @@
+"""Refuses to prepare a claim whose controller a pod could not use, and tells the user why."""
+
+from __future__ import annotations
+
+from bluezclient import Address, AddressError
+from draplugin import Allocation, Claim, Refused
+
+from ... import names
+from ...claims.classes import input_classes
+from ...claims.parameters import Parameters
+from ...claims.parameters_per_player import (
+    parameters_of,
+)
+from ...kinds.reasons import Reason
+from ...plan.claims.input_ready import relay_error, sends_nothing
+from ...plan.claims.resource_slice import devices
+from ...plan.controllers.descriptions import input_kind_of
+from ...plan.controllers.trust import is_untrusted
+from ...plan.controllers.unpairing import is_being_unpaired
+from ...world import World
+
+
+def refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
+    """Raise Refused if a pod could get no input from the controller that a claim was allocated.
+
+    For example, the controller is blocked, or the relay has no virtual input device for it.
+    """
+    address = address_of(allocation)
+    parameters = parameters_of(claim, allocation)
+    mirrors = world.mirrors(address)
+    if is_being_unpaired(world, address):
+        message = f"Controller {address} is being unpaired. Claim another controller."
+        raise Refused(message, Reason.UNPAIRING)
+    if is_untrusted(world, address) and not world.claims_on(address):
+        message = f"Controller {address} is blocked. Set spec.trusted of its Peripheral to true."
+        raise Refused(message, Reason.NOT_TRUSTED)
+    if world.relay is None:
+        message = "The relay on this node does not answer. Its pod is probably starting."
+        raise Refused(message, Reason.RELAY_UNAVAILABLE)
+    if not mirrors and (error := relay_error(world, address)):
+        raise Refused(error, Reason.RELAY_ERROR)
+    if not mirrors:
+        raise Refused(
+            f"Controller {address} has no input node on node {world.node} yet. Switch it on once"
+            " while the operator runs, or claim another controller.",
+            Reason.NO_INPUT_NODE,
+        )
+    _refuse_silent(world, address, parameters)
+    if not world.taints_supported:
+        _refuse_untolerated(world, allocation)
+
+
+def address_of(allocation: Allocation) -> Address:
+    """Return the address in the name of an allocated device. Raises Refused for another name."""
+    try:
+        return Address(allocation.device)
+    except AddressError:
+        raise Refused(
+            f"{allocation.device!r} is not a device of this driver.", "UnknownDevice"
+        ) from None
+
+
+def _refuse_silent(world: World, address: Address, parameters: Parameters) -> None:
+    """Raise Refused if a claim would never receive an input event from this controller.
+
+    That is the case if the controller's HID descriptor is missing, or if the controller offers none
+    of the classes in the claim's parameter `inputs`.
+    """
+    mirrors = world.mirrors(address)
+    if sends_nothing(mirrors):
+        raise Refused(
+            f"Controller {address} sends no events, because its HID descriptor is missing. Pair it"
+            " again.",
+            Reason.NO_EVENTS,
+        )
+    present = input_classes((mirror.snapshot for mirror in mirrors), input_kind_of(world, address))
+    if parameters.inputs is not None and parameters.inputs.isdisjoint(present):
+        wanted = ", ".join(sorted(parameters.inputs))
+        raise Refused(
+            f"inputs: controller {address} has none of these classes: {wanted}. It has:"
+            f" {', '.join(present) or 'none'}.",
+            "NoMatchingInput",
+        )
+
+
+def _refuse_untolerated(world: World, allocation: Allocation) -> None:
+    """Raise Refused if the allocated device has a taint that the claim does not tolerate.
+
+    The scheduler normally checks that. It cannot if the API server drops taints, as Kubernetes 1.33
+    to 1.35 do by default. 1.35 then drops tolerations too (kubernetes #132927), so the taint of a
+    disconnected controller is always accepted here.
+    """
+    device = next((listed for listed in devices(world) if listed.name == allocation.device), None)
+    for taint in device.taints if device else ():
+        if taint.key != names.TAINT_DISCONNECTED and not allocation.tolerates(taint):
+            raise Refused(
+                f"{allocation.device} is tainted {taint.key}:{taint.effect}. Run"
+                f' "kubectl describe peripheral {allocation.device}" to see why.',
+                "TaintNotTolerated",
+            )

@@ -1,0 +1,54 @@
+"""Decides which Low Energy (LE) devices get the short connection interval of gamepads."""
+
+from __future__ import annotations
+
+from bluezclient import Device, classify
+from bluezclient.storage import keyfile
+
+from ...claims.input_kind import ANNOUNCED_GAMEPADS
+from ...settings.values import GAMEPAD, Timing, timing
+from ...world import World
+from .controller import controllers
+from .descriptions import classes_of
+
+# The largest value of a connection parameter.
+_LARGEST = 0xFFFF
+
+
+def _own_timing(info: bytes) -> Timing | None:
+    """Return the connection parameters in a bond's file `info`, or None if it has no valid ones.
+
+    A missing entry counts as 0, as in BlueZ's src/adapter.c, get_conn_param.
+    """
+    try:
+        group = keyfile.parse(info)["ConnectionParameters"]
+    except (keyfile.KeyFileError, KeyError):
+        return None
+    keys = ("MinInterval", "MaxInterval", "Latency", "Timeout")
+    found = Timing(*(keyfile.number(group.get(key), 10) or 0 for key in keys))
+    return found if found.shortest and all(0 <= value <= _LARGEST for value in found) else None
+
+
+def timing_of(world: World, device: Device, *, was_removed: bool) -> Timing | None:
+    """Return the connection parameters to give the kernel for a device, or None to change nothing.
+
+    A device that has chosen its own parameters keeps them. They are sent again only if the device
+    `was_removed` from the kernel, because the kernel then frees them (net/bluetooth/mgmt.c,
+    remove_device), and bluetoothd loads them only when it starts.
+
+    Of the other devices, only gamepads get a short interval, because the kernel does not let a
+    device ask for a longer interval in the link layer (net/bluetooth/hci_event.c,
+    hci_le_remote_conn_param_req_evt).
+    """
+    info = world.files_of(device.key).get("info", b"")
+    if b"[ConnectionParameters]" in info:
+        return _own_timing(info) if was_removed else None
+    return timing(world.settings, GAMEPAD) if is_gamepad(world, device) else None
+
+
+def is_gamepad(world: World, device: Device) -> bool:
+    """Return whether a device announces itself as a gamepad, or has the input class joystick."""
+    if classify.kind(device.class_of_device, device.appearance) in ANNOUNCED_GAMEPADS:
+        return True
+    own = (controller for controller in controllers(world) if controller.address == device.address)
+    return any("joystick" in classes_of(world, controller) for controller in own)

@@ -1,0 +1,34 @@
+"""Limits how many attempts to log in, and how many changes, the page accepts in a minute."""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import dataclass, field
+
+from aiohttp import web
+
+from .pages import Refusal
+
+
+@dataclass
+class Limit:
+    """A rate limiter that allows `each` events a minute for one key, and `total` for all keys."""
+
+    each: int
+    total: int
+    _events: deque[tuple[float, str]] = field(default_factory=deque)
+
+    def count(self, key: str, now: float) -> None:
+        """Record an event for a key, or raise Refusal with status 429 if a limit is reached."""
+        while self._events and not 0 <= now - self._events[0][0] < 60:
+            self._events.popleft()
+        own = sum(other == key for _, other in self._events)
+        if own >= self.each or len(self._events) >= self.total:
+            raise Refusal(429, "Too many attempts", "Wait a minute, and try again.")
+        self._events.append((now, key))
+
+
+# Limits the attempts to log in, by the client's IP address.
+ATTEMPTS = web.AppKey("attempts", Limit)
+# Limits the changes, by login.
+WRITES = web.AppKey("writes", Limit)

@@ -16,7 +16,7 @@ import pytest
 import pytest_asyncio
 import yaml
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from bluetooth_operator.observe import unresponsive_radios
+from bluetooth_operator.observe import unresponsive_radio_reset
 from dbus_fast import Variant
 from draplugin.kube import EVENTS
 
@@ -174,12 +174,12 @@ async def test_a_slow_radio_on_a_node_that_stands_still_is_not_reset(pad, remote
     line = dongle.line
     resets = line.resets
     await pad.sleep()  # it sends reports all the time, so its radio is never probed
-    line.delay = 1.5 * unresponsive_radios.ANSWER_WITHIN
+    line.delay = 1.5 * unresponsive_radio_reset.ANSWER_WITHIN
     try:
         await probes(line, 1)
         with frozen(product.cgroup(await product.container(OPERATOR, "operator"))):
             await asyncio.sleep(
-                unresponsive_radios.UNANSWERED_PROBES * unresponsive_radios.ANSWER_WITHIN
+                unresponsive_radio_reset.UNANSWERED_PROBES * unresponsive_radio_reset.ANSWER_WITHIN
             )
         await probes(line, 2)
     finally:

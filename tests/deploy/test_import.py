@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from bluetooth_operator.bonds.restore import restore_in_pod
+from bluetooth_operator.bonds.restore_at_start import restore_in_pod
 from bluetooth_operator.config import Config
 from bluetooth_operator.kinds.bond_secret import parse_secret
 from bluezclient import Address

@@ -4,9 +4,9 @@ import re
 from pathlib import Path
 
 import pytest
+from bluetooth_operator.settings.defaults import content
 from bluetooth_operator.settings.known_keys import KEYS, MAIN, Key
 from bluetooth_operator.settings.validation import Settings, check
-from bluetooth_operator.settings.values import content
 
 from harness.bluetooth.radio import Bluetoothd
 

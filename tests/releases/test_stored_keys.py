@@ -7,7 +7,7 @@ from unittest import mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.api.adoption import adopt
+from bluetooth_operator.act.api.object_creation import adopt
 from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.bonds.preexisting_bonds import found_bonds
 from bluetooth_operator.kinds.bond_secret import parse_secret

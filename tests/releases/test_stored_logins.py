@@ -8,10 +8,10 @@ from unittest import mock
 import pytest
 from aiohttp import web
 from aiohttp.test_utils import make_mocked_request
-from bluetooth_web import logins
-from bluetooth_web.guard import COOKIE, guard
+from bluetooth_web import invitation_exchange
+from bluetooth_web.login_check_and_headers import COOKIE, guard
 from bluetooth_web.pages import CLUSTER, Refusal
-from kubectl_bluetooth.logins import Login
+from kubectl_bluetooth.invite_and_revoke import Login
 
 from tools.compatibility.samples.logins import cluster_with
 from tools.compatibility.values import CREATED, GUEST, INVITATION_CODE, NOW, SESSION_COOKIE
@@ -22,16 +22,16 @@ TIME = datetime.fromtimestamp(NOW, UTC)
 
 async def test_an_invitation_is_exchanged_only_for_its_code(stored) -> None:
     cluster = cluster_with(stored.json("invitation"))
-    assert await logins.exchange(cluster, "another") is None
-    session = await logins.exchange(cluster, INVITATION_CODE)
-    assert logins.find([cluster.api.replace.call_args.args[1]], "session", session)
+    assert await invitation_exchange.exchange(cluster, "another") is None
+    session = await invitation_exchange.exchange(cluster, INVITATION_CODE)
+    assert invitation_exchange.find([cluster.api.replace.call_args.args[1]], "session", session)
 
 
 async def test_a_login_is_valid_only_with_its_cookie(stored) -> None:
     cluster = cluster_with(login := stored.json("login"))
     cluster.api.get.return_value = login
-    assert await logins.is_still_valid(cluster, login, SESSION_COOKIE)
-    assert not await logins.is_still_valid(cluster, login, INVITATION_CODE)
+    assert await invitation_exchange.is_still_valid(cluster, login, SESSION_COOKIE)
+    assert not await invitation_exchange.is_still_valid(cluster, login, INVITATION_CODE)
 
 
 @pytest.mark.parametrize(("name", "state"), [("invitation", "invited"), ("login", "logged in")])
@@ -54,7 +54,7 @@ def with_format(secret, marker: str):
 async def test_an_invitation_of_a_later_format_is_refused_and_not_used_up(written_today) -> None:
     cluster = cluster_with(with_format(written_today.json("invitation"), "3"))
     with pytest.raises(Refusal, match="update the page"):
-        await logins.exchange(cluster, INVITATION_CODE)
+        await invitation_exchange.exchange(cluster, INVITATION_CODE)
     assert [call[0] for call in cluster.api.mock_calls] == ["list"]
 
 

@@ -11,22 +11,22 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.api.adoption import adopt
 from bluetooth_operator.act.api.calls import ApiCalls
+from bluetooth_operator.act.api.object_creation import adopt
 from bluetooth_operator.act.bluez.blocking import set_blocked
 from bluetooth_operator.bonds.encryption import NO_KEYS
 from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_manifest, secret_name
 from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from bluetooth_operator.observe.restores import Restores
+from bluetooth_operator.observe.datastore_restore import Restores
 from bluetooth_operator.plan.actions import Adopt, HoldBond, SetBlocked, WriteStatus
 from bluetooth_operator.plan.controllers.blocking import devices_to_block
 from bluetooth_operator.plan.controllers.trust import is_untrusted
-from bluetooth_operator.plan.leader import leader
+from bluetooth_operator.plan.objects_of_gone_nodes import leader
 from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.plan.storage.ledger_and_receipts import storage
-from bluetooth_operator.plan.storage.loading_and_removal import key_actions
+from bluetooth_operator.plan.storage.load_hold_remove_keys import key_actions
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluezclient import BluezError
 

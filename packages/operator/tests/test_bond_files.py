@@ -10,7 +10,7 @@ import pytest
 from bluetooth_operator.bonds import bluetoothd, disk
 from bluetooth_operator.bonds.disk import BondFiles
 from bluetooth_operator.bonds.ledger_file import LedgerFile
-from bluetooth_operator.bonds.restore import write_bonds
+from bluetooth_operator.bonds.restore_at_start import write_bonds
 from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests
 from bluezclient.storage import read_bond
 

@@ -4,7 +4,7 @@ import asyncio
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.act.kubelet.health import HealthReports
+from bluetooth_operator.act.kubelet.health_stream import HealthReports
 from bluetooth_operator.plan.health import health
 from bluezclient import Reason
 from draplugin import ClaimRef

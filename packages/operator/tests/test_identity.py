@@ -10,7 +10,7 @@ import pytest
 from bluetooth_operator import names
 from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.api.calls import ApiCalls
-from bluetooth_operator.bonds import restore
+from bluetooth_operator.bonds import restore_at_start
 from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
 from bluetooth_operator.bonds.identity import read_privacy, stored_identity, write_privacy
 from bluetooth_operator.config import Config
@@ -105,9 +105,11 @@ def test_a_setting_of_a_later_format_is_not_read(tmp_path):
 async def load_in_new_pod(api, build, folder, monkeypatch):
     (folder / "keys").write_text(f"new {base64.b64encode(KEYS['new']).decode()}\n")
     monkeypatch.setattr(Api, "connect", AsyncMock(return_value=nullcontext(api)))
-    monkeypatch.setattr(restore, "_secrets_of_node", AsyncMock(return_value=[build.secret()]))
+    monkeypatch.setattr(
+        restore_at_start, "_secrets_of_node", AsyncMock(return_value=[build.secret()])
+    )
     paths = {"bluetooth": folder, "bond_keys": folder / "keys"}
-    await restore.restore_in_pod(Config(node="node-1", namespace="system", **paths))
+    await restore_at_start.restore_in_pod(Config(node="node-1", namespace="system", **paths))
 
 
 async def load_while_running(api, build, _folder, monkeypatch):

@@ -8,7 +8,10 @@ from typing import Any
 
 import pytest
 from bluetooth_operator.act.kubelet.prepare import ControllerHandler
-from bluetooth_operator.plan.claims.cdi_updates import claims_to_update, reason_to_evict
+from bluetooth_operator.plan.claims.eviction_after_device_change import (
+    claims_to_update,
+    reason_to_evict,
+)
 from draplugin import (
     Allocation,
     Claim,

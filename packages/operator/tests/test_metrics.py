@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import config
-from bluetooth_operator.bonds.restore import write_bonds
+from bluetooth_operator.bonds.restore_at_start import write_bonds
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.metrics.exporter import Metrics, serving
 from bluetooth_operator.plan.actions import Disconnect, IfAbandoned, WriteStatus

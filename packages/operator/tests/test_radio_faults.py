@@ -12,7 +12,7 @@ from bluetooth_operator.doctor import checks
 from bluetooth_operator.doctor.facts import Facts
 from bluetooth_operator.observe import hci, radio_faults
 from bluetooth_operator.observe.hci import KernelRadio, parse_radio
-from bluetooth_operator.observe.unresponsive_radios import Liveness, next_liveness
+from bluetooth_operator.observe.unresponsive_radio_reset import Liveness, next_liveness
 from bluetooth_operator.plan.actions import SetPowered, TakeDown
 from bluetooth_operator.plan.pairing import hints
 from bluetooth_operator.plan.plan import plan

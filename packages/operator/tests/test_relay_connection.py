@@ -10,8 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from bluetooth_operator.act import relay
-from bluetooth_operator.act.relay import RelayConnection
+from bluetooth_operator.act import relay_connection
+from bluetooth_operator.act.relay_connection import RelayConnection
 from uinputrelay import Client, DesiredPeripheral, DesiredState, Observed, PeripheralState
 from uinputrelay.daemon import Daemon
 
@@ -112,7 +112,7 @@ async def test_the_first_state_is_waited_for_but_not_for_ever(socket: str, tmp_p
 async def test_the_operator_takes_the_relay_back_from_another_client(
     socket: str, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    monkeypatch.setattr(relay, "TAKE_BACK_AFTER", 0.01)
+    monkeypatch.setattr(relay_connection, "TAKE_BACK_AFTER", 0.01)
     async with Connected(socket) as connected:
         connected.connection.apply(PAD)
         await connected.until(mirrors_pad)

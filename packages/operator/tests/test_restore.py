@@ -9,7 +9,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator.__main__ import main
-from bluetooth_operator.bonds import restore
+from bluetooth_operator.bonds import restore_at_start
 from bluetooth_operator.bonds.preexisting_bonds import found_bonds
 from bluetooth_operator.config import Config
 from bluezclient import Address
@@ -124,7 +124,7 @@ async def test_bluetoothd_waits_until_the_api_server_has_returned_the_bonds(
     config = Config(node="node-1", bluetooth=tmp_path / "bonds", health=tmp_path / "health")
     config.bluetooth.mkdir()
     config.health.mkdir()
-    restoring = asyncio.create_task(restore.restore_in_pod(config))
+    restoring = asyncio.create_task(restore_at_start.restore_in_pod(config))
     await asyncio.sleep(3599)
     assert list(config.bluetooth.iterdir()) == []
     assert (config.health / "alive").exists()
@@ -146,8 +146,10 @@ def test_a_pod_gets_the_bonds_of_its_own_radios_only(
 ) -> None:
     api = SecretsApi(secret(build), secret(build, PAD))
     monkeypatch.setattr(Api, "connect", AsyncMock(return_value=api))
-    monkeypatch.setattr(restore, "kernel_adapters", lambda: [Mock(address=a) for a in plugged_in])
-    asyncio.run(restore.restore_in_pod(Config(node=node, bluetooth=tmp_path)))
+    monkeypatch.setattr(
+        restore_at_start, "kernel_adapters", lambda: [Mock(address=a) for a in plugged_in]
+    )
+    asyncio.run(restore_at_start.restore_in_pod(Config(node=node, bluetooth=tmp_path)))
     assert {Address(path.parents[1].name) for path in tmp_path.rglob("info")} == expected
 
 
@@ -159,7 +161,9 @@ async def test_with_the_crds_of_an_earlier_release_the_pod_says_what_to_apply(
     api = SecretsApi()
     api.list = AsyncMock(side_effect=[Invalid("field label not supported: status.node"), []])
     monkeypatch.setattr(Api, "connect", AsyncMock(return_value=api))
-    await restore.restore_in_pod(Config(node="node-1", bluetooth=tmp_path, health=tmp_path))
+    await restore_at_start.restore_in_pod(
+        Config(node="node-1", bluetooth=tmp_path, health=tmp_path)
+    )
     assert "apply deploy/crds.yaml" in (tmp_path / "problem").read_text()
 
 
@@ -169,7 +173,7 @@ def test_while_bluetoothd_runs_nothing_is_restored(
     """It would not read the files, and may have removed them because the device was unpaired."""
     monkeypatch.setattr(Api, "connect", AsyncMock(return_value=SecretsApi(secret(build))))
     (tmp_path / "restored").touch()
-    asyncio.run(restore.restore_in_pod(Config(node="node-1", bluetooth=tmp_path)))
+    asyncio.run(restore_at_start.restore_in_pod(Config(node="node-1", bluetooth=tmp_path)))
     assert [path.name for path in tmp_path.iterdir()] == ["restored"]
 
 
@@ -182,8 +186,10 @@ def test_a_pod_without_the_network_of_the_host_is_told_so(
     module: bool,
 ) -> None:
     """On a host without Bluetooth, it would not help."""
-    monkeypatch.setattr(restore, "has_bluetooth_sockets", lambda: False)
-    monkeypatch.setattr(restore, "KERNEL_MODULE", tmp_path if module else tmp_path / "missing")
+    monkeypatch.setattr(restore_at_start, "has_bluetooth_sockets", lambda: False)
+    monkeypatch.setattr(
+        restore_at_start, "KERNEL_MODULE", tmp_path if module else tmp_path / "missing"
+    )
     run()
     assert ("set hostNetwork: true" in caplog.text) == module
 
@@ -197,7 +203,7 @@ def test_the_option_node_is_required(
     assert "--node is required" in capsys.readouterr().err
 
 
-@pytest.mark.parametrize("write", [restore.restore_in_pod, restore.restore_all])
+@pytest.mark.parametrize("write", [restore_at_start.restore_in_pod, restore_at_start.restore_all])
 def test_a_restored_bond_does_not_count_as_one_of_the_computer(build, monkeypatch, tmp_path, write):
     """Otherwise a device that was unpaired could pair again without being blocked."""
     monkeypatch.setattr(Api, "connect", AsyncMock(return_value=SecretsApi(secret(build))))

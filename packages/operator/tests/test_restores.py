@@ -271,7 +271,9 @@ async def test_a_restore_ends_no_game_and_a_friend_can_pair_while_the_restart_wa
 
 
 async def test_a_bond_that_a_program_keeps_removing_is_loaded_three_times(story, monkeypatch):
-    monkeypatch.setattr("bluetooth_operator.plan.storage.removed_bonds.WAITS", (10, 20, 30))
+    monkeypatch.setattr(
+        "bluetooth_operator.plan.storage.bonds_removed_by_others.WAITS", (10, 20, 30)
+    )
     s = await story()
     s.fleet.sleep(s.pad)
     returns = []

@@ -7,8 +7,8 @@ from bluetooth_operator.doctor import checks
 from bluetooth_operator.doctor.facts import Facts, NodeFiles
 from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.settings import files
+from bluetooth_operator.settings.defaults import GAMEPAD, content, timing
 from bluetooth_operator.settings.validation import Settings, check
-from bluetooth_operator.settings.values import GAMEPAD, content, timing
 from bluezclient.storage.keyfile import parse
 
 

@@ -14,7 +14,7 @@ from bluetooth_operator.plan.actions import HoldBond, WriteStatus
 from bluetooth_operator.plan.pairing.phases import step
 from bluetooth_operator.plan.pairing.window import DesiredWindow
 from bluetooth_operator.plan.storage.ledger_and_receipts import storage
-from bluetooth_operator.plan.storage.loading_and_removal import key_actions
+from bluetooth_operator.plan.storage.load_hold_remove_keys import key_actions
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from draplugin.kube import Conflict
 

@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from . import __version__, advice, values
+from . import __version__, durations_and_addresses, printed_commands
 from .kubectl import Kubectl, KubectlError
 from .problem import FAILED, INTERRUPTED, OK, USAGE, Problem
 from .terminal import Terminal
@@ -193,7 +193,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     add("--force", action="store_true", help=text)
     add(
         "--timeout",
-        type=values.duration,
+        type=durations_and_addresses.duration,
         default=120,
         metavar="SECONDS",
         help="how long to wait for the pod; the default is 120, and 0 does not wait",
@@ -233,7 +233,13 @@ def _add_test_options(command: argparse.ArgumentParser) -> None:
     add("--image", default="", help="the operator's image, if you may not list its pods")
     _add_class_option(command)
     text = "how long to wait for the pod; the default is 120"
-    add("--timeout", type=values.duration, default=120, metavar="SECONDS", help=text)
+    add(
+        "--timeout",
+        type=durations_and_addresses.duration,
+        default=120,
+        metavar="SECONDS",
+        help=text,
+    )
 
 
 def _add_class_option(command: argparse.ArgumentParser) -> None:
@@ -257,7 +263,7 @@ def _add_key_options(*commands: argparse.ArgumentParser) -> None:
     restore.add_argument("--dry-run", action="store_true", help="only print the plan")
     restore.add_argument(
         "--replace",
-        type=values.address,
+        type=durations_and_addresses.address,
         action="append",
         default=[],
         metavar="ADDRESS",
@@ -288,17 +294,23 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
         metavar="FOLDER",
         help="the storage folder of bluetoothd, or a copy of it; the default is %(default)s",
     )
-    add("--device", dest="chosen", type=values.address, help="only this device", **addresses)
+    add(
+        "--device",
+        dest="chosen",
+        type=durations_and_addresses.address,
+        help="only this device",
+        **addresses,
+    )
     add(
         "--adapter",
-        type=values.address,
+        type=durations_and_addresses.address,
         default="",
         metavar="ADDRESS",
         help="only the devices of this radio",
     )
     add(
         "--share",
-        type=lambda text: text if text == "none" else values.address(text),
+        type=lambda text: text if text == "none" else durations_and_addresses.address(text),
         help=(
             "a device that the node goes on using, or the word none; by default keyboards and mice"
         ),
@@ -311,7 +323,7 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
 
 def _window(text: str) -> int:
     """Parse the duration of `pair --for` into seconds, and reject it if it is out of range."""
-    if not SHORTEST <= (seconds := values.duration(text)) <= LONGEST:
+    if not SHORTEST <= (seconds := durations_and_addresses.duration(text)) <= LONGEST:
         message = f"A radio can listen for {SHORTEST} to {LONGEST} seconds, not for {seconds}."
         raise argparse.ArgumentTypeError(message)
     return seconds
@@ -384,7 +396,11 @@ def _parameters(options: argparse.Namespace) -> dict[str, object]:
 
 
 def _add_pair_options(command: argparse.ArgumentParser) -> None:
-    address: dict[str, Any] = {"type": values.address, "default": "", "metavar": "ADDRESS"}
+    address: dict[str, Any] = {
+        "type": durations_and_addresses.address,
+        "default": "",
+        "metavar": "ADDRESS",
+    }
     command.add_argument("--adapter", help="the radio to use", **address)
     device = command.add_mutually_exclusive_group()
     device.add_argument("chosen", nargs="?", help="the same as --device", **address)
@@ -435,7 +451,9 @@ def _runnable(options: argparse.Namespace, text: str) -> str:
     Each command gets the user's options that select the cluster, and sudo if the user has used it.
     """
     place = Kubectl(*options.before, *options.kubectl).place
-    return advice.runnable(text, place, advice.typed_kubectl(os.environ.get("SUDO_COMMAND", "")))
+    return printed_commands.runnable(
+        text, place, printed_commands.typed_kubectl(os.environ.get("SUDO_COMMAND", ""))
+    )
 
 
 def run(options: argparse.Namespace) -> int:
@@ -508,17 +526,17 @@ def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Te
 
             return rename(kubectl, terminal, options.device, options.name, options.yes)
         case "claim" if options.preset or options.players:
-            from .workloads import preset_claim
+            from .workloads import printed_claim
 
             given = {
-                field.name: getattr(options, field.name) for field in fields(preset_claim.Options)
+                field.name: getattr(options, field.name) for field in fields(printed_claim.Options)
             }
-            chosen = preset_claim.Options(**given)
-            return preset_claim.print_claim(kubectl, terminal, chosen, _parameters(options))
+            chosen = printed_claim.Options(**given)
+            return printed_claim.print_claim(kubectl, terminal, chosen, _parameters(options))
         case "claim" if not options.device:
             raise Problem("Name a device, or add --preset or --players for any that fits.", USAGE)
         case _:
-            from .devices.claims import print_claim
+            from .devices.claim_command import print_claim
 
             arguments = (options.device, options.name, options.template, options.output)
             return print_claim(kubectl, terminal, *arguments, _parameters(options))
@@ -541,13 +559,15 @@ def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Termi
 
 
 def _run_for_logins(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
-    from . import logins
+    from . import invite_and_revoke
 
     if options.command == "invite":
-        return logins.invite(kubectl, terminal, options.name, options.url, options.link_only)
+        return invite_and_revoke.invite(
+            kubectl, terminal, options.name, options.url, options.link_only
+        )
     if options.command == "revoke":
-        return logins.revoke(kubectl, terminal, options.name)
-    return logins.list_logins(kubectl, terminal)
+        return invite_and_revoke.revoke(kubectl, terminal, options.name)
+    return invite_and_revoke.list_logins(kubectl, terminal)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -7,14 +7,14 @@ from functools import partial
 import pytest
 import yaml
 from kubectl_bluetooth import __main__, problem
-from kubectl_bluetooth.advice import runnable
-from kubectl_bluetooth.devices.claims import claim, print_claim
+from kubectl_bluetooth.devices.claim_command import claim, print_claim
 from kubectl_bluetooth.devices.listing import list_peripherals
 from kubectl_bluetooth.devices.lookup import find
 from kubectl_bluetooth.devices.rename import rename
 from kubectl_bluetooth.devices.unpair import unpair
 from kubectl_bluetooth.kubectl import Event
 from kubectl_bluetooth.pair.command import Options, pair
+from kubectl_bluetooth.printed_commands import runnable
 from kubectl_bluetooth.shared.objects import PERIPHERALS, Peripheral
 from kubectl_bluetooth.terminal import Terminal
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kubectl_bluetooth import __main__, advice, completion, problem
+from kubectl_bluetooth import __main__, completion, printed_commands, problem
 from kubectl_bluetooth.kubectl import Kubectl, KubectlError
 
 from .conftest import refused
@@ -157,4 +157,4 @@ def test_a_command_in_a_pod_runs_in_the_cluster_that_the_user_has_chosen(kubectl
     ],
 )
 def test_the_command_after_a_pairing_calls_kubectl_as_the_user_has(sudo_command, expected):
-    assert advice.typed_kubectl(sudo_command) == expected
+    assert printed_commands.typed_kubectl(sudo_command) == expected

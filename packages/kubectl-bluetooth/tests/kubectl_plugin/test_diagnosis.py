@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 from kubectl_bluetooth import __main__
-from kubectl_bluetooth.devices.claims import device_class
+from kubectl_bluetooth.devices.claim_command import device_class
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.shared.diagnosis import mounts
+from kubectl_bluetooth.shared.diagnosis import mount_collisions
 from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload
 from kubectl_bluetooth.shared.diagnosis.containers import not_running
 from kubectl_bluetooth.shared.diagnosis.programs import Program
@@ -24,8 +24,12 @@ from kubectl_bluetooth.shared.objects import Condition, Peripheral
 from kubectl_bluetooth.shared.selectors import may_match
 from kubectl_bluetooth.workloads import mount_removal
 from kubectl_bluetooth.workloads.container_choice import container_of
+from kubectl_bluetooth.workloads.presets_and_template import (
+    Requirements,
+    knows_order_paired,
+    template,
+)
 from kubectl_bluetooth.workloads.selection_change import combined
-from kubectl_bluetooth.workloads.template import Requirements, knows_order_paired, template
 
 GAME = Workload("games", "deployment", "game")
 PAD = {"input": True, "joystick": True, "inputKind": "gamepad", "name": "Ben"}
@@ -69,7 +73,9 @@ def workload_with(*volumes, metadata=None, **fields):
 
 def collisions_of(item, with_udev=True):
     spec = item["spec"]["template"]["spec"]
-    return mounts.collisions(spec, spec["containers"][0], "bluetooth", with_udev=with_udev)
+    return mount_collisions.collisions(
+        spec, spec["containers"][0], "bluetooth", with_udev=with_udev
+    )
 
 
 def same_path(path, **mount):
@@ -140,7 +146,7 @@ def test_a_volume_stays_while_a_sidecar_mounts_it():
     item = workload_with(INPUT)
     spec = item["spec"]["template"]["spec"]
     spec["containers"].append({**spec["containers"][0], "name": "sidecar"})
-    assert list(mounts.removal(spec, collisions_of(item))) == ["containers"]
+    assert list(mount_collisions.removal(spec, collisions_of(item))) == ["containers"]
 
 
 @pytest.mark.parametrize("text", ["", "{}", "[1]", '[{"container": "game"}]', "[" * 5000])

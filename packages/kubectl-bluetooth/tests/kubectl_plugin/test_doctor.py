@@ -8,7 +8,7 @@ from dataclasses import asdict
 from typing import Any
 
 import pytest
-from kubectl_bluetooth import advice, problem
+from kubectl_bluetooth import printed_commands, problem
 from kubectl_bluetooth.checks.command import doctor
 from kubectl_bluetooth.doctor import cluster as checks
 from kubectl_bluetooth.shared.finding import Finding
@@ -264,4 +264,4 @@ def test_the_recorded_objects_have_all_kinds() -> None:
     ],
 )  # fmt: skip
 def test_a_printed_command_is_for_the_cluster_that_was_examined(command, printed):
-    assert advice.runnable(command, ["--context=my home"]) == printed
+    assert printed_commands.runnable(command, ["--context=my home"]) == printed

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 from kubectl_bluetooth import __main__, problem
-from kubectl_bluetooth.devices.claims import claim, print_claim, to_text
+from kubectl_bluetooth.devices.claim_command import claim, print_claim, to_text
 from kubectl_bluetooth.devices.listing import list_peripherals, watch_peripherals
 from kubectl_bluetooth.devices.lookup import find
 from kubectl_bluetooth.devices.unpair import unpair

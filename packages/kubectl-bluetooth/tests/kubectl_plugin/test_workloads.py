@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.shared.diagnosis.annotations import mistakes
+from kubectl_bluetooth.shared.diagnosis.annotation_mistakes import mistakes
 from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload
 from kubectl_bluetooth.shared.diagnosis.shortage import shortage
 from kubectl_bluetooth.shared.objects import Condition, Peripheral
 from kubectl_bluetooth.shared.selectors import may_match
 from kubectl_bluetooth.shared.workloads import workload_of
-from kubectl_bluetooth.workloads import patch
-from kubectl_bluetooth.workloads.template import Requirements, template
+from kubectl_bluetooth.workloads import workload_patch
+from kubectl_bluetooth.workloads.presets_and_template import Requirements, template
 
 HAS, GAME = 'device.attributes["bluetooth.liken.sh"]', Workload("games", "deployment", "game")
 PAD = Peripheral("a0-ab-51-33-b7-12", "A0:AB:51:33:B7:12", "Pad 1", Condition(), Condition())
@@ -126,5 +126,5 @@ def test_an_annotation_that_a_user_has_written_is_neither_replaced_nor_removed()
         "spec": {"template": pod},
     }
     with pytest.raises(Problem, match="from mine already"):
-        patch.patch_to_add_claim(item, "game-0123abcd", "main", by_annotation=True)
-    assert patch.patch_to_remove_claim(item) == {}
+        workload_patch.patch_to_add_claim(item, "game-0123abcd", "main", by_annotation=True)
+    assert workload_patch.patch_to_remove_claim(item) == {}

@@ -117,9 +117,9 @@ def _run(parsed: argparse.Namespace, configuration: config.Config) -> int:
     if parsed.command == "restore":
         # In a container this is process 1, which ignores signals that it does not handle.
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(FAILED))
-        from .bonds import restore
+        from .bonds import restore_at_start
 
-        asyncio.run(restore.restore_all(configuration))
+        asyncio.run(restore_at_start.restore_all(configuration))
         return 0
     return asyncio.run(_run_until_signal(configuration))
 
@@ -175,7 +175,7 @@ async def _run_until_signal(configuration: config.Config) -> int:
         loop.add_signal_handler(number, task.cancel)
     try:
         if configuration.restore:
-            from .bonds.restore import restore_in_pod
+            from .bonds.restore_at_start import restore_in_pod
 
             await restore_in_pod(configuration)
         # This imports the remaining third of the modules, while bluetoothd is starting.

@@ -26,25 +26,25 @@ from .act.bluez.le_commands import LeCommands
 from .act.bluez.pairing_recorder import PairingRecorder
 from .act.bluez.pairing_windows import PairingWindows
 from .act.bluez.storage import BondStorage
-from .act.kubelet.health import HealthReports
+from .act.kubelet.health_stream import HealthReports
 from .act.kubelet.prepare import ControllerHandler
 from .act.plan_dispatcher import PlanDispatcher
-from .act.relay import RelayConnection
+from .act.relay_connection import RelayConnection
 from .act.retrying_runner import RetryingRunner
 from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
 from .bonds.preexisting_bonds import found_bonds
-from .bonds.restore import kernel_radios, plugged_in
+from .bonds.restore_at_start import kernel_radios, plugged_in
 from .config import Config
 from .kinds.ledger import BondKey
 from .metrics import Measurements
 from .observe.allocations import Allocations
 from .observe.batteries import Batteries
+from .observe.datastore_restore import Restores
 from .observe.kernel_links import KernelLinks
-from .observe.le_faults import LeFaultWatch
+from .observe.le_failure_timeouts import LeFaultWatch
 from .observe.objects import Objects
 from .observe.radio_faults import RadioWatch
-from .observe.restores import Restores
 from .observe.rfkill import with_blocks
 from .observe.sources import Sampled, Sources
 from .wakeup import ObservedStore, PluginRecorder, Wakeup

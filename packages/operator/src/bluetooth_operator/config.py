@@ -43,7 +43,8 @@ class Config:
     health: Path = Path("/run/health")
     # The file with the keys that encrypt the Secrets; None without encryption.
     bond_keys: Path | None = None
-    # Whether to write the stored bonds to disk before the operator starts; see `bonds.restore`.
+    # Whether to write the stored bonds to disk before the operator starts; see
+    # `bonds.restore_at_start`.
     restore: bool = False
     # The host and the port at which metrics are served; None if metrics are off.
     metrics_address: tuple[str, int] | None = None

@@ -40,7 +40,8 @@ SYNC_MARKS = (
     "objectset.rio.cattle.io/id",
 )
 
-# On a Peripheral: a request to disconnect the device once; see `plan.controllers.switching_off`.
+# On a Peripheral: a request to disconnect the device once; see
+# `plan.controllers.idle_timeout_and_disconnect`.
 DISCONNECT_ANNOTATION = f"{GROUP}/disconnect"
 
 # On a Peripheral and on a bond Secret: the radio with which the device is paired.
@@ -76,7 +77,7 @@ TAINT_DISCONNECTED = f"{DRIVER}/disconnected"
 TAINT_NO_INPUT_NODE = f"{DRIVER}/no-input-node"
 TAINT_NODE_MOVED = f"{DRIVER}/node-moved"
 # The condition that a device gets in the status of a claim whose pods are being evicted; see
-# `plan.claims.evictions`.
+# `plan.claims.evicting_condition`.
 EVICTING = "Evicting"
 # On a pod: the name of a ResourceClaimTemplate; see deploy/components/claim-by-annotation.
 CLAIM_ANNOTATION = f"{GROUP}/claim"

@@ -151,7 +151,7 @@ class Privacy:
 class LeFaults:
     """The faults that failed LE connections have left in the kernel and in bluetoothd.
 
-    `observe.le_faults` finds them, and explains how they arise.
+    `observe.le_failure_timeouts` finds them, and explains how they arise.
     """
 
     # The devices that bluetoothd shows as connected although the kernel has no link to them, or
@@ -246,7 +246,8 @@ class World:
     settings: Settings = field(default_factory=Settings)
     # The state of the pairing window for each PairingRequest that has one, by the request's UID.
     windows: Mapping[str, WindowState] = field(default_factory=dict)
-    # When and why the operator last disconnected each device; see `plan.controllers.switching_off`.
+    # When and why the operator last disconnected each device; see
+    # `plan.controllers.idle_timeout_and_disconnect`.
     switched_off: Mapping[Address, SwitchedOff] = field(default_factory=dict)
 
     # -- the kernel
@@ -281,7 +282,7 @@ class World:
     # The bonds that were in the storage directory before the operator first started.
     found_bonds: frozenset[BondKey] = frozenset()
     # How often this process has restarted bluetoothd to load each bond; see
-    # `plan.storage.removed_bonds`.
+    # `plan.storage.bonds_removed_by_others`.
     loads: Mapping[BondKey, BondLoads] = field(default_factory=dict)
     # Why the storage directory cannot be written; empty if it can.
     storage_problem: str = ""

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.act.api import node_events
-from bluetooth_operator.bonds import restore
+from bluetooth_operator.bonds import restore_at_start
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
 from bluezclient import Address
 
@@ -35,11 +35,11 @@ async def test_the_radios_of_the_go_operator_are_left_alone_here_and_on_other_no
     objects = go_objects(kubectl, RADIO, NODE, PAD) + go_objects(
         kubectl, OTHER_RADIO, "gone", OTHER_PAD
     )
-    restoring = asyncio.create_task(restore.restore_in_pod(system.config))
+    restoring = asyncio.create_task(restore_at_start.restore_in_pod(system.config))
     problem = system.config.health / "problem"
     await until(lambda: asyncio.to_thread(problem.exists), "a problem")
     assert 'Run "kubectl bluetooth migrate"' in problem.read_text()
-    assert not (system.config.bluetooth / restore.RESTORED).exists()
+    assert not (system.config.bluetooth / restore_at_start.RESTORED).exists()
     restoring.cancel()
 
     # The leader answers this request, after it has seen all objects.

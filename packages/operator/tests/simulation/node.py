@@ -18,7 +18,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import components, names, run
-from bluetooth_operator.bonds import restore
+from bluetooth_operator.bonds import restore_at_start
 from bluetooth_operator.config import Config
 from bluetooth_operator.observe.clock import Clock
 from bluezclient import Address, Client
@@ -53,7 +53,7 @@ class Process:
         folder = self.node.folder
         paths = {name: folder / name for name in ("cdi", "refused", "health")}
         config = Config(node=self.node.name, bluetooth=self.node.bluetoothd.root, **paths)
-        await restore.restore_in_pod(config)
+        await restore_at_start.restore_in_pod(config)
         await run.run(config)
 
     async def connect_bus(self) -> Any:
@@ -129,7 +129,7 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
         components, "RelayConnection", lambda _, woken: PROCESS.get().node.relay.connect(woken)
     )
     patch.setattr(components, "with_blocks", lambda state: state)
-    patch.setattr(restore, "kernel_adapters", _kernel_adapters, raising=False)
+    patch.setattr(restore_at_start, "kernel_adapters", _kernel_adapters, raising=False)
     patch.setattr(asyncio, "to_thread", call_disk)
     patch.setattr(time, "time", time_of_day)
     # The model of the bus delivers a signal in the context of the test that has caused it.

@@ -15,8 +15,8 @@ from contextlib import suppress
 from draplugin.kube import Api, ApiError, Unavailable
 
 from . import __version__
-from .account import check_account
 from .server import serve
+from .service_account_check import check_account
 from .settings import ACTIONS, ALL_RADIOS, Settings
 
 

@@ -47,8 +47,9 @@ class Refusal(Exception):  # noqa: N818 - an answer
 def household(cluster: Cluster, mark: str) -> dict[str, Any]:
     """Return the template variables with the radios, controllers and pairings that a login sees.
 
-    `mark` identifies the login (see `logins.label_of`), which sees only its own pairings. The
-    variables also say which actions are allowed, and whether the cluster and the operator answer.
+    `mark` identifies the login (see `invitation_exchange.label_of`), which sees only its own
+    pairings. The variables also say which actions are allowed, and whether the cluster and the
+    operator answer.
     """
     has_radio = cluster.settings.has_radio
     now = cluster.clock()

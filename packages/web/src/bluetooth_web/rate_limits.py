@@ -12,9 +12,9 @@ from .pages import Refusal
 
 @dataclass
 class Limit:
-    """A rate limiter that allows `each` events a minute for one key, and `total` for all keys."""
+    """A rate limiter that allows `per_key` events a minute for one key, and `total` for all."""
 
-    each: int
+    per_key: int
     total: int
     _events: deque[tuple[float, str]] = field(default_factory=deque)
 
@@ -23,7 +23,7 @@ class Limit:
         while self._events and not 0 <= now - self._events[0][0] < 60:
             self._events.popleft()
         own = sum(other == key for _, other in self._events)
-        if own >= self.each or len(self._events) >= self.total:
+        if own >= self.per_key or len(self._events) >= self.total:
             raise Refusal(429, "Too many attempts", "Wait a minute, and try again.")
         self._events.append((now, key))
 
@@ -32,3 +32,9 @@ class Limit:
 ATTEMPTS = web.AppKey("attempts", Limit)
 # Limits the changes, by login.
 WRITES = web.AppKey("writes", Limit)
+
+
+def add_limits(app: web.Application) -> None:
+    """Give the application its rate limiters for attempts to log in and for changes."""
+    app[ATTEMPTS] = Limit(per_key=10, total=100)
+    app[WRITES] = Limit(per_key=60, total=300)

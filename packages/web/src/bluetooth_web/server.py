@@ -10,13 +10,13 @@ from aiohttp import web
 from draplugin.kube import Api
 
 from .cluster import Cluster
-from .guard import HEADERS, MAX_BODY, guard
+from .login_check_and_headers import HEADERS, MAX_BODY, guard
+from .open_page_updates import STREAMS
 from .pages import CLUSTER
 from .programs import PROGRAMS, Programs
-from .rate_limits import ATTEMPTS, WRITES, Limit
+from .rate_limits import add_limits
 from .routes import routes
 from .settings import Settings
-from .streams import STREAMS
 
 
 def application(cluster: Cluster) -> web.Application:
@@ -24,10 +24,7 @@ def application(cluster: Cluster) -> web.Application:
     app = web.Application(middlewares=[guard], client_max_size=MAX_BODY)
     app[CLUSTER] = cluster
     app[PROGRAMS] = Programs(cluster)
-    # Attempts to log in, per minute: from one IP address, and in total.
-    app[ATTEMPTS] = Limit(10, 100)
-    # Changes per minute: by one login, and in total.
-    app[WRITES] = Limit(60, 300)
+    add_limits(app)
     app[STREAMS] = {}
     app.add_routes(routes)
     app.on_response_prepare.append(_add_headers)

@@ -1,7 +1,7 @@
 """The page refuses to start with a service account that can read the Bluetooth keys."""
 
 import pytest
-from bluetooth_web.account import check_account
+from bluetooth_web.service_account_check import check_account
 from draplugin.kube import Forbidden
 
 LOGINS = "bluetooth-web"

@@ -165,7 +165,7 @@ async def test_one_login_does_not_use_up_the_writes_of_another(closed, api):
 
 
 def test_many_senders_share_one_limit_which_a_clock_that_is_set_back_does_not_prolong():
-    limit = Limit(each=2, total=3)
+    limit = Limit(per_key=2, total=3)
     for sender in "aab":
         limit.count(sender, 1000)
     with pytest.raises(Refusal) as refused:

@@ -69,8 +69,8 @@ def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal) -> None:
     """
     # These imports and the calls take time, so they come after the table.
     from ..read_cluster import read_if_used
+    from ..shared.diagnosis.checks_in_order import diagnose
     from ..shared.diagnosis.programs import programs
-    from ..shared.diagnosis.steps import diagnose
 
     cluster = read_if_used(kubectl)
     for program in programs(cluster):

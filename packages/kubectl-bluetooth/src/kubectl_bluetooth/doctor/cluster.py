@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
 from functools import partial
 
-from ..devices.claims import CLASSES, DEVICE_CLASS
+from ..devices.claim_command import CLASSES, DEVICE_CLASS
 from ..kubectl import Kubectl, KubectlError, Object
 from ..migrate import go_operator
 from ..shared import authorization

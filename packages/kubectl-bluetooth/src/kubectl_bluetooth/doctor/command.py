@@ -16,9 +16,9 @@ from ..problem import OK, UNFINISHED
 from ..shared.finding import Finding
 from ..terminal import Terminal
 from ..terminal.output import write
-from . import leftovers
+from . import leftover_device_files
 from .cluster import checks, kubernetes, run_check, who_may_read_keys
-from .keys import left_keys
+from .keys_in_other_namespaces import left_keys
 from .nodes import on_node, running_operators
 from .page import findings as of_the_page
 from .workloads import findings as of_workloads
@@ -47,7 +47,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
             findings += found
         findings += about_keys
         findings += _workloads(kubectl)
-        findings += leftovers.findings(kubectl.without_namespace())
+        findings += leftover_device_files.findings(kubectl.without_namespace())
         findings += of_the_page(kubectl.without_namespace())
         for found in pool.map(lambda pod: on_node(kubectl, pod), pods or ()):
             findings += found

@@ -9,11 +9,11 @@ from ..kubectl import Kubectl, KubectlError, Object
 from ..page.address import address, found
 from ..shared.diagnosis.cluster import Workload
 from ..shared.finding import Finding
-from ..shared.logins import NAMESPACE
+from ..shared.login_secret_and_expiry import NAMESPACE
 from ..shared.objects import ADAPTERS, GROUP
 from ..shared.workloads import RESTART_POLICY
 from ..workloads import restart_permission
-from ..workloads.patch import BEFORE
+from ..workloads.workload_patch import BEFORE
 
 _IN = f"--namespace={NAMESPACE}"
 _SET = "Set it with Helm, or with:"

@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator
 
 from ..kubectl import Object
+from ..shared.diagnosis.checks_in_order import about, collisions_in, diagnose, how_to_remove
 from ..shared.diagnosis.cluster import Cluster, results
 from ..shared.diagnosis.programs import (
     Program,
@@ -15,7 +16,6 @@ from ..shared.diagnosis.programs import (
     programs,
 )
 from ..shared.diagnosis.shortage import RECREATE, is_rolling
-from ..shared.diagnosis.steps import about, collisions_in, diagnose, how_to_remove
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
 from ..workloads.mount_removal import still_privileged

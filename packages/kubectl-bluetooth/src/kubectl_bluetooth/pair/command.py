@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from ..devices import claims, speakers
+from ..devices import claim_command, speakers
 from ..devices.lookup import find
 from ..devices.rename import ask_for_name
 from ..kubectl import Kubectl, KubectlError, Object
@@ -91,7 +91,7 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if options.output:
         write(kubectl.get(REQUESTS, name), options.output)
         return OK
-    from . import next_step  # imported late, so that the first output appears sooner
+    from . import offer_restart_or_use
 
     paired = find(kubectl, request.peripheral)
     # With --device or --name, a script may be running on this terminal.
@@ -100,17 +100,17 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         paired = ask_for_name(kubectl, terminal, paired)
     is_speaker = speakers.is_speaker(kubectl, paired)
     if not (is_speaker or paired.has_input):
-        terminal.say(f"{paired.label} is paired. {claims.NO_INPUT}")
+        terminal.say(f"{paired.label} is paired. {claim_command.NO_INPUT}")
         return OK
     if sys.stdout.isatty() and not is_speaker:
         terminal.say(f"{paired.label} is paired.")
-        known = next_step.wait_for_inputs(kubectl, paired)
-        return next_step.suggest_next_step(kubectl, terminal, known, may_ask=may_ask)
-    manifest = claims.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
+        known = offer_restart_or_use.wait_for_inputs(kubectl, paired)
+        return offer_restart_or_use.suggest_next_step(kubectl, terminal, known, may_ask=may_ask)
+    manifest = claim_command.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
-    claims.print_yaml(kubectl, terminal, manifest)
+    claim_command.print_yaml(kubectl, terminal, manifest)
     terminal.say(f"\n{paired.label} is paired.")
-    for_deployment, for_pod = next_step.commands_for(paired, kubectl.namespace)
+    for_deployment, for_pod = offer_restart_or_use.commands_for(paired, kubectl.namespace)
     for line in for_pod if is_speaker else (*for_deployment, *for_pod):
         terminal.say(line)
     return OK

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from .. import __version__
-from ..devices.claims import NO_INPUT, is_missing
+from ..devices.claim_command import NO_INPUT, is_missing
 from ..devices.lookup import find
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
@@ -21,7 +21,7 @@ from ..shared.objects import PERIPHERALS, Peripheral
 from ..shared.text import readable
 from ..terminal import Terminal
 from . import pod
-from .steps import DeviceTest
+from .steps_and_report import DeviceTest
 
 _TICK = 0.1  # seconds
 _SHARE = 'Please paste this into an issue of the kind "Controller report", even if all has passed:'

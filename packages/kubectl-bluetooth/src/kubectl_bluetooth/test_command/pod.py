@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from importlib.resources import files
 
-from ..devices.claims import claim
+from ..devices.claim_command import claim
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import UNFINISHED, Problem
 from ..shared.objects import Condition, Peripheral

@@ -13,9 +13,9 @@ from typing import NamedTuple
 
 from ..kubectl import Object
 from ..problem import UNFINISHED, Problem
-from ..shared.diagnosis import mounts
+from ..shared.diagnosis import mount_collisions
 from ..shared.diagnosis.cluster import Workload, annotations_of
-from ..shared.diagnosis.mounts import Collision
+from ..shared.diagnosis.mount_collisions import Collision
 from ..shared.diagnosis.programs import Program, source_of
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
@@ -51,7 +51,7 @@ def removable(item: Object, found: Sequence[Collision], *, force: bool) -> list[
     if unremovable and not (force and is_harmless):
         lines = [
             *(f"{Workload.of(item)}: {collision}" for collision in unremovable),
-            mounts.what_to_edit(unremovable, source),
+            mount_collisions.what_to_edit(unremovable, source),
             *(["If it needs the node's udev, add --force to keep the mount."] * is_harmless),
             "Nothing was changed.",
         ]
@@ -78,7 +78,7 @@ def removing(item: Object, removed: Sequence[Collision]) -> Object:
     text = json.dumps([record._asdict() for record in records.values()])
     return {
         "metadata": {"annotations": {REMOVED: text}},
-        "spec": {"template": {"spec": mounts.removal(spec, removed)}},
+        "spec": {"template": {"spec": mount_collisions.removal(spec, removed)}},
     }
 
 

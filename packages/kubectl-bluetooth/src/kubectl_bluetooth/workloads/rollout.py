@@ -8,9 +8,9 @@ from dataclasses import replace
 
 from .. import read_cluster
 from ..kubectl import Kubectl, Object
+from ..shared.diagnosis.checks_in_order import Diagnosis, Step, about, diagnose
 from ..shared.diagnosis.cluster import Cluster, Workload, annotations_of, claims_of
 from ..shared.diagnosis.programs import containers_with, program_of
-from ..shared.diagnosis.steps import Diagnosis, Step, about, diagnose
 from ..shared.finding import Finding
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from ..terminal import Terminal

@@ -8,11 +8,11 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from .. import read_cluster
-from ..devices import claims
+from ..devices import claim_command
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..read_cluster import TEMPLATES
-from ..shared.diagnosis import mounts
+from ..shared.diagnosis import mount_collisions
 from ..shared.diagnosis.cluster import (
     CONTAINER_ANNOTATION,
     Cluster,
@@ -21,7 +21,7 @@ from ..shared.diagnosis.cluster import (
     devices_of,
     key_of,
 )
-from ..shared.diagnosis.mounts import Collision
+from ..shared.diagnosis.mount_collisions import Collision
 from ..shared.diagnosis.programs import (
     REVISION,
     PodClaim,
@@ -40,12 +40,12 @@ from ..shared.text import readable
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
-from . import mount_removal, patch, restart_permission, rollout, selection_change
+from . import mount_removal, restart_permission, rollout, selection_change, workload_patch
 from .container_choice import container_of
 from .mount_removal import still_privileged
+from .presets_and_template import Requirements, knows_order_paired, template
 from .restart_permission import Step
-from .target import named_controllers, workload_and_devices
-from .template import Requirements, knows_order_paired, template
+from .use_arguments import named_controllers, workload_and_devices
 
 _DRY_RUN = "Nothing was changed, because of --dry-run."
 
@@ -59,7 +59,7 @@ class Options:
     players: int = 0
     preset: str = ""
     container: str = ""
-    device_class: str = claims.DEVICE_CLASS
+    device_class: str = claim_command.DEVICE_CLASS
     undo: bool = False
     dry_run: bool = False
     force: bool = False
@@ -90,7 +90,7 @@ class _Goal:
         `self.container`.
         """
         names = self.template["metadata"]["name"], self.container["name"]
-        return patch.patch_to_add_claim(item, *names, by_annotation=self.by_annotation)
+        return workload_patch.patch_to_add_claim(item, *names, by_annotation=self.by_annotation)
 
 
 def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
@@ -152,8 +152,8 @@ def _goal(
     wanted = template(program.workload, requirements)
     container = container_of(item, options.container, program.stated_container)
     wanted["metadata"]["annotations"] = _marks(program, wanted, container["name"], options)
-    with_udev = mounts.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
-    collisions = mounts.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)
+    with_udev = mount_collisions.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
+    collisions = mount_collisions.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)
     return _Goal(item, wanted, container, _is_for_annotation(kubectl, item), collisions)
 
 
@@ -190,7 +190,7 @@ def _give(
     workload = program.workload
     removed = mount_removal.removable(item, goal.collisions, force=options.force)
     paths = [collision.path for collision in removed]
-    change = patch.merged(goal.patch_for(item), mount_removal.removing(item, removed))
+    change = workload_patch.merged(goal.patch_for(item), mount_removal.removing(item, removed))
     removal = f"remove {' and '.join(paths)} from its mounts" if paths else ""
     own_steps = [
         *_creations(kubectl, now, program, goal.template, options.device_class),
@@ -245,10 +245,10 @@ def _creations(
     Each step is a description and a function to call. If the ResourceClaimTemplate `wanted` exists
     already, a step updates its annotations where necessary.
     """
-    if device_class == claims.DEVICE_CLASS and device_class not in now.classes:
+    if device_class == claim_command.DEVICE_CLASS and device_class not in now.classes:
         yield (
             f"Create the DeviceClass {device_class}",
-            partial(kubectl.create, claims.device_class()),
+            partial(kubectl.create, claim_command.device_class()),
         )
     name = wanted["metadata"]["name"]
     marks = wanted["metadata"]["annotations"]
@@ -279,7 +279,7 @@ def _changes(
     is_annotated = any(annotations.values())
     parts = {
         f"give its pods the annotation {CLAIM_ANNOTATION}": is_annotated,
-        "change the claims of its pods": not is_annotated and patch.changes_claims(change),
+        "change the claims of its pods": not is_annotated and workload_patch.changes_claims(change),
         of_mounts: bool(of_mounts),
         f"set its strategy to {spec.get('strategy', {}).get('type')}": "strategy" in spec,
         "restart it": "template" in spec,
@@ -324,7 +324,7 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
 def _notes_on_mounts(goal: _Goal, removed: Sequence[Collision]) -> Iterator[str]:
     yield from map(str, goal.collisions)
     if any(collision.covers_device_files for collision in removed):
-        yield mounts.LOSS
+        yield mount_collisions.LOSS
     if removed:
         yield (
             "--undo puts the mounts back. Remove them from your manifest too, or kubectl apply"
@@ -350,7 +350,9 @@ def _refuse_in_vain(now: Cluster, workload: Workload, wanted: Object) -> None:
     """
     pods = [pod for pod in now.pods.values() if Workload.of(pod) == workload]
     ending = {key for pod in pods for entry, key in claims_of(pod) if entry["name"] == OWN_CLAIM}
-    with_class = replace(now, classes={claims.DEVICE_CLASS: claims.device_class(), **now.classes})
+    with_class = replace(
+        now, classes={claim_command.DEVICE_CLASS: claim_command.device_class(), **now.classes}
+    )
     found = shortage(with_class, workload, devices_of(wanted), ending)
     if found is not None and found.status == "problem":
         lines = (
@@ -369,7 +371,9 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
     """
     workload = Workload.of(item)
     cluster = read_cluster.read(kubectl, workload.namespace)
-    change = patch.merged(patch.patch_to_remove_claim(item), mount_removal.restoring(item))
+    change = workload_patch.merged(
+        workload_patch.patch_to_remove_claim(item), mount_removal.restoring(item)
+    )
     paths = mount_removal.restored_paths(item)
     of_mounts = f"mount {' and '.join(paths)} again" if paths else ""
     steps = [
@@ -391,7 +395,7 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
 def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: Options) -> int:
     """Run `use --page-only`: let the web page restart the workload, or revoke that with --undo."""
     workload = Workload.of(item)
-    if not options.undo and patch.BEFORE not in item["metadata"].get("annotations", {}):
+    if not options.undo and workload_patch.BEFORE not in item["metadata"].get("annotations", {}):
         raise Problem(f'First give it controllers: "{workload.use}".')
     if not options.undo and (
         problem := restart_permission.obstacle(kubectl, restart_permission.guards(kubectl))
@@ -418,12 +422,12 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: _Goal) -> None:
     too if the template needs it and the cluster lacks it.
     """
     item = goal.item
-    change = goal.patch_for(patch.without_use(goal.item))
+    change = goal.patch_for(workload_patch.without_use(goal.item))
     terminal.ready()
-    if claims.DEVICE_CLASS in json.dumps(goal.template["spec"]) and claims.is_missing(
-        kubectl, claims.DEVICE_CLASS
+    if claim_command.DEVICE_CLASS in json.dumps(goal.template["spec"]) and claim_command.is_missing(
+        kubectl, claim_command.DEVICE_CLASS
     ):
-        print(f"{to_yaml(claims.device_class())}\n---")
+        print(f"{to_yaml(claim_command.device_class())}\n---")
     print(to_yaml(goal.template))
     named = {name: item[name] for name in ("apiVersion", "kind")}
     named["metadata"] = {"name": item["metadata"]["name"]}
@@ -433,5 +437,8 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: _Goal) -> None:
         sep="\n",
     )
     if goal.collisions:
-        for line in (*goal.collisions, mounts.what_to_edit(goal.collisions, source_of(item))):
+        for line in (
+            *goal.collisions,
+            mount_collisions.what_to_edit(goal.collisions, source_of(item)),
+        ):
             print(f"# {readable(str(line))}")

@@ -19,7 +19,7 @@ from draplugin.kube import CRDS, NAMESPACES, Api, Conflict, NotFound
 
 from ..bonds.encryption import NO_KEYS, Keyring
 from ..bonds.identity import encrypt_identity, stored_identity
-from ..claims.delivery import delivery
+from ..claims.device_files_and_udev import delivery
 from ..claims.prepared import ADDRESS, discovery_record, place_record, record
 from ..kinds.bond_secret import identity_key
 from ..kinds.json_conversion import RawObject
@@ -46,13 +46,13 @@ from ..plan.events import NEW_IDENTITY_KEY
 from ..world import Uninstall
 from .api.calls import ApiCalls
 from .api.event_recorder import EventRecorder, regarding
-from .api.leader_and_gone_nodes import Leadership
+from .api.leader_and_node_timeout import Leadership
 from .api.write_limiter import WriteLimiter
 from .bluez.calls import call_bluez
+from .bluez.disconnect_calls import SwitchOffs
 from .bluez.le_commands import NEEDS_POD, LeCommands
 from .bluez.storage import BondStorage
-from .bluez.switching_off import SwitchOffs
-from .kubelet.udev_entries import deliver
+from .kubelet.udev_file_mounts import deliver
 
 _log = logging.getLogger(__name__)
 

@@ -18,7 +18,7 @@ from .api.slice_publication import Publication
 from .bluez.le_commands import LeCommands
 from .bluez.pairing_windows import PairingWindows
 from .bluez.storage import BondStorage
-from .relay import RelayConnection
+from .relay_connection import RelayConnection
 from .retrying_runner import RetryingRunner
 
 

@@ -11,7 +11,7 @@ import os
 from contextlib import suppress
 from pathlib import Path
 
-from .restore import RESTORED
+from .restore_at_start import RESTORED
 
 # Seconds for which a cache file is always kept. A device that is being paired has no folder yet.
 KEPT = 600.0

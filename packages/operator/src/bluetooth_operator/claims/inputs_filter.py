@@ -8,7 +8,7 @@ import inputid
 from inputid.codes import EV_KEY, EV_MSC
 from uinputrelay import Snapshot
 
-from .classes import node_classes
+from .input_classes import node_classes
 from .parameters import Parameters
 
 MSC_SCAN = 4  # linux/input-event-codes.h

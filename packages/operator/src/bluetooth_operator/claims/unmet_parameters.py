@@ -12,7 +12,7 @@ from bluezclient import Address
 from uinputrelay import NodeState, can_rumble
 from uinputrelay.lights import shown_by
 
-from .delivery import joysticks
+from .device_files_and_udev import joysticks
 from .parameters import JOYDEV, RUMBLE, Lights, Parameters
 
 

@@ -7,7 +7,7 @@ from contextlib import closing
 
 from ..observe import hci
 from ..observe.hci import KernelRadio, Probe
-from ..observe.unresponsive_radios import ANSWER_WITHIN
+from ..observe.unresponsive_radio_reset import ANSWER_WITHIN
 
 _POLL = 0.05  # seconds
 

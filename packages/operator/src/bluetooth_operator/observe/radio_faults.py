@@ -14,7 +14,7 @@ from bluezclient import Address, State
 from ..world import RadioFaults
 from . import hci
 from .hci import KernelRadio, Probe
-from .unresponsive_radios import ANSWER_WITHIN, Liveness, next_liveness
+from .unresponsive_radio_reset import ANSWER_WITHIN, Liveness, next_liveness
 
 _log = logging.getLogger(__name__)
 

@@ -29,7 +29,7 @@ from .actions import (
     SetTrusted,
     WriteStatus,
 )
-from .claims.cdi_updates import reason_to_evict
+from .claims.eviction_after_device_change import reason_to_evict
 from .claims.input_ready import input_ready
 from .claims.tolerations import has_expired
 from .controllers.battery import battery, last_battery, recorded_battery
@@ -37,16 +37,16 @@ from .controllers.blocking import awaits_restart
 from .controllers.connected_condition import connected_condition
 from .controllers.controller import Controller, controllers, is_connected, last_connected_at
 from .controllers.descriptions import classes_of, input_kind_of
-from .controllers.in_use import devices_in_use
+from .controllers.devices_delaying_restart import devices_in_use
 from .controllers.le_repairs import has_failed
 from .controllers.unpairing import is_being_unpaired, unpair
 from .events import peripheral_events
 from .keys.pairing_records import is_pairing, open_requests, pairing_record_of
 from .radios.faults import not_responding
 from .radios.not_ready_reasons import radio_problem
-from .radios.restart_pending import waiting_reset, waiting_restart
+from .radios.restart_pending_condition import waiting_reset, waiting_restart
+from .storage.bonds_removed_by_others import missing_bond_message
 from .storage.radio_readiness import is_starting, to_load
-from .storage.removed_bonds import missing_bond_message
 from .storage.saving_to_secrets import saving_problem
 
 MAX_PODS = 256  # as in the CRD

@@ -13,24 +13,35 @@ from uinputrelay import DesiredState
 
 from ..kinds.reasons import Reason
 from ..world import World
-from . import leader, peripherals, status_repairs, uninstall
+from . import objects_of_gone_nodes, peripherals, status_repairs, uninstall
 from .actions import Action, BluezCall, SwitchOff, TakeDown, Unpair, UpdateClaimNodes
-from .claims import cdi_updates, evictions, relay, resource_slice, tolerations
+from .claims import (
+    evicting_condition,
+    eviction_after_device_change,
+    relay_and_node_sharing,
+    resource_slice,
+    tolerations,
+)
 from .controllers import (
     battery,
     connecting,
+    idle_timeout_and_disconnect,
     le_kernel_entries,
     le_repairs,
-    switching_off,
     wake_press,
 )
 from .controllers.le_kernel_entries import LeDevice
 from .health import Health, health
 from .keys import privacy
-from .pairing import hints, phases, retention, window
+from .pairing import finished_request_deletion, hints, phases, window
 from .pairing.window import DesiredWindow
 from .radios import adapters, faults, node_problem
-from .storage import ledger_and_receipts, loading_and_removal, removed_bonds, saving_to_secrets
+from .storage import (
+    bonds_removed_by_others,
+    ledger_and_receipts,
+    load_hold_remove_keys,
+    saving_to_secrets,
+)
 from .storage.ledger_and_receipts import DesiredStorage
 
 
@@ -100,36 +111,36 @@ def _plan(world: World) -> Plan:
         *battery.deadlines(world),
         *connecting.deadlines(world),
         *hints.deadlines(world),
-        *switching_off.deadlines(world),
+        *idle_timeout_and_disconnect.deadlines(world),
         *le_repairs.deadlines(world),
         *phases.deadlines(world),
-        *removed_bonds.deadlines(world),
-        *retention.deadlines(world),
+        *bonds_removed_by_others.deadlines(world),
+        *finished_request_deletion.deadlines(world),
         *tolerations.deadlines(world),
         *wake_press.deadlines(world),
     )
     listed = resource_slice.devices(world)
     return Plan(
         actions=(
-            *evictions.marks(world, listed),
+            *evicting_condition.marks(world, listed),
             *uninstall.check(world),
             *status_repairs.repairs(world),
             *adapters.adapters(world),
             *privacy.records(world),
             *faults.resets(world),
-            *loading_and_removal.key_actions(world),
+            *load_hold_remove_keys.key_actions(world),
             *saving_to_secrets.secrets(world),
             *peripherals.peripherals(world),
             *connecting.connections(world),
-            *switching_off.switching_off(world),
+            *idle_timeout_and_disconnect.switching_off(world),
             *le_repairs.le_repairs(world),
             *phases.pairing_requests(world),
-            *cdi_updates.claims_to_update(world),
-            *leader.leader(world),
+            *eviction_after_device_change.claims_to_update(world),
+            *objects_of_gone_nodes.leader(world),
         ),
         windows=tuple(window.desired_windows(world)),
         devices=listed,
-        relay=relay.desired_state(world),
+        relay=relay_and_node_sharing.desired_state(world),
         storage=ledger_and_receipts.storage(world) if world.bluez.available else None,
         receipts=ledger_and_receipts.receipts(world),
         next_deadline=min(

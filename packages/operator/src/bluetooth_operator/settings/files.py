@@ -9,9 +9,9 @@ import shutil
 from pathlib import Path
 
 from ..kinds.adapter import NO_PRIVACY
+from .defaults import content
 from .known_keys import INPUT, MAIN
 from .validation import Settings, check
-from .values import content
 
 FOLDER = "settings"
 _COPIES = "user"

@@ -7,11 +7,11 @@ from typing import Any
 
 from aiohttp import web
 
-from ..guard import login_of
-from ..logins import label_of
+from ..invitation_exchange import label_of
+from ..login_check_and_headers import login_of
+from ..open_page_updates import stream
 from ..pages import CLUSTER, Refusal, household, live_parts, page
 from ..programs import PROGRAMS
-from ..streams import stream
 
 routes = web.RouteTableDef()
 routes.static("/static", Path(__file__).parent.with_name("static"), name="public-files")

@@ -12,8 +12,8 @@ from aiohttp import web
 from kubectl_bluetooth.shared.objects import GROUP
 
 from ..cluster import OWN, REQUESTS
-from ..guard import login_of
-from ..logins import label_of
+from ..invitation_exchange import label_of
+from ..login_check_and_headers import login_of
 from ..pages import CLUSTER, Refusal
 from .common import field, go, named, routes, show, visible
 

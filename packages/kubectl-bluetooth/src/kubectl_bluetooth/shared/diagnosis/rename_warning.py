@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from ..text import readable
-from .changes import controller_of, wants
 from .cluster import Cluster, as_attribute
 from .programs import Program, programs
+from .programs_with_room import controller_of, wants
 
 
 def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:

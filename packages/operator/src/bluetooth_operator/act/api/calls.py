@@ -50,8 +50,8 @@ from ...plan.actions import (
     SaveBond,
     WriteStatus,
 )
-from .adoption import adopt
 from .event_recorder import EventRecorder, regarding
+from .object_creation import adopt
 
 _OPTIONAL_LABELS = (names.KEY_LABEL, names.NAMESPACE_LABEL)
 _OPTIONAL_ANNOTATIONS = (names.REQUEST_ANNOTATION, names.PAIRING_ANNOTATION)

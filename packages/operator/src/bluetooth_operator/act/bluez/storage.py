@@ -20,11 +20,11 @@ from bluezclient.storage import restore
 from ...bonds import bluetoothd, cache
 from ...bonds.identity import read_identities, read_privacy, write_privacy
 from ...bonds.ledger_file import LedgerFile
-from ...bonds.restore import write_bonds
+from ...bonds.restore_at_start import write_bonds
 from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import BondKey
+from ...plan.storage.bonds_removed_by_others import FORGET_LOADS_AFTER
 from ...plan.storage.ledger_and_receipts import DesiredStorage
-from ...plan.storage.removed_bonds import FORGET_LOADS_AFTER
 from ...settings import files as settings
 from ...world import BondLoads, Privacy
 

@@ -6,11 +6,9 @@ from bluezclient import Address, AddressError
 from draplugin import Allocation, Claim, Refused
 
 from ... import names
-from ...claims.classes import input_classes
+from ...claims.input_classes import input_classes
 from ...claims.parameters import Parameters
-from ...claims.parameters_per_player import (
-    parameters_of,
-)
+from ...claims.players_and_admin_access import parameters_of
 from ...kinds.reasons import Reason
 from ...plan.claims.input_ready import relay_error, sends_nothing
 from ...plan.claims.resource_slice import devices

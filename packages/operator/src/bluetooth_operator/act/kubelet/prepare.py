@@ -19,20 +19,20 @@ from draplugin.parameters import parameters_for
 
 from ... import names
 from ...claims.by_request_folders import folder_of, numbered_folder_of
-from ...claims.delivery import delivery, joysticks
+from ...claims.device_files_and_udev import delivery, joysticks
 from ...claims.parameters import PAIRED, RUMBLE, Parameters
-from ...claims.parameters_per_player import in_order, parameters_of, place_of
+from ...claims.players_and_admin_access import in_order, parameters_of, place_of
 from ...claims.prepared import discovery_record, place_record, record
 from ...claims.sdl_variable import sdl_order
 from ...claims.unmet_parameters import unmet
 from ...kinds.reasons import Reason
 from ...plan.claims.resource_slice import devices
-from ...plan.claims.slice_order import connected_first, preferred
+from ...plan.claims.which_controller_pods_get import connected_first, preferred
 from ...plan.controllers.descriptions import input_kind_of
 from ...world import World
 from .claim_refusals import address_of, refuse_unusable
-from .health import HealthReports
-from .udev_entries import deliver
+from .health_stream import HealthReports
+from .udev_file_mounts import deliver
 
 REPLACEMENT_TIMEOUT = 5.0  # seconds; the relay replaces a mirror in less than a second
 REPLACEMENT_INTERVAL = 0.05  # seconds

@@ -11,7 +11,7 @@ from ...world import World
 from ..controllers.controller import Controller, is_connected
 from ..controllers.trust import is_untrusted
 from ..controllers.unpairing import is_being_unpaired
-from .cdi_updates import reason_to_evict
+from .eviction_after_device_change import reason_to_evict
 from .input_ready import sends_nothing
 from .tolerations import DISCONNECTED, EXPIRED, has_expired
 

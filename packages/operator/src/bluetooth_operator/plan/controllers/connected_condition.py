@@ -9,7 +9,7 @@ from ...kinds.reasons import Reason as OwnReason
 from ...world import World
 from .battery import last_battery
 from .controller import Controller
-from .switching_off import is_paused, last_switch_off
+from .idle_timeout_and_disconnect import is_paused, last_switch_off
 
 _MESSAGES = {
     Reason.CONNECTED: "The device is connected.",

@@ -13,7 +13,7 @@ from bluezclient import Address, Device
 from ...kinds.bond_secret import StoredBond
 from ...kinds.conditions import rfc3339
 from ...world import World, derived
-from ..keys.ownership import owned_bonds
+from ..keys.own_and_foreign_bonds import owned_bonds
 
 
 @dataclass(frozen=True, slots=True)

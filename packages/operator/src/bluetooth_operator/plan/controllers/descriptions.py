@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bluezclient import Address, DeviceDescription
 
-from ...claims.classes import input_classes
+from ...claims.input_classes import input_classes
 from ...claims.input_kind import detected_kind
 from ...world import World, derived
 from .controller import Controller, controllers

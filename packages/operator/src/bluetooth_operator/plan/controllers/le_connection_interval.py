@@ -6,7 +6,7 @@ from bluezclient import Device, classify
 from bluezclient.storage import keyfile
 
 from ...claims.input_kind import ANNOUNCED_GAMEPADS
-from ...settings.values import GAMEPAD, Timing, timing
+from ...settings.defaults import GAMEPAD, Timing, timing
 from ...world import World
 from .controller import controllers
 from .descriptions import classes_of

@@ -1,7 +1,7 @@
 """Repairs failed LE connections with the least disruptive step that works.
 
-`observe.le_faults` detects the failures. The first step disturbs no connected device, and is
-planned in `le_kernel_entries`: the kernel cancels a stuck connection attempt, and waits for each
+`observe.le_failure_timeouts` detects the failures. The first step disturbs no connected device, and
+is planned in `le_kernel_entries`: the kernel cancels a stuck connection attempt, and waits for each
 device again. Only if that has not helped does this module switch the radio off and on. This module
 also disconnects stale links, which bluetoothd shows as connected although they carry no input.
 """
@@ -16,7 +16,7 @@ from ..actions import Disconnect, Reset
 from ..keys.host_bonds import host_bonds
 from ..keys.pairing_records import is_pairing
 from .controller import Controller
-from .in_use import devices_in_use_on
+from .devices_delaying_restart import devices_in_use_on
 
 
 def le_repairs(world: World) -> Iterator[Disconnect | Reset]:

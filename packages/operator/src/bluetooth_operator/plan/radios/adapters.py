@@ -23,7 +23,7 @@ from ..events import adapter_events
 from ..keys import privacy
 from ..storage.key_conditions import key_conditions, left_alone
 from ..storage.radio_readiness import RadioState, is_starting, radio_states
-from . import restart_pending
+from . import restart_pending_condition
 from .duplicate_addresses import (
     duplicates_on_other_nodes,
     duplicates_on_this_node,
@@ -156,7 +156,7 @@ def _conditions(
         ):
             yield condition("AddressInUse", True, Reason.ADDRESS_IN_USE, same)
         yield from privacy.conflict(world)
-        yield from restart_pending.pending(world, adapter.address)
+        yield from restart_pending_condition.pending(world, adapter.address)
     if world.settings.problems:
         yield _ignored(world.settings.problems)
     if adapter.spec.btmon:

@@ -13,7 +13,7 @@ from ..actions import (
     SetPowered,
 )
 from ..storage.radio_readiness import RadioState, loading_problem, radio_states
-from . import faults, restart_pending
+from . import faults, restart_pending_condition
 
 
 def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
@@ -41,7 +41,11 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
                 ),
             )
         case RadioState.WAITING | RadioState.LOADING | RadioState.STARTING | RadioState.OFF:
-            waiting = restart_pending.waiting_restart(world) if state is RadioState.WAITING else ""
+            waiting = (
+                restart_pending_condition.waiting_restart(world)
+                if state is RadioState.WAITING
+                else ""
+            )
             problem = (Reason.DEVICES_IN_USE, waiting) if waiting else _off(world, address)
             problem = None if radio is not None and radio.powered else problem
         case RadioState.READY:

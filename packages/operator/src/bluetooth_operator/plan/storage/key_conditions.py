@@ -16,8 +16,8 @@ from ...kinds.conditions import Condition, condition, rfc3339
 from ...kinds.reasons import Reason
 from ...world import World
 from ..keys.host_bonds import host_bonds
-from ..keys.ownership import foreign_bonds
-from ..keys.states import BondState, bond_states
+from ..keys.own_and_foreign_bonds import foreign_bonds
+from ..keys.which_key_wins import BondState, bond_states
 
 MAX_LISTED = 8  # devices in one message
 

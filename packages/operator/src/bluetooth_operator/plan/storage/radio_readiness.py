@@ -12,11 +12,11 @@ from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import digests
 from ...world import World, derived
 from ..actions import LoadBonds, SetPowered
-from ..controllers.in_use import devices_in_use
+from ..controllers.devices_delaying_restart import devices_in_use
 from ..keys.pairing_records import is_pairing
 from ..keys.privacy import awaits_privacy, privacy_problem
-from ..keys.states import BondState, bond_states
-from .removed_bonds import to_reload
+from ..keys.which_key_wins import BondState, bond_states
+from .bonds_removed_by_others import to_reload
 
 
 class RadioState(Enum):

@@ -1,7 +1,8 @@
 """Derives the configuration of the relay, the daemon that forwards input events to pods.
 
 The configuration says which virtual input devices (mirrors) each controller has, which events they
-forward, and the settings for rumble, lights and the idle timeout.
+forward, and the settings for rumble, lights and the idle timeout. It also says whether the node's
+own console gets a device's keys, which it does only with `spec.sharedWithNode`.
 """
 
 from __future__ import annotations
@@ -17,8 +18,8 @@ from ...claims.inputs_filter import event_types
 from ...world import World, derived
 from ..controllers.controller import Controller, controllers
 from ..controllers.descriptions import description_of, input_kind_of
+from ..controllers.idle_timeout_and_disconnect import idle_timeout
 from ..controllers.snapshots import snapshots_of
-from ..controllers.switching_off import idle_timeout
 from ..controllers.wake_press import gets_wake_press, is_awake
 
 

@@ -14,7 +14,7 @@ import inputid
 from draplugin import DeviceNode
 from uinputrelay import NodeState, main_part
 
-from .classes import node_classes
+from .input_classes import node_classes
 from .parameters import JOYDEV, NAMES, RUMBLE, UDEV, Parameters
 
 # Everybody may read and write the nodes, because a container's user need not be in the host's group

@@ -15,7 +15,7 @@ from ...kinds.reasons import Reason
 from ...world import World, derived
 from ..controllers.blocking import awaits_restart
 from ..controllers.controller import controllers
-from ..controllers.in_use import devices_in_use, devices_in_use_on, waiting_for
+from ..controllers.devices_delaying_restart import devices_in_use, devices_in_use_on, waiting_for
 from ..keys.privacy import awaits_privacy
 from ..storage.radio_readiness import to_load
 

@@ -17,7 +17,7 @@ from ...kinds.pairing_request import PairingRequest
 from ...world import World, derived
 from .host_bonds import host_bonds
 from .pairing_records import candidate, loaded_keys, pairing_record_of
-from .states import BondState, bond_states
+from .which_key_wins import BondState, bond_states
 
 
 @derived

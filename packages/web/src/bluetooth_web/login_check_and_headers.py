@@ -13,8 +13,8 @@ from aiohttp import web
 from aiohttp.typedefs import Handler
 from draplugin.kube import ApiError, Forbidden, Invalid, NotFound, Object
 
-from . import logins
-from .origins import check_origin, encrypted_address
+from . import invitation_exchange
+from .csrf_and_https_redirect import check_origin, encrypted_address
 from .pages import CLUSTER, Refusal, page
 from .rate_limits import ATTEMPTS, WRITES
 
@@ -45,7 +45,7 @@ def _session(request: web.Request) -> str:
 def login_of(request: web.Request) -> Object | None:
     """Return the cached login Secret that matches the request's cookie, or None if none does."""
     known = request.app[CLUSTER].logins.items.values()
-    return logins.find(known, "session", _session(request))
+    return invitation_exchange.find(known, "session", _session(request))
 
 
 @web.middleware
@@ -91,11 +91,13 @@ async def _check(request: web.Request) -> None:
         raise Refusal(503, "The cluster does not answer", "This page tries again by itself.")
     if login is not None and is_write:
         request.app[WRITES].count(login["metadata"]["name"], cluster.clock())
-        if await logins.is_still_valid(cluster, login, _session(request)):
+        if await invitation_exchange.is_still_valid(cluster, login, _session(request)):
             _log.info("%s: %s %s", login["metadata"]["name"], request.method, request.raw_path)
             return
     if login is None or is_write:
-        logins.refuse_later_format(cluster.logins.items.values(), "session", _session(request))
+        invitation_exchange.refuse_later_format(
+            cluster.logins.items.values(), "session", _session(request)
+        )
         raise Refusal(401, "You need an invitation", "")
 
 

@@ -9,15 +9,15 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 
-from ..devices import claims
+from ..devices import claim_command
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK
 from ..read_cluster import OUR_SLICES
 from ..shared.diagnosis.cluster import Cluster, key_of
 from ..terminal import Terminal
 from ..terminal.output import write
-from .target import named_controllers
-from .template import Requirements, devices_for, knows_order_paired
+from .presets_and_template import Requirements, devices_for, knows_order_paired
+from .use_arguments import named_controllers
 
 
 @dataclass(frozen=True)
@@ -53,9 +53,9 @@ def print_claim(
     for block in devices["config"]:
         block["opaque"]["parameters"] |= given
     name = options.name or devices["requests"][0]["name"]
-    manifest = claims.with_devices(devices, name, options.template, kubectl.namespace)
+    manifest = claim_command.with_devices(devices, name, options.template, kubectl.namespace)
     if options.output in ("", "yaml"):
-        claims.print_yaml(kubectl, terminal, manifest)
+        claim_command.print_yaml(kubectl, terminal, manifest)
     else:
         terminal.ready()
         write(manifest, options.output)

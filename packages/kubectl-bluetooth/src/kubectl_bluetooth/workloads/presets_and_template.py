@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ..devices.claims import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, request_name
+from ..devices.claim_command import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, request_name
 from ..kubectl import Object
 from ..shared.diagnosis.cluster import MAX_NAME, Cluster, Workload, digest
 from ..shared.diagnosis.selector_mismatch import ATTRIBUTES, GAMEPAD, REMOTE

@@ -7,9 +7,9 @@ import secrets
 from aiohttp import web
 from draplugin.kube import SECRETS
 
-from .. import logins
-from ..guard import COOKIE, PLAIN_COOKIE, login_of
-from ..origins import is_encrypted
+from .. import invitation_exchange
+from ..csrf_and_https_redirect import is_encrypted
+from ..login_check_and_headers import COOKIE, PLAIN_COOKIE, login_of
 from ..pages import CLUSTER, Refusal, page
 from .common import field, go, routes, show
 
@@ -30,7 +30,7 @@ async def _login_page(request: web.Request) -> web.Response:
 async def _log_in(request: web.Request) -> web.Response:
     code = await field(request, "code")
     nonce = await field(request, "nonce")
-    session = await logins.exchange(request.app[CLUSTER], code, nonce)
+    session = await invitation_exchange.exchange(request.app[CLUSTER], code, nonce)
     if session is None and login_of(request):
         return go("/")
     if session is None:

@@ -16,8 +16,9 @@ from ..finding import Finding, Status
 from ..objects import Object
 from ..text import readable
 from ..workloads import OWN_CLAIM
-from . import mounts
-from .annotations import misplaced, mistakes
+from . import mount_collisions
+from .annotation_mistakes import misplaced, mistakes
+from .better_controller_available import better_controller
 from .cluster import (
     CONTAINER_ANNOTATION,
     Cluster,
@@ -29,7 +30,7 @@ from .cluster import (
     requests,
 )
 from .containers import not_running
-from .mounts import Collision
+from .mount_collisions import Collision
 from .programs import (
     DEFAULT_CONTAINER,
     PodClaim,
@@ -42,7 +43,6 @@ from .programs import (
     our_claims,
     source_of,
 )
-from .restarts import better_controller
 from .selection import Selection
 from .shortage import can_get, matching, shortage, unmatched
 
@@ -104,11 +104,13 @@ def collisions_in(cluster: Cluster, pod: Object) -> Iterator[tuple[PodClaim, lis
     Each result is a claim, together with the colliding mounts of one container that uses it.
     """
     for claim in our_claims(cluster, pod):
-        with_udev = mounts.has_udev_entries(cluster, claim)
+        with_udev = mount_collisions.has_udev_entries(cluster, claim)
         for container in (
             () if is_for_media_bus(cluster, claim) else containers_with(pod, claim.name)
         ):
-            if found := mounts.collisions(pod["spec"], container, claim.name, with_udev=with_udev):
+            if found := mount_collisions.collisions(
+                pod["spec"], container, claim.name, with_udev=with_udev
+            ):
                 yield claim, found
 
 
@@ -326,12 +328,14 @@ def how_to_remove(
     """
     source = source_of(program.item) if program.item is not None else ""
     if program.item is None or source or any(collision.other_use for collision in found):
-        return mounts.what_to_edit(found, source), ""
+        return mount_collisions.what_to_edit(found, source), ""
     paths = " and ".join(collision.path for collision in found)
-    text = f"Remove {paths} from your manifest too. {mounts.LOSS}"
+    text = f"Remove {paths} from your manifest too. {mount_collisions.LOSS}"
     if claim.name == OWN_CLAIM and program.templates:
         return text, use_again(program, "--remove-mounts")
-    return text, program.workload.patch_command({"spec": mounts.removal(pod["spec"], found)})
+    return text, program.workload.patch_command(
+        {"spec": mount_collisions.removal(pod["spec"], found)}
+    )
 
 
 def _is_for_user_namespace(claim: PodClaim) -> bool:

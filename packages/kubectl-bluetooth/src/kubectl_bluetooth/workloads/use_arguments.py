@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Sequence
 
-from ..devices import claims, speakers
+from ..devices import claim_command, speakers
 from ..devices.lookup import address_in, find
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import USAGE, Problem
@@ -79,7 +79,7 @@ def named_controllers(kubectl: Kubectl, devices: Sequence[str]) -> list[tuple[Pe
         if speakers.is_speaker(kubectl, known):
             raise Problem(f"{known.label} is an audio device. See deploy/samples/speaker.", USAGE)
         if not known.has_input:
-            raise Problem(f"{known.label}: {claims.NO_INPUT}", USAGE)
+            raise Problem(f"{known.label}: {claim_command.NO_INPUT}", USAGE)
         found[known.name] = known, address_in(text) != known.address
     if len({known.node for known, _ in found.values()} - {""}) > 1:
         listed = ", ".join(f"{known.label} on {known.node}" for known, _ in found.values())

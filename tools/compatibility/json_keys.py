@@ -58,7 +58,7 @@ def doctor_keys() -> Iterator[Item]:
 
     These commands need a cluster, so the keys are read from the dataclasses that they print.
     """
-    from bluetooth_operator.doctor.checks import Finding as OfNode
+    from bluetooth_operator.doctor.finding import Finding as OfNode
     from kubectl_bluetooth.shared.finding import Finding as OfCluster
 
     for command, finding in (("bluetooth-operator", OfNode), ("kubectl-bluetooth", OfCluster)):

@@ -15,8 +15,21 @@ import pytest
 from bluetooth_operator.__main__ import main
 from bluetooth_operator.config import Config
 from bluetooth_operator.doctor import checks, command
-from bluetooth_operator.doctor.checks import Finding
+from bluetooth_operator.doctor.bluez_version_and_settings import (
+    bluetoothd,
+    host_bus,
+    other_daemons,
+    untested_bluez,
+)
 from bluetooth_operator.doctor.facts import Cluster, Facts, read_facts, read_files
+from bluetooth_operator.doctor.finding import Finding
+from bluetooth_operator.doctor.radio_checks import (
+    autosuspend,
+    modules,
+    radios,
+    rfkill,
+    switch_controllers,
+)
 from bluezclient import Address, Availability, State
 from bluezclient.storage import KernelAdapter
 from bluezclient.testing import FakeBluez
@@ -48,28 +61,28 @@ def switch(**state: str) -> dict[str, str]:
 
 # The files of the node -> the check, its statuses, and a part of the last problem's command.
 FILES: dict[str, tuple[dict[str, str], Check, list[str], str]] = {
-    "both modules are loaded": (MODULES, checks.modules, [OK, OK], ""),
-    "no module is loaded": ({"sys/class/misc/fuse/dev": ""}, checks.modules, [PROBLEM, PROBLEM], "modprobe uinput"),
-    "sysfs is not mounted": ({}, checks.modules, [HIDDEN], ""),
-    "USB radios sleep": ({"sys/module/btusb/parameters/enable_autosuspend": "Y\n"}, checks.autosuspend, [OK], ""),
-    "USB radios do not sleep": ({"sys/module/btusb/parameters/enable_autosuspend": "N\n"}, checks.autosuspend, [], ""),
-    "the radio is free": (switch(), checks.rfkill, [OK], ""),
-    "software blocks the radio": (switch(soft="1"), checks.rfkill, [PROBLEM], "rfkill unblock"),
-    "a switch blocks the radio": (switch(hard="1"), checks.rfkill, [PROBLEM], "rfkill list"),
-    "only Wi-Fi is blocked": (switch(soft="1", type="wlan"), checks.rfkill, [OK], ""),
-    "the kernel has no rfkill": ({}, checks.rfkill, [HIDDEN], ""),
-    "the node's own bluetoothd runs": (NODE | HOST_DAEMON, checks.other_daemons, [PROBLEM], "systemctl mask"),
-    "a container of Docker runs a bluetoothd": (NODE | HOST_DAEMON | {"proc/812/cgroup": "0::/system.slice/docker-1.scope"}, checks.other_daemons, [PROBLEM], "status 812"),
-    "only the operator's bluetoothd runs": (NODE | POD_DAEMON, checks.other_daemons, [OK], ""),
-    "a pod does not see the node's processes": (HOST_DAEMON, checks.other_daemons, [HIDDEN], ""),
+    "both modules are loaded": (MODULES, modules, [OK, OK], ""),
+    "no module is loaded": ({"sys/class/misc/fuse/dev": ""}, modules, [PROBLEM, PROBLEM], "modprobe uinput"),
+    "sysfs is not mounted": ({}, modules, [HIDDEN], ""),
+    "USB radios sleep": ({"sys/module/btusb/parameters/enable_autosuspend": "Y\n"}, autosuspend, [OK], ""),
+    "USB radios do not sleep": ({"sys/module/btusb/parameters/enable_autosuspend": "N\n"}, autosuspend, [], ""),
+    "the radio is free": (switch(), rfkill, [OK], ""),
+    "software blocks the radio": (switch(soft="1"), rfkill, [PROBLEM], "rfkill unblock"),
+    "a switch blocks the radio": (switch(hard="1"), rfkill, [PROBLEM], "rfkill list"),
+    "only Wi-Fi is blocked": (switch(soft="1", type="wlan"), rfkill, [OK], ""),
+    "the kernel has no rfkill": ({}, rfkill, [HIDDEN], ""),
+    "the node's own bluetoothd runs": (NODE | HOST_DAEMON, other_daemons, [PROBLEM], "systemctl mask"),
+    "a container of Docker runs a bluetoothd": (NODE | HOST_DAEMON | {"proc/812/cgroup": "0::/system.slice/docker-1.scope"}, other_daemons, [PROBLEM], "status 812"),
+    "only the operator's bluetoothd runs": (NODE | POD_DAEMON, other_daemons, [OK], ""),
+    "a pod does not see the node's processes": (HOST_DAEMON, other_daemons, [HIDDEN], ""),
     "AppArmor confines the pod": ({PROFILE: "cri-containerd.apparmor.d (enforce)\n"}, checks.apparmor, [PROBLEM, HIDDEN], "sudo ./install"),
     "AppArmor does not confine the pod": ({PROFILE: "unconfined\n"}, checks.apparmor, [HIDDEN], ""),
     "the profile of Debian's runc only names it": ({PROFILE: "runc (unconfined)\n"}, checks.apparmor, [HIDDEN], ""),
     "a profile only logs": ({PROFILE: "crun (complain)\n"}, checks.apparmor, [HIDDEN], ""),
     "a stack of profiles confines the pod": ({PROFILE: "cri//&runc (mixed)\n"}, checks.apparmor, [PROBLEM, HIDDEN], "sudo ./install"),
-    "a tested BlueZ": ({IMAGE: "5.87-9 2027-01-01\n5.86 5.87\n"}, checks.untested_bluez, [], ""),
-    "an untested BlueZ": ({IMAGE: "5.88-1 2027-01-01\n5.87\n"}, checks.untested_bluez, [OK], ""),
-    "an image that lists no tested BlueZ": ({IMAGE: "5.88-1 2027-01-01\n"}, checks.untested_bluez, [], ""),
+    "a tested BlueZ": ({IMAGE: "5.87-9 2027-01-01\n5.86 5.87\n"}, untested_bluez, [], ""),
+    "an untested BlueZ": ({IMAGE: "5.88-1 2027-01-01\n5.87\n"}, untested_bluez, [OK], ""),
+    "an image that lists no tested BlueZ": ({IMAGE: "5.88-1 2027-01-01\n"}, untested_bluez, [], ""),
     "AppArmor has denied something": ({"dev/kmsg": DENIED}, checks.apparmor, [PROBLEM], "aa-status"),
     "AppArmor has denied nothing": ({"dev/kmsg": "6,1,1,-;Linux\n"}, checks.apparmor, [OK], ""),
     "CDI is off": ({CONTAINERD: "[plugins.x]\n  enable_cdi = false\n"}, checks.cdi, [PROBLEM], "restart"),
@@ -115,13 +128,13 @@ def cluster(runtime: str = "containerd://2.2.9", minor: int = 37) -> dict[str, A
 
 # What the kernel, the relay and the API server answer -> the same as above.
 ANSWERS: dict[str, tuple[dict[str, Any], Check, list[str], str]] = {
-    "a radio": ({"radios": (RADIO,)}, checks.radios, [OK], ""),
-    "no radio": ({"radios": ()}, checks.radios, [PROBLEM], "dmesg"),
-    "a radio without an address": ({"radios": (KernelAdapter(1, None),)}, checks.radios, [PROBLEM], "--index 1"),
-    "two radios with one address": ({"radios": (RADIO, replace(RADIO, index=1))}, checks.radios, [PROBLEM, PROBLEM], "ls"),
-    "a radio with the address from its factory": ({"radios": (KernelAdapter(0, Address("AA:AA:AA:AA:AA:AA")),)}, checks.radios, [PROBLEM], "public-addr"),
-    "a radio that bluetoothd does not show": ({"radios": (RADIO,), "bluez": State(availability=Availability.AVAILABLE)}, checks.radios, [PROBLEM], "public-addr"),
-    "the radios are not visible": ({}, checks.radios, [HIDDEN], ""),
+    "a radio": ({"radios": (RADIO,)}, radios, [OK], ""),
+    "no radio": ({"radios": ()}, radios, [PROBLEM], "dmesg"),
+    "a radio without an address": ({"radios": (KernelAdapter(1, None),)}, radios, [PROBLEM], "--index 1"),
+    "two radios with one address": ({"radios": (RADIO, replace(RADIO, index=1))}, radios, [PROBLEM, PROBLEM], "ls"),
+    "a radio with the address from its factory": ({"radios": (KernelAdapter(0, Address("AA:AA:AA:AA:AA:AA")),)}, radios, [PROBLEM], "public-addr"),
+    "a radio that bluetoothd does not show": ({"radios": (RADIO,), "bluez": State(availability=Availability.AVAILABLE)}, radios, [PROBLEM], "public-addr"),
+    "the radios are not visible": ({}, radios, [HIDDEN], ""),
     "the relay does not answer": ({}, checks.relay, [PROBLEM], "describe pods"),
     "the relay answers": ({"relay": Observed()}, checks.relay, [OK], ""),
     "another program has grabbed a controller": (
@@ -183,7 +196,7 @@ def test_a_pod_without_the_network_of_its_node_finds_no_radio(tmp_path: Path) ->
     (tmp_path / "sys/module/bluetooth").mkdir(parents=True)
     files = read_files(Config(node="desk"), tmp_path)
     facts = Facts(node="desk", files=files, sockets=False, radios=())
-    (finding,) = checks.radios(facts)
+    (finding,) = radios(facts)
     assert "hostNetwork: true" in finding.text
 
 
@@ -191,7 +204,7 @@ def test_a_pod_without_the_network_of_its_node_finds_no_radio(tmp_path: Path) ->
 def test_an_old_bluetoothd_is_a_problem(build: Any, version: str, status: str) -> None:
     radio = build.radio(modalias=f"usb:v1D6Bp0246d{version}")
     state = State(availability=Availability.AVAILABLE, adapters={radio.path: radio})
-    first, *_ = checks.bluetoothd(Facts(node="desk", bluez=state))
+    first, *_ = bluetoothd(Facts(node="desk", bluez=state))
     assert first.status == status
 
 
@@ -202,7 +215,7 @@ def test_an_old_bluetoothd_is_a_problem(build: Any, version: str, status: str) -
 def test_a_switch_controller_needs_a_radio_named_nintendo(build, product, name, problems) -> None:
     pad, radio = build.pad(modalias=f"usb:{product}d0001"), build.radio(alias=name)
     facts = Facts(node="desk", bluez=build.world(device=pad, adapter=radio).bluez)
-    commands = [finding.command for finding in checks.switch_controllers(facts)]
+    commands = [finding.command for finding in switch_controllers(facts)]
     patch = """kubectl patch adapter 04-4a-69-66-92-27 --type=merge --patch='{"spec":{"alias":"Nintendo"}}'"""
     assert commands == [patch] * problems
 
@@ -296,5 +309,5 @@ def test_a_problem_changes_the_exit_status(
 def test_doctor_says_which_bus_the_component_host_bus_has_got(tmp_path, command, said):
     (tmp_path / "run/dbus").mkdir(parents=True)
     subprocess.run(["sh", "-c", command], cwd=tmp_path / "run/dbus", check=True)
-    found = checks.host_bus(Facts(node="desk", files=read_files(Config(node="desk"), tmp_path)))
+    found = host_bus(Facts(node="desk", files=read_files(Config(node="desk"), tmp_path)))
     assert all(part in it.text for part, it in zip(said, found, strict=True))

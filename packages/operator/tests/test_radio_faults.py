@@ -8,8 +8,8 @@ from unittest.mock import AsyncMock
 import pytest
 from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.bluez.le_commands import LeCommands
-from bluetooth_operator.doctor import checks
 from bluetooth_operator.doctor.facts import Facts
+from bluetooth_operator.doctor.radio_checks import radios
 from bluetooth_operator.observe import hci, radio_faults
 from bluetooth_operator.observe.hci import KernelRadio, parse_radio
 from bluetooth_operator.observe.unresponsive_radio_reset import Liveness, next_liveness
@@ -232,7 +232,7 @@ DOCTOR = {
 
 def doctor(radio, **facts):
     known = {"radios": (KernelAdapter(0, radio.address),), "radio_states": {0: radio}}
-    (finding,) = checks.radios(Facts(node="desk", **known, **facts))
+    (finding,) = radios(Facts(node="desk", **known, **facts))
     return finding
 
 

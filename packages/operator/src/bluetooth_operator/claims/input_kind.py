@@ -88,7 +88,7 @@ def _has_game_buttons(snapshot: Snapshot) -> bool:
 
 
 def _is_named_like_a_gamepad(snapshot: Snapshot) -> bool:
-    """Return whether the name of an input node suggests a gamepad, and not a keyboard or remote.
+    """Return whether the name of this input node suggests a gamepad, and not a keyboard or remote.
 
     The name in bluetoothd is not used, because it can be a user's alias.
     """

@@ -10,8 +10,9 @@ from dataclasses import asdict
 from bluezclient import readable
 
 from ..config import Config
-from .checks import Finding, findings
+from .checks import findings
 from .facts import read_facts
+from .finding import Finding
 
 # The exit statuses, which are the same as for `kubectl bluetooth doctor`.
 OK = 0  # no check has found a problem

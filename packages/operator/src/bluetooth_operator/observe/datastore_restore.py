@@ -80,7 +80,7 @@ class Restores:
         return self._restore
 
     def _lost_privacy(self, cluster: Cluster) -> dict[Address, str]:
-        """Return each `spec.privacy` that a restore has undone and nobody has set again."""
+        """Return each `spec.privacy` that a restore has undone and its Adapter still lacks."""
         adapters = cluster.adapters.values()
         self._privacy = {
             adapter.address: adapter.spec.privacy for adapter in adapters if adapter.spec.privacy

@@ -26,7 +26,7 @@ class Block:
 
     @property
     def is_active(self) -> bool:
-        """Whether the radio is blocked."""
+        """Whether this rfkill switch blocks its radio, by software or by hardware."""
         return self.soft or self.hard
 
 

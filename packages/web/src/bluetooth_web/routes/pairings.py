@@ -1,6 +1,6 @@
 """The routes for pairing a device.
 
-Each login gets its own PairingRequest, so that several people can pair at once.
+Each login gets its own PairingRequests, so that several people can pair at once.
 """
 
 from __future__ import annotations

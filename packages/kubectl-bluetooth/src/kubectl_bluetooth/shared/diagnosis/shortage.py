@@ -41,11 +41,11 @@ def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
 def unmatched(
     cluster: Cluster, devices: Object, suspects: Sequence[Controller] = ()
 ) -> Finding | None:
-    """Return a finding if a request of a claim matches no device at all, whether free or in use.
+    """Return a finding for the first request of a claim that matches no controller at all.
 
-    The result is None if every request matches a device. `devices` is the `devices` field of the
-    claim. `suspects` are the controllers that the workload uses now, which the advice considers
-    first.
+    A missing DeviceClass is reported too, and requests for other drivers are skipped. The result is
+    None if nothing is found. `devices` is the `devices` field of the claim. `suspects` are the
+    controllers that the workload uses now, which the advice considers first.
     """
     for request in filter(lambda request: _may_be_ours(cluster, request), requests(devices)):
         last = options(request)[-1]  # the last alternative asks for the least

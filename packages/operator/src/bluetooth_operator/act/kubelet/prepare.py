@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bluezclient import Address
-from draplugin import Allocation, Claim, ClaimRef, DeviceHealth, Mount, Prepared, Refused
+from draplugin import Allocation, Claim, ClaimRef, DeviceHealth, Prepared, Refused
 from draplugin.driver.cdi import DEFAULT_DIRECTORY
 from draplugin.parameters import parameters_for
 
@@ -26,12 +26,12 @@ from ...claims.prepared import discovery_record, place_record, record
 from ...claims.sdl_variable import sdl_order
 from ...claims.unmet_parameters import unmet
 from ...kinds.reasons import Reason
-from ...plan.claims.resource_slice import devices
 from ...plan.claims.which_controller_pods_get import connected_first, preferred
 from ...plan.controllers.descriptions import input_kind_of
 from ...world import World
 from .claim_refusals import address_of, refuse_unusable
 from .health_stream import HealthReports
+from .media_bus import media_bus
 from .udev_file_mounts import deliver
 
 REPLACEMENT_TIMEOUT = 5.0  # seconds; the relay replaces a mirror in less than a second
@@ -238,7 +238,7 @@ def _unmet(world: World, claim: Claim) -> Iterator[str]:
 
 def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> Prepared:
     if allocation.device.endswith(names.MEDIA_SUFFIX):
-        return _media_bus(world, allocation)
+        return media_bus(world, allocation)
     refuse_unusable(world, claim, allocation)
     address = address_of(allocation)
     parameters = parameters_of(claim, allocation)
@@ -269,16 +269,3 @@ def _gamepads(world: World, claim: Claim) -> set[str]:
         for address in addresses
         if joysticks(world.mirrors(address), input_kind_of(world, address))
     }
-
-
-def _media_bus(world: World, allocation: Allocation) -> Prepared:
-    if allocation.device not in {device.name for device in devices(world)}:
-        message = f"Node {world.node} has no radio for {allocation.device!r}."
-        raise Refused(message, Reason.NO_ADAPTER)
-    return Prepared(
-        device=allocation.device,
-        pool=allocation.pool,
-        requests=(allocation.request,),
-        mounts=(Mount(host_path=names.BUS_DIRECTORY, container_path=names.BUS_DIRECTORY),),
-        env={"DBUS_SYSTEM_BUS_ADDRESS": f"unix:path={names.BUS_SOCKET}"},
-    )

@@ -17,8 +17,8 @@ from ..controllers.connected_condition import usb_cable_message
 from ..controllers.controller import Controller, is_connected
 from ..controllers.descriptions import description_of
 from ..controllers.missing_input_node import lacks_input_node
+from .device_limit import relayed_devices
 from .eviction_after_device_change import reason_to_evict
-from .relay_and_node_sharing import relayed_devices
 
 # The maximum number of differences between a device and its mirrors in one message.
 MAX_DIFFERENCES = 8

@@ -9,18 +9,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bluezclient import Address
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState
-from uinputrelay.model import MAX_NODES, MAX_PERIPHERALS
+from uinputrelay.model import MAX_NODES
 
 from ...claims import combined_parameters
 from ...claims.inputs_filter import event_types
-from ...world import World, derived
+from ...world import World
 from ..controllers.controller import Controller, controllers
 from ..controllers.descriptions import description_of, input_kind_of
 from ..controllers.idle_timeout_and_disconnect import idle_timeout
 from ..controllers.snapshots import snapshots_of
 from ..controllers.wake_press import gets_wake_press, is_awake
+from .device_limit import relayed_devices
 
 
 def desired_state(world: World) -> DesiredState:
@@ -37,20 +37,6 @@ def desired_state(world: World) -> DesiredState:
         peripherals,
         combined_parameters.reserved_numbers(world.prepared),
         reserved_joysticks=combined_parameters.reserved_numbers(world.prepared, joysticks=True),
-    )
-
-
-@derived
-def relayed_devices(world: World) -> frozenset[Address]:
-    """Return the addresses of the controllers that the relay serves, at most `MAX_PERIPHERALS`.
-
-    If there are more controllers, the controllers that the relay already serves take precedence, so
-    that they keep their mirrors.
-    """
-    known = {state.address for state in (world.relay.peripherals if world.relay else ())}
-    addresses = (controller.address for controller in controllers(world))
-    return frozenset(
-        sorted(addresses, key=lambda address: address.colons not in known)[:MAX_PERIPHERALS]
     )
 
 

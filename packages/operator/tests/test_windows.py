@@ -22,7 +22,7 @@ RADIO, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")
 OTHER = Address("A0:AB:51:33:B7:13")
 HCI0 = "/org/bluez/hci0"
 OPEN = DesiredWindow("uid-1", "games", RADIO)
-TICKETS = Mock(take=AsyncMock())
+RECORDER = Mock(begin=AsyncMock())
 
 
 @pytest.fixture
@@ -43,7 +43,7 @@ async def agent(client: Client) -> AsyncIterator[AgentRegistration]:
 
 @pytest.fixture
 async def windows(client: Client, agent: AgentRegistration) -> AsyncIterator[PairingWindows]:
-    windows = PairingWindows(client, agent, TICKETS, lambda: None)
+    windows = PairingWindows(client, agent, RECORDER, lambda: None)
     yield windows
     await windows.stop()
 
@@ -117,7 +117,7 @@ async def test_a_failed_pairing_has_a_reason_and_is_tried_again(
 ) -> None:
     states: list[WindowState] = []
     observed = PairingWindows(
-        client, agent, TICKETS, lambda: states.append(observed.states()["uid-1"])
+        client, agent, RECORDER, lambda: states.append(observed.states()["uid-1"])
     )
     fake_bluez.peers.append(Peer(PAD, outcomes=list(outcomes)))
     observed.set_desired([replace(OPEN, device=PAD)])
@@ -143,7 +143,7 @@ async def test_a_private_address_is_still_recognised_after_a_failure_that_remove
         Client.open(connect=broker.connect, storage_root=tmp_path) as client,
         client.pairing_agent() as agent,
     ):
-        windows = PairingWindows(client, agent, TICKETS, lambda: None)
+        windows = PairingWindows(client, agent, RECORDER, lambda: None)
         windows.set_desired([replace(OPEN, device=PAD)])
         await asyncio.sleep(5)
         fake_bluez.change(path, "org.bluez.Device1", RSSI=-50)
@@ -215,7 +215,7 @@ async def test_a_device_that_asks_nothing_is_paired_at_once(
         prompt = observed.states()["uid-1"].prompt
         prompts.extend([prompt.code] if prompt else [])
 
-    observed = PairingWindows(client, agent, TICKETS, changed)
+    observed = PairingWindows(client, agent, RECORDER, changed)
     fake_bluez.peers.append(Peer(PAD, class_of_device=class_, agent_calls=calls))
     observed.set_desired([replace(OPEN, device=PAD)])
     await asyncio.sleep(20)
@@ -326,7 +326,7 @@ async def test_each_change_wakes_the_loop(
 ) -> None:
     states: list[WindowState] = []
     announced = PairingWindows(
-        client, agent, TICKETS, lambda: states.append(announced.states()["uid-1"])
+        client, agent, RECORDER, lambda: states.append(announced.states()["uid-1"])
     )
     fake_bluez.peers.append(Peer(PAD))
     announced.set_desired([replace(OPEN, device=PAD)])

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from kubectl_bluetooth import printed_commands, problem
-from kubectl_bluetooth.checks.command import doctor
 from kubectl_bluetooth.doctor import cluster as checks
+from kubectl_bluetooth.doctor.command import doctor
 from kubectl_bluetooth.shared.finding import Finding
 from kubectl_bluetooth.terminal import Terminal
 

@@ -42,7 +42,9 @@ def main() -> None:
             "HOME": home,
             "KUBECONFIG": str(plane.kubeconfig),
         }
-        rounds = [[cpu_seconds(it, environment) for it in COMMANDS] for _ in range(ROUNDS)]
+        rounds = [
+            [cpu_seconds(command, environment) for command in COMMANDS] for _ in range(ROUNDS)
+        ]
     medians = [statistics.median(times) for times in zip(*rounds, strict=True)]
     for command, seconds in zip(COMMANDS, medians, strict=True):
         print(f"{command:26} {seconds * 1e3:4.0f} ms, {seconds / medians[0]:.1f} times")

@@ -131,21 +131,27 @@ def _shortage(
 
 
 def _obstacle(
-    cluster: Cluster, workload: Workload, it: Controller, option: Object, ending: Collection[str]
+    cluster: Cluster,
+    workload: Workload,
+    controller: Controller,
+    option: Object,
+    ending: Collection[str],
 ) -> Finding | None:
     """Return a finding if a request cannot get a controller because it is in use or tainted."""
-    if it.claim and it.claim not in ending and not option.get("adminAccess"):
-        return _in_use(cluster, workload, it)
-    if not (taints := untolerated(it, option)):
+    if controller.claim and controller.claim not in ending and not option.get("adminAccess"):
+        return _in_use(cluster, workload, controller)
+    if not (taints := untolerated(controller, option)):
         return None
-    if fault := cluster.fault_of(it):
+    if fault := cluster.fault_of(controller):
         return fault
     is_expired = any(taint.get("value") == "toleration-expired" for taint in taints)
     why = f"the claim does not tolerate {taints[0]['key']}"
     why = "a claim's tolerationSeconds have run out" if is_expired else why
-    if taints[0]["key"].startswith(GROUP) and not it.is_on:
-        return Finding("problem", f"{it} is off, and {why}. Press a button on it.")
-    return Finding("problem", f"{it} is tainted, and {why}.", "kubectl describe resourceslices")
+    if taints[0]["key"].startswith(GROUP) and not controller.is_on:
+        return Finding("problem", f"{controller} is off, and {why}. Press a button on it.")
+    return Finding(
+        "problem", f"{controller} is tainted, and {why}.", "kubectl describe resourceslices"
+    )
 
 
 def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Finding:

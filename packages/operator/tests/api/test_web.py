@@ -214,7 +214,7 @@ async def test_it_says_what_does_not_answer_and_recovers(system, phone, api, log
         system.turn_on().outcomes = ["AuthenticationRejected"] * 9
         await phone.press(RADIO.dashes)
         await phone.press("Gamepad")
-        await phone.screen("rejected", "failed: AuthenticationRejected")
+        await phone.screen("rejected", "It has refused the pairing")
         await phone.press("Cancel")
 
         # As the page makes it, but with the shortest window.

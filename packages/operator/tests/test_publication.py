@@ -48,6 +48,14 @@ def test_when_devices_are_published(
     assert out == published
 
 
+@pytest.mark.parametrize(("taints", "due"), [((), 5.0), (AWAY, 6.5)], ids=["usable", "tainted"])
+def test_a_new_device_waits_only_if_no_pod_could_use_it_yet(taints, due):
+    publication = Publication()
+    devices = [pad(), Device(name="b0", taints=taints)]
+    offers = [(0.0, devices[:1]), (1.5, devices[:1]), (5.0, devices), (6.5, devices)]
+    assert [at for at, offered in offers if publication.offer(offered, at)] == [1.5, due]
+
+
 def test_a_connection_that_is_lost_all_the_time_is_published_every_three_seconds() -> None:
     publication = Publication()
     flapping = [(2 + number / 5, pad(connected=bool(number % 2))) for number in range(150)]

@@ -1,9 +1,10 @@
 """Decides when a change of the node's ResourceSlice is published.
 
 Changed taints, such as after a lost or restored connection, are published immediately, because pods
-wait for them. Only taints that change all the time are rate-limited. Other changes wait until
-nothing has changed for a while, so that a controller whose properties arrive one by one does not
-flood the API server.
+wait for them. So is a new controller that is ready for use, because a user may restart a program
+for it as soon as its Peripheral is Ready. Only changes that happen all the time are rate-limited.
+Other changes wait until nothing has changed for a while, so that a controller whose properties
+arrive one by one does not flood the API server.
 """
 
 from __future__ import annotations
@@ -19,9 +20,12 @@ LONGEST_DELAY = 10.0
 
 
 def is_urgent(published: Sequence[Device], desired: Sequence[Device]) -> bool:
-    """Return whether any device that is both published and desired has different taints now."""
+    """Return whether a published device has other taints now, or a new device has no taint."""
     before = {device.name: device.taints for device in published}
-    return any(before[device.name] != device.taints for device in desired if device.name in before)
+    return any(
+        device.taints != before[device.name] if device.name in before else not device.taints
+        for device in desired
+    )
 
 
 class Publication:
@@ -62,6 +66,6 @@ class Publication:
         """Return when the pending changes have to be published; `now` if there are none."""
         if self._first_change is None:
             return now
-        if is_urgent(self._published or (), self._desired):
+        if self._published is not None and is_urgent(self._published, self._desired):
             return self._limiter.next(now)
         return min(self._last_change + QUIET, self._first_change + LONGEST_DELAY)

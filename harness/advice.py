@@ -15,25 +15,38 @@ _SCRIPT = _ROOT / "deploy/images/bluetooth-bluetoothd/bin/start-bluetoothd"
 _QUOTED = re.compile(r'(?:[Rr]un \\?"|"(?=kubectl ))([^"\\]+)\\?"')
 # Name of a callable that creates a finding of a `doctor` command -> the position of the argument
 # with the suggested command.
-_FINDINGS = {"_problem": 1, "Finding": 2}
+_FINDINGS = {"problem_finding": 1, "Finding": 2}
 
 
 def suggested_commands(values: Mapping[str, str], without: Collection[str] = ()) -> set[str]:
     """Return every shell command that the product's messages tell a user to run.
 
     `values` maps the source text of an expression in an f-string to the text that replaces it. An
-    unknown expression stays in braces. Files in a folder whose name is in `without` are skipped.
+    unknown expression stays in braces. A module is skipped if `without` contains its name or the name
+    of its folder.
     """
     commands = set(_QUOTED.findall(_SCRIPT.read_text()))
     for path in (path for folder in _SOURCES for path in (_ROOT / folder).rglob("*.py")):
-        if path.parent.name in without:
+        if path.parent.name in without or path.stem in without:
             continue
         module = ast.parse(path.read_text())
+        constants = _imported(module, path.parent) | _assigned(module)
         for scope in module.body:
-            commands.update(
-                _commands(scope, partial(_texts, _assigned(module) | _assigned(scope), values))
-            )
+            commands.update(_commands(scope, partial(_texts, constants | _assigned(scope), values)))
     return commands - {""}
+
+
+def _imported(module: ast.Module, folder: Path) -> dict[str, list[ast.expr]]:
+    """Return the values of the constants that a module imports from modules in its own folder."""
+    found = {}
+    for node in module.body:
+        if isinstance(node, ast.ImportFrom) and node.level == 1:
+            source = folder / f"{node.module}.py"
+            assigned = _assigned(ast.parse(source.read_text())) if source.is_file() else {}
+            found |= {
+                alias.name: assigned[alias.name] for alias in node.names if alias.name in assigned
+            }
+    return found
 
 
 def _assigned(scope: ast.AST) -> dict[str, list[ast.expr]]:

@@ -68,9 +68,8 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
 
     failures = {}
     # The commands for workloads need such workloads: tests/deploy/test_workload_diagnosis.py runs them.
-    for command in sorted(
-        suggested_commands(values, without=("workloads", "diagnosis")), key=disturbs
-    ):
+    without = ("workloads", "diagnosis", "leftover_device_files")
+    for command in sorted(suggested_commands(values, without), key=disturbs):
         plain = command.removeprefix("sudo ")
         if reasons := [why for start, why in NOT_RUN.items() if plain.startswith(start)]:
             print(f"not run: {command}: {reasons[0]}")

@@ -200,6 +200,17 @@ def test_adopt_does_not_choose_among_several_held_keys(cluster, terminal):
     assert cluster.keys() == {"held 11", "22"}
 
 
+def test_a_key_stays_held_while_its_device_is_being_unpaired(cluster, terminal):
+    deleted = peripheral(trusted=True)
+    deleted["metadata"]["deletionTimestamp"] = "2027-01-15T08:00:00Z"
+    cluster.add(held("11"), bond("22"), deleted)
+    with pytest.raises(Problem, match="is being unpaired"):
+        adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    assert cluster.writes == []
+    assert adopt(KUBECTL, terminal, PAD, discard=True, yes=True) == OK
+    assert cluster.keys() == {"22"}
+
+
 def test_a_held_key_stays_if_it_cannot_be_stored(cluster, terminal):
     cluster.add(held("11"), bond("22"))
     cluster.refuses = "replace"

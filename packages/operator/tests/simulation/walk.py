@@ -381,9 +381,14 @@ class Walk:
         await asyncio.sleep(SETTLE)
         self.guard.check()
         if self.fleet.held():
+            # `adopt` refuses while an unpairing runs, and an unpairing waits for these pods.
+            await self._evict()
             self._decide_about_held_keys()
             await asyncio.sleep(SETTLE)
             assert not self.fleet.held(), "a key is held again"
+        await self._evict()
+
+    async def _evict(self) -> None:
         for pod in list(self.pods):
             if "node-moved" in (self.fleet.taints(pod.node, pod.pad.address.dashes) or ()):
                 self._end(pod)  # as the eviction controller does

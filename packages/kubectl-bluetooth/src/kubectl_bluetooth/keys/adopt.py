@@ -47,6 +47,8 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
         )
         raise Problem("\n".join(["Several keys are held. Give one of these:", *lines]), USAGE)
     address = stored.address(chosen[0])
+    if not discard:
+        _refuse_during_unpairing(address, cluster.peripherals.get(address))
     bond = _as_used(secrets[chosen[0]])
     present = secrets.get(bond["metadata"]["name"])
     is_identity = stored.role(bond["metadata"]["name"]) == "identity"
@@ -78,6 +80,16 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
         kubectl.delete("secrets", name)
     terminal.say(f"The held {key} {done}")
     return OK
+
+
+def _refuse_during_unpairing(address: str, peripheral: Object | None) -> None:
+    """Raise Problem if the device is being unpaired, because that would delete the adopted key."""
+    if peripheral is not None and "deletionTimestamp" in peripheral["metadata"]:
+        raise Problem(
+            f"{address} is being unpaired, which would delete an adopted key too. Its key stays"
+            ' held. Adopt it when "kubectl bluetooth list" no longer shows the device.',
+            UNFINISHED,
+        )
 
 
 def _keep_block(

@@ -190,6 +190,8 @@ UNPAIRINGS = {
     "the key was made after the restored snapshot": ({"secret": {}, "pairing_record": {}}, [HoldBond]),
     "the key was stored after the restored snapshot": ({"secret": {}, "shared": (ON_DISK, 7), "receipts": [ANOTHER]}, [HoldBond]),
     "that key is held": ({"secret": {}, "shared": (ON_DISK, 7), "receipts": [ANOTHER], "held": True}, [FinishUnpairing]),
+    "a key that was never stored is held": ({"secret": {}, "pairing_record": {}, "held": True}, [FinishUnpairing]),
+    "a user has discarded that key": ({"secret": {}, "pairing_record": {}, "held": "discarded"}, [Unpair]),
 }  # fmt: skip
 
 

@@ -132,11 +132,22 @@ def _state(world: World, key: BondKey) -> BondState:
     if state is BondState.NEWER and is_deleted and not _is_of_this_history(world, key, copies):
         # A restored datastore snapshot contains an unfinished unpairing, and the device was paired
         # again after that snapshot. The user did not mean to delete this later key.
-        state = BondState.DOUBTFUL
+        state = _state_in_doubt(world, key, copies.keys)
     if state is BondState.DOUBTFUL and not copies.keys:
         # The disk contains no key that could be held.
         return BondState.FOREIGN
     return state
+
+
+def _state_in_doubt(world: World, key: BondKey, keys: Digests) -> BondState:
+    """Return how far the holding of a doubtful key has come: DOUBTFUL, then HELD, then REVOKED.
+
+    `judge` returns NEWER for a key with a valid pairing record, even if that key is already held.
+    """
+    held = receipt(key, keys, is_held=True)
+    if held in held_receipts(world):
+        return BondState.HELD
+    return BondState.REVOKED if held in world.receipts else BondState.DOUBTFUL
 
 
 def judge(world: World, key: BondKey, copies: KeyFacts) -> BondState:

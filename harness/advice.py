@@ -38,7 +38,7 @@ def suggested_commands(values: Mapping[str, str], without: Collection[str] = ())
 
 def _imported(module: ast.Module, folder: Path) -> dict[str, list[ast.expr]]:
     """Return the values of the constants that a module imports from modules in its own folder."""
-    found = {}
+    found: dict[str, list[ast.expr]] = {}
     for node in module.body:
         if isinstance(node, ast.ImportFrom) and node.level == 1:
             source = folder / f"{node.module}.py"

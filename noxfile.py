@@ -145,7 +145,7 @@ def units(session: nox.Session) -> None:
 
 @nox.session(venv_backend="none", default=False)
 def coverage(session: nox.Session) -> None:
-    """Print how many of each package's lines and branches the unit tests run. It is no gate."""
+    """Print the line and branch coverage of each package's unit tests. No minimum is enforced."""
     try:
         run(
             session,
@@ -234,13 +234,13 @@ def kubernetes(session: nox.Session) -> None:
 
 @nox.session(venv_backend="none", default=False)
 def untested(session: nox.Session) -> None:
-    """For `./dev test`: write to `-- FILE` what its Kubernetes has left untested."""
+    """Write to `-- FILE` what `./dev test` could not test with the Kubernetes that it used."""
     run(session, "python", "-m", "harness.cluster.binaries.untested", *session.posargs)
 
 
 @nox.session(name="fastest-guest", venv_backend="none", default=False)
 def fastest_guest(session: nox.Session) -> None:
-    """For `./dev test`: write to `-- FILE` whether KVM, User-Mode Linux or only emulation works."""
+    """Write to `-- FILE` whether KVM, User-Mode Linux or only emulation can run a guest here."""
     run(session, "python", "-m", "harness.vm", "fastest", *session.posargs)
 
 

@@ -140,9 +140,11 @@ def _state(world: World, key: BondKey) -> BondState:
 
 
 def _state_in_doubt(world: World, key: BondKey, keys: Digests) -> BondState:
-    """Return how far the holding of a doubtful key has come: DOUBTFUL, then HELD, then REVOKED.
+    """Return the state of a key that the node cannot prove to be valid or invalid.
 
-    `judge` returns NEWER for a key with a valid pairing record, even if that key is already held.
+    The key is DOUBTFUL at first, HELD while a separate Secret contains it, and REVOKED after a user
+    has deleted that Secret. `judge` alone would return NEWER for a key with a valid pairing record,
+    even if that key is already held.
     """
     held = receipt(key, keys, is_held=True)
     if held in held_receipts(world):

@@ -70,8 +70,8 @@ OLD = [
     ("uinputrelay.Observed((), (), 'instance', 'digest').desired_digest", "digest", "desired_digest"),
     ("draplugin.Site(None, 'den', Path('/a'), Path('/b')).registry_dir", Path("/b"), "NodeEnvironment"),
     ("draplugin.Allocation('r', 'd', 'p', 'x', 'share', True).admin_access", True, "keywords"),
-    ("draplugin.Allocation('r/first').base_request", "r", "partition"),
-    ("draplugin.Taint('key', 'value', 'NoExecute').effect", "NoExecute", "key, effect, value"),
+    ("draplugin.Allocation('r/first').base_request", "r", "`request` before any slash"),
+    ("draplugin.Taint('key', 'value', 'NoExecute').effect", "NoExecute", "`key`, `effect`, `value`"),
     ("draplugin.Toleration('key', 'Exists').tolerates('key', '', 'NoExecute')", True, "DeviceTaint"),
     ("draplugin.Claim('n', 'c', 'u', raw=CLAIM).resource_claim.metadata.name", "pad", "resource_claim"),
     ("draplugin.Claim('n', 'c', 'u', resource_claim=api.read(CLAIM)).raw['metadata']", CLAIM["metadata"], "resource_claim"),
@@ -81,14 +81,13 @@ OLD = [
     ("STORE.device_id('u', draplugin.Prepared('one', 'den'))", "a.example/pad=u-one", "ids"),
     ("draplugin.kube.NotFound('no').message", "no", "str"),
     ("api.with_defaults(CLAIM)['spec']['devices']['requests'][0]['exactly']['count']", 1, "read"),
-    ("api.merge({'a': 1, 'b': 2}, {'b': None})", {"a": 1}, "patch"),
     ("""api.loads('{"opaque": {"parameters": { "b":1.0 }}}')['opaque']['parameters'].text""", '{ "b":1.0 }', "json.loads"),
     ("api.read(next(api.read_documents(CLASS))).spec.config[0].opaque.parsed()", {"b": 1}, "files"),
     ("api.read_as(api.ResourceClaim, CLAIM).metadata.name", "pad", "read"),
     ("compile_new('true').evaluate({'driver': 'a'}).match", True, "matches"),
     ("compile_new('true').environment.attribute.kind", "any", "environment"),
     *(
-        (f"compile_new({expression!r}).max_cost", cost, "--dry-run=server")
+        (f"compile_new({expression!r}).max_cost", cost, "compile_new")
         for expression, cost in {
             '2u < size([1, 2, 3].sort().sort())': 214,
             'device.attributes["nope"].model.matches("a|b")': 11,
@@ -119,6 +118,20 @@ def test_an_old_name_gives_the_right_value_and_names_the_new_one(code, expected,
         assert eval(code, globals() | NAMES) == expected
     # Python shows the warning by default only if it is about a line of the main program.
     assert [Path(warning.filename).name for warning in caught] in (["<string>"], ["dataclasses.py"])
+
+
+@pytest.mark.parametrize(
+    ("code", "expected"),
+    [
+        ("api.merge({'a': 1, 'b': 2}, {'b': None})", {"a": 1}),
+        ("importlib.import_module('uinputrelay.cli').CLIENTS", "clients"),
+    ],
+)
+def test_an_old_name_without_a_replacement_works_and_says_so(code, expected) -> None:
+    with pytest.warns(
+        DeprecationWarning, match="; it has no public replacement, and keeps working$"
+    ):
+        assert eval(code) == expected
 
 
 def test_a_selector_can_be_made_from_the_members_of_another(quietly) -> None:
@@ -199,7 +212,11 @@ def test_a_moved_module_warns_at_the_import_and_new_programs_load_no_old_code() 
         from uinputrelay.minors import MirrorId
     """
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    warning = "<string>:4: DeprecationWarning: uinputrelay.minors is deprecated; use uinputrelay.mirrors._numbers\n"
+    warning = (
+        "<string>:4: DeprecationWarning: uinputrelay.minors is deprecated; "
+        "use uinputrelay.model.MirrorId and uinputrelay.model.INPUT_MAJOR. "
+        "Anything else in this module has no public replacement, and keeps working\n"
+    )
     assert (done.stdout, done.stderr) == ("", warning)
 
 

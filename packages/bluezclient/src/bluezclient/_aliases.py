@@ -27,13 +27,16 @@ if TYPE_CHECKING:
     Keywords = dict[str, Any]
 
 _COROUTINE = 0x80  # inspect.CO_COROUTINE
+_NO_REPLACEMENT = "it has no public replacement, and keeps working"
+_THE_REST = "Anything else in this module has no public replacement, and keeps working"
 
 
 class Code:
     """The place of the code for an old name, and what a program should use `instead`.
 
     For a member, the place is a class that defines it. For a call, it is a function that gets the
-    present function and then the old arguments; `when` recognises these.
+    present function and then the old arguments; `when` recognises these. `instead` names only
+    what is public, and is "" if there is no public replacement.
     """
 
     def __init__(
@@ -95,9 +98,12 @@ def old_modules(package: str) -> str:
     return "/".join([sys.modules[library].__path__[0], "_deprecated", "modules", *folders])
 
 
-def moved(old: str, new: str) -> None:
-    """Make the module that is being imported the same object as the present one."""
-    _warn(old, new)
+def moved(old: str, new: str, instead: str = "") -> None:
+    """Make the module that is being imported the same object as the private module `new`.
+
+    `instead` names what is public and does the work of the old module, or a part of that work.
+    """
+    _warn(old, Code(new, instead and f"{instead}. {_THE_REST}"))
     sys.modules[old] = _load(new)
 
 
@@ -168,7 +174,6 @@ def _warn(old: str, new: str | Code) -> None:
     """Warn at the line of the program. `warnings` does not count the frames of importlib."""
     import warnings
 
-    instead = new.instead if isinstance(new, Code) else new.replace(":", ".")
     frame = sys._getframe()
     level = 1
     while frame.f_back:
@@ -178,4 +183,10 @@ def _warn(old: str, new: str | Code) -> None:
         elif "importlib._bootstrap" not in frame.f_code.co_filename:
             break
         frame = frame.f_back
-    warnings.warn(f"{old} is deprecated; use {instead}", DeprecationWarning, stacklevel=level)
+    warnings.warn(f"{old} is deprecated; {_advice(new)}", DeprecationWarning, stacklevel=level)
+
+
+def _advice(new: str | Code) -> str:
+    if isinstance(new, Code):
+        return f"use {new.instead}" if new.instead else _NO_REPLACEMENT
+    return f"use {new.replace(':', '.')}"

@@ -26,12 +26,15 @@ if TYPE_CHECKING:
     Arguments = tuple[Any, ...]
     Keywords = dict[str, Any]
 
+_NO_REPLACEMENT = "it has no public replacement, and keeps working"
+
 
 class Code:
     """The place of the code for an old name, and what a program should use `instead`.
 
     For a member, the place is a class that defines it. For a call, it is a function that gets the
-    present function and then the old arguments; `when` recognises these.
+    present function and then the old arguments; `when` recognises these. `instead` names only
+    what is public, and is "" if there is no public replacement.
     """
 
     def __init__(
@@ -161,7 +164,6 @@ def _warn(old: str, new: str | Code) -> None:
     """Warn at the line of the program. `warnings` does not count the frames of importlib."""
     import warnings
 
-    instead = new.instead if isinstance(new, Code) else new.replace(":", ".")
     frame = sys._getframe()
     level = 1
     while frame.f_back:
@@ -171,4 +173,10 @@ def _warn(old: str, new: str | Code) -> None:
         elif "importlib._bootstrap" not in frame.f_code.co_filename:
             break
         frame = frame.f_back
-    warnings.warn(f"{old} is deprecated; use {instead}", DeprecationWarning, stacklevel=level)
+    warnings.warn(f"{old} is deprecated; {_advice(new)}", DeprecationWarning, stacklevel=level)
+
+
+def _advice(new: str | Code) -> str:
+    if isinstance(new, Code):
+        return f"use {new.instead}" if new.instead else _NO_REPLACEMENT
+    return f"use {new.replace(':', '.')}"

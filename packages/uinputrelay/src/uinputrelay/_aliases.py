@@ -27,12 +27,16 @@ if TYPE_CHECKING:
     Arguments = tuple[Any, ...]
     Keywords = dict[str, Any]
 
+_NO_REPLACEMENT = "it has no public replacement, and keeps working"
+_THE_REST = "Anything else in this module has no public replacement, and keeps working"
+
 
 class Code:
     """The place of the code for an old name, and what a program should use `instead`.
 
     For a member, the place is a class that defines it. For a call, it is a function that gets the
-    present function and then the old arguments; `when` recognises these.
+    present function and then the old arguments; `when` recognises these. `instead` names only
+    what is public, and is "" if there is no public replacement.
     """
 
     def __init__(
@@ -63,7 +67,9 @@ class Aliases:
             from os.path import exists
 
             if new := self.names.get(module, {}).get(name):
-                _warn(f"{module}.{name}", new)
+                # A program reaches a private module by its old path, whose import has warned.
+                if "._" not in module:
+                    _warn(f"{module}.{name}", new)
                 return _load(new.place if isinstance(new, Code) else new)
             if exists(f"{old_modules(module)}/{name}.py"):  # noqa: PTH110 - pathlib is slow to load
                 return _load(f"{module}.{name}")
@@ -92,9 +98,12 @@ def old_modules(package: str) -> str:
     return "/".join([sys.modules[library].__path__[0], "_deprecated", "modules", *folders])
 
 
-def moved(old: str, new: str) -> None:
-    """Make the module that is being imported the same object as the present one."""
-    _warn(old, new)
+def moved(old: str, new: str, instead: str = "") -> None:
+    """Make the module that is being imported the same object as the private module `new`.
+
+    `instead` names what is public and does the work of the old module, or a part of that work.
+    """
+    _warn(old, Code(new, instead and f"{instead}. {_THE_REST}"))
     sys.modules[old] = _load(new)
 
 
@@ -164,7 +173,6 @@ def _warn(old: str, new: str | Code) -> None:
     """Warn at the line of the program. `warnings` does not count the frames of importlib."""
     import warnings
 
-    instead = new.instead if isinstance(new, Code) else new.replace(":", ".")
     frame = sys._getframe()
     level = 1
     while frame.f_back:
@@ -174,5 +182,10 @@ def _warn(old: str, new: str | Code) -> None:
         elif "importlib._bootstrap" not in frame.f_code.co_filename:
             break
         frame = frame.f_back
-    advice = f"use {instead}" if instead else "it has no effect"
-    warnings.warn(f"{old} is deprecated; {advice}", DeprecationWarning, stacklevel=level)
+    warnings.warn(f"{old} is deprecated; {_advice(new)}", DeprecationWarning, stacklevel=level)
+
+
+def _advice(new: str | Code) -> str:
+    if isinstance(new, Code):
+        return f"use {new.instead}" if new.instead else _NO_REPLACEMENT
+    return f"use {new.replace(':', '.')}" if new else "it has no effect"

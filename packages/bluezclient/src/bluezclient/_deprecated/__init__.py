@@ -6,6 +6,7 @@ from bluezclient._aliases import old_modules as old_modules
 _CODE = "bluezclient._deprecated.code"
 _EVIDENCE = {"wire": "cause", "sleeper": "sleeps"}
 _PEER = {"heard_after": "seen_after", "asks": "agent_calls", "on_air": "in_range"}
+_UNTIL = {"through_loss": "allow_unavailable"}
 
 NAMES: dict[str, dict[str, str | Code]] = {
     "bluezclient": {
@@ -22,7 +23,7 @@ MEMBERS: dict[str, dict[str, str | Code]] = {
     "bluezclient.model:Device": {"known": "has_bond"},
     "bluezclient.model:State": {"reason": Code(f"{_CODE}:State", "availability")},
     "bluezclient._pairing.pairing_window:PairingWindow": {
-        "hold": Code(f"{_CODE}:PairingWindow", "run")
+        "hold": Code(f"{_CODE}:PairingWindow", "bluezclient.Client.pairing_window")
     },
     "bluezclient.reasons:Evidence": {**_EVIDENCE},
     "bluezclient.reasons:Session": {"wire": "cause"},
@@ -39,15 +40,17 @@ MEMBERS: dict[str, dict[str, str | Code]] = {
 CALLS: dict[str, dict[str, str] | Code] = {
     "bluezclient.client:Client.__init__": Code(
         f"{_CODE}:client",
-        "Client.open",
+        "bluezclient.Client.open",
         lambda args, kwargs: "keep_connectable" in kwargs or len(args) + len(kwargs) == 5,
     ),
     "bluezclient.client:Client.pairing_window": {"capability": "agent"},
+    # Client inherits this method. With a row of its own, the warning names the public class.
+    "bluezclient.client:Client.until": _UNTIL,
     "bluezclient.host:host_problems": {"bluez": "bluez_version"},
-    "bluezclient._connection.live_state:LiveState.until": {"through_loss": "allow_unavailable"},
+    "bluezclient._connection.live_state:LiveState.until": _UNTIL,
     "bluezclient._pairing.pairing_window:PairingWindow.__init__": Code(
         f"{_CODE}:window",
-        "Client.pairing_window",
+        "bluezclient.Client.pairing_window",
         lambda args, kwargs: "capability" in kwargs or (len(args) > 3 and isinstance(args[3], str)),
     ),
     "bluezclient._pairing.pairing_window:pairing_window": {

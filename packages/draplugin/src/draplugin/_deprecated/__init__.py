@@ -62,29 +62,34 @@ NAMES: dict[str, dict[str, str | Code]] = {
         "Verdict": "draplugin.validation:ValidationResult",
         "dumps": Code(f"{_HERE}.rawjson:dumps", "json.dumps"),
         "loads": Code(f"{_HERE}.rawjson:loads", "json.loads"),
-        "merge": Code(f"{_HERE}.merge:merge", "Api.patch"),
+        "merge": Code(f"{_HERE}.merge:merge", ""),
         "read_as": Code(f"{_VALUES}:read_as", "draplugin.api.read"),
         "read_documents": Code(f"{_VALUES}:read_documents", "draplugin.api.files.read_documents"),
-        "read_file": Code(f"{_VALUES}:read_file", "draplugin.api.files.read_documents"),
+        "read_file": Code(
+            f"{_VALUES}:read_file", "draplugin.api.files.read_documents with the text of the file"
+        ),
         "read_known": Code(f"{_VALUES}:read_known", "draplugin.api.reading.read_lenient"),
-        "with_defaults": Code(f"{_HERE}.defaults:with_defaults", "draplugin.api.read"),
+        "with_defaults": Code(
+            f"{_HERE}.defaults:with_defaults",
+            "draplugin.api.read, and then draplugin.api.write for a dict",
+        ),
     },
     "draplugin.api.versions": {
         "SUPPORTED": "draplugin.api.versions:VERSIONS",
         "choose": "draplugin.api.versions:newest",
     },
-    "draplugin.cel": {"Result": Code(f"{_HERE}.cel:Result", "Selector.matches")},
+    "draplugin.cel": {"Result": Code(f"{_HERE}.cel:Result", "draplugin.cel.Selector.matches")},
     "draplugin.cel.program": {
         "PatternError": "draplugin.cel.regex:PatternError",
-        "Result": Code(f"{_HERE}.cel:Result", "Selector.matches"),
+        "Result": Code(f"{_HERE}.cel:Result", "draplugin.cel.Selector.matches"),
         "compiled": "draplugin.cel.regex:compile_pattern",
     },
     "draplugin.conformance.conftest": {"on_bench": "draplugin.conformance.conftest:harness"},
     "draplugin.driver.cdi": {
         "CorruptRecord": "draplugin.driver.cdi:CorruptFile",
-        "Problem": Code(f"{_DRIVER}:Problem", "Store.corrupt_files"),
+        "Problem": Code(f"{_DRIVER}:Problem", "draplugin.driver.cdi.Store.corrupt_files"),
         "RELEASING": "draplugin.driver.cdi:UNPREPARING",
-        "UNREADABLE": Code(f"{_DRIVER}:UNREADABLE", "Store.corrupt_files"),
+        "UNREADABLE": Code(f"{_DRIVER}:UNREADABLE", "draplugin.driver.cdi.Store.corrupt_files"),
         "with_requests": "draplugin.driver.claimservice:with_requests",
     },
     "draplugin.driver.metrics": {"NoRecorder": "draplugin:Recorder"},
@@ -98,7 +103,7 @@ NAMES: dict[str, dict[str, str | Code]] = {
         "Block": Code(f"{_EXPLAIN}:Block", "draplugin.api.claim.DeviceAllocationConfiguration"),
         "Explanation": Code(f"{_EXPLAIN}:Explanation", "draplugin.explain.report.Explanation"),
         "Given": Code(f"{_EXPLAIN}:Given", "draplugin.Allocation"),
-        "Matcher": Code(f"{_EXPLAIN}:Matcher", "ClusterState.match"),
+        "Matcher": Code(f"{_EXPLAIN}:Matcher", "draplugin.explain.cluster.ClusterState.match"),
         "Outcome": Code(f"{_EXPLAIN}:Outcome", "draplugin.explain.allocator.Outcome"),
         "World": "draplugin.explain.cluster:ClusterState",
         "allocate": Code(f"{_EXPLAIN}:allocate", "draplugin.explain.allocator.allocate"),
@@ -116,15 +121,20 @@ NAMES: dict[str, dict[str, str | Code]] = {
 }
 MEMBERS: dict[str, dict[str, str | Code]] = {
     "draplugin.api.claim:DeviceRequestAllocationResult": {
-        "base_request": Code(f"{_VALUES}:Allocation", 'request.partition("/")[0]')
+        "base_request": Code(f"{_VALUES}:Allocation", "the part of `request` before any slash")
     },
     "draplugin.api.claim:DeviceToleration": {"seconds": "toleration_seconds"},
     "draplugin.api.codec:DecodeError": {"misfits": "problems"},
-    "draplugin.api.codec:RawJson": {"of": Code(f"{_VALUES}:Raw", "RawJson(json.dumps(value))")},
+    "draplugin.api.codec:RawJson": {
+        "of": Code(f"{_VALUES}:Raw", "draplugin.api.codec.RawJson(json.dumps(value))")
+    },
     "draplugin.cel.program:Selector": {
         "environment": Code(f"{_HERE}.cel:Selector", "draplugin.cel.environment.environment"),
         "evaluate": Code(f"{_HERE}.cel:Selector", "matches"),
-        "max_cost": Code(f"{_HERE}.cel:Selector", "kubectl apply --dry-run=server"),
+        "max_cost": Code(
+            f"{_HERE}.cel:Selector",
+            "draplugin.cel.compile_new, which refuses a selector that could cost too much",
+        ),
         "step": Code(f"{_HERE}.cel:Selector", "root"),
     },
     "draplugin.conformance.harness:Harness": {
@@ -146,10 +156,10 @@ MEMBERS: dict[str, dict[str, str | Code]] = {
         "value": "resource_claim",
     },
     "draplugin.driver.plugin:Plugin": {
-        "at": Code(f"{_DRIVER}:Plugin", "the constructor"),
+        "at": Code(f"{_DRIVER}:Plugin", "draplugin.Plugin(environment, driver, handler, store)"),
         "cdi": "store",
         "info": Code(f"{_DRIVER}:Plugin", "draplugin.testing.PluginClient.get_info"),
-        "node": Code(f"{_DRIVER}:Plugin", "NodeEnvironment.node"),
+        "node": Code(f"{_DRIVER}:Plugin", "draplugin.NodeEnvironment.node"),
         "notified": Code(f"{_DRIVER}:Plugin", "draplugin.testing.PluginClient.notify"),
     },
     "draplugin.driver.slices.publisher:Publication": {"drops": "omissions"},
@@ -166,7 +176,12 @@ MEMBERS: dict[str, dict[str, str | Code]] = {
         "POOL": "BAD_POOL",
         "TAKEN": "IN_USE",
     },
-    "draplugin.kube.api:Api": {"list_at": Code(f"{_HERE}.kube:Api", "list_with_version")},
+    "draplugin.kube.api:Api": {
+        "list_at": Code(
+            f"{_HERE}.kube:Api",
+            "`list_with_version`, with a query from draplugin.kube.api.selectors",
+        )
+    },
     "draplugin.kube.errors:ApiError": {"message": Code(f"{_HERE}.kube:ApiError", "str(error)")},
     "draplugin.kube.resources:Resource": {"at": "with_version"},
     "draplugin.testing.kubelet:FakeKubelet": {"healthy": "device_health"},
@@ -186,7 +201,7 @@ CALLS: dict[str, dict[str, str] | Code] = {
     ),
     "draplugin.api.claim:DeviceSubRequest.__init__": Code(
         f"{_VALUES}:subrequest",
-        "keywords",
+        "keywords for all arguments",
         lambda args, kwargs: (
             isinstance(args[2], str)
             if len(args) > 2
@@ -201,13 +216,13 @@ CALLS: dict[str, dict[str, str] | Code] = {
     "draplugin.api.claim:DeviceToleration.__init__": {"seconds": "toleration_seconds"},
     "draplugin.api.claim:DeviceToleration.tolerates": Code(
         f"{_VALUES}:tolerates",
-        "a DeviceTaint",
+        "one argument, which is a draplugin.api.slice.DeviceTaint",
         lambda args, kwargs: len(args) + len(kwargs) == 4,
     ),
     "draplugin.api.codec:DecodeError.__init__": {"misfits": "problems"},
     "draplugin.api.slice:DeviceTaint.__init__": Code(
         f"{_VALUES}:taint",
-        "the order key, effect, value",
+        "the order `key`, `effect`, `value`",
         lambda args, kwargs: (
             (len(args) == 3 and "effect" in kwargs)
             or (len(args) > 3 and args[3] in _EFFECTS and args[2] not in _EFFECTS)
@@ -215,25 +230,25 @@ CALLS: dict[str, dict[str, str] | Code] = {
     ),
     "draplugin.cel.program:Selector.__init__": Code(
         f"{_HERE}.cel:selector",
-        "compile_new or compile_stored",
+        "draplugin.cel.compile_new or draplugin.cel.compile_stored",
         lambda args, kwargs: len(args) > 3 or "max_cost" in kwargs,
     ),
     "draplugin.driver.model:Claim.__init__": Code(
         f"{_DRIVER}:claim",
-        "the keyword resource_claim",
+        "the keyword `resource_claim`",
         lambda args, kwargs: (
             kwargs.keys() & {"raw", "value"} or (len(args) > 7 and isinstance(args[7], dict))
         ),
     ),
     "draplugin.driver.plugin:Plugin.__init__": Code(
         f"{_DRIVER}:plugin",
-        "Plugin(environment, driver, handler, store)",
+        "draplugin.Plugin(environment, driver, handler, store)",
         lambda _, kwargs: "cdi" in kwargs,
     ),
     "draplugin.driver.slices.publisher:Publication.__init__": {"drops": "omissions"},
     "draplugin.driver.slices.publisher:SlicePublisher.__init__": Code(
         f"{_DRIVER}:publisher",
-        "a subclass of draplugin.Recorder with the method omitted",
+        "a subclass of draplugin.Recorder that overrides draplugin.Recorder.omitted",
         lambda _, kwargs: has_old_recorder(kwargs.get("recorder")),
     ),
     "draplugin.driver.slices.validate:Omission.__init__": _OMISSION,

@@ -12,7 +12,7 @@ NAMES: dict[str, dict[str, str | Code]] = {
         "PeripheralWish": "uinputrelay:DesiredPeripheral",
         "Wish": "uinputrelay:DesiredState",
     },
-    "uinputrelay.cli": {"CLIENTS": "uinputrelay._serve:CLIENTS"},
+    "uinputrelay.cli": {"CLIENTS": Code("uinputrelay._serve:CLIENTS", "")},
     "uinputrelay.inputs._discovery": {
         "INPUT_MAJOR": "uinputrelay.model:INPUT_MAJOR",
         "used_minors": "uinputrelay.mirrors._numbers:used_minors",
@@ -26,7 +26,7 @@ MEMBERS: dict[str, dict[str, str | Code]] = {
     "uinputrelay.model:DesiredPeripheral": {"wake": Code(f"{_CODE}:DesiredPeripheral", "awake")},
     "uinputrelay.model:DesiredState": {"held": "reserved"},
     "uinputrelay.model:NodeState": {
-        "held_back": Code(f"{_CODE}:NodeState", "device, which changes with a new mirror"),
+        "held_back": Code(f"{_CODE}:NodeState", "`device`, which changes with a new mirror"),
         "real": "input_path",
         "wakeups": "reads",
     },
@@ -35,7 +35,9 @@ MEMBERS: dict[str, dict[str, str | Code]] = {
 CALLS: dict[str, dict[str, str] | Code] = {
     "uinputrelay.engine._reconcile:Engine.__init__": Code(
         f"{_CODE}:engine",
-        "select and mirror_unlisted",
+        # `select` does not replace `belongs`, because its arguments and its result are private.
+        "`mirror_unlisted` in place of adopt, and omit pace, which has no effect. "
+        "The argument belongs has no public replacement, and keeps working",
         lambda _, kwargs: kwargs.keys() & {"belongs", "adopt", "pace"},
     ),
     "uinputrelay.engine._reconcile:Engine.apply": {"wish": "desired", "fresh": ""},
@@ -48,7 +50,7 @@ CALLS: dict[str, dict[str, str] | Code] = {
     "uinputrelay.model:DesiredState.__init__": {"held": "reserved"},
     "uinputrelay.model:NodeState.__init__": Code(
         f"{_CODE}:node_state",
-        "the keywords input_path and reads",
+        "the keywords `input_path` and `reads`",
         lambda args, kwargs: (
             kwargs.keys() & {"real", "held_back", "wakeups"}
             or (len(args) > 8 and isinstance(args[8], int))
@@ -56,7 +58,7 @@ CALLS: dict[str, dict[str, str] | Code] = {
     ),
     "uinputrelay.model:Observed.__init__": Code(
         f"{_CODE}:observed",
-        "the keyword desired_digest",
+        "the keyword `desired_digest`",
         lambda args, kwargs: "wish" in kwargs or len(args) == 5,
     ),
     "uinputrelay.snapshot:Snapshot.codes": {"kind": "event_type"},

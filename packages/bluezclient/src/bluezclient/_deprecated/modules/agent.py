@@ -1,3 +1,8 @@
 from bluezclient._aliases import moved
 
-moved(__name__, "bluezclient._pairing.agent")
+moved(
+    __name__,
+    "bluezclient._pairing.agent",
+    "bluezclient.Client.pairing_agent, bluezclient.Capability, bluezclient.Prompt and "
+    "bluezclient.PromptKind",
+)

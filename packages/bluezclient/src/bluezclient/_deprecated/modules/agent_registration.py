@@ -1,3 +1,7 @@
 from bluezclient._aliases import moved
 
-moved(__name__, "bluezclient._pairing.agent_registration")
+moved(
+    __name__,
+    "bluezclient._pairing.agent_registration",
+    "bluezclient.Client.pairing_agent and bluezclient.AgentRegistration",
+)

@@ -1,3 +1,3 @@
 from bluezclient._aliases import moved
 
-moved(__name__, "bluezclient._pairing.chosen_device")
+moved(__name__, "bluezclient._pairing.chosen_device", "bluezclient.PairingWindow.find")

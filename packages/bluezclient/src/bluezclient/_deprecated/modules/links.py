@@ -1,3 +1,3 @@
 from bluezclient._aliases import moved
 
-moved(__name__, "bluezclient._connection.links")
+moved(__name__, "bluezclient._connection.links", "bluezclient.State.link")

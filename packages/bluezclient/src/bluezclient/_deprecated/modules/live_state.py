@@ -1,3 +1,7 @@
 from bluezclient._aliases import moved
 
-moved(__name__, "bluezclient._connection.live_state")
+moved(
+    __name__,
+    "bluezclient._connection.live_state",
+    "bluezclient.Client.state, bluezclient.Client.subscribe and bluezclient.Client.until",
+)

@@ -1,3 +1,8 @@
 from bluezclient._aliases import moved
 
-moved(__name__, "bluezclient._deprecated.pairing")
+moved(
+    __name__,
+    "bluezclient._deprecated.pairing",
+    "bluezclient.Client.pairing_window, bluezclient.PairingWindow, bluezclient.Capability, "
+    "bluezclient.Prompt, bluezclient.PromptKind and bluezclient.SeenDevice",
+)

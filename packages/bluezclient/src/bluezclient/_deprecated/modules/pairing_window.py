@@ -1,3 +1,7 @@
 from bluezclient._aliases import moved
 
-moved(__name__, "bluezclient._pairing.pairing_window")
+moved(
+    __name__,
+    "bluezclient._pairing.pairing_window",
+    "bluezclient.Client.pairing_window and bluezclient.PairingWindow",
+)

@@ -11,7 +11,7 @@ from draplugin.kube import RESOURCESLICES, Api, NotFound
 
 from harness import waiting
 
-from .slices import slices_of
+from .slices import hurry_cleanup, pool_uids, slices_of
 
 until = partial(waiting.until, seconds=45)
 pytestmark = [pytest.mark.api, pytest.mark.quick]
@@ -227,8 +227,9 @@ async def test_two_instances_do_not_overwrite_each_other_without_a_pause(
 
 
 async def test_a_renamed_pool_replaces_the_old_one_and_two_pools_with_one_prefix_are_reported(
-    client, driver, node
+    client, driver, node, monkeypatch
 ):
+    hurry_cleanup(monkeypatch)
     async with SlicePublisher(client, driver, node, "old") as old:
         await old.publish([Device("a")])
     async with SlicePublisher(client, driver, node, "new") as new:
@@ -238,7 +239,11 @@ async def test_a_renamed_pool_replaces_the_old_one_and_two_pools_with_one_prefix
             await until(lambda: "its own prefix" in old.publication.problem)
 
 
-async def test_a_new_version_deletes_the_pools_that_it_does_not_publish(client, driver, node):
+async def test_a_new_version_deletes_the_pools_that_it_does_not_publish(
+    client, driver, node, monkeypatch
+):
+    hurry_cleanup(monkeypatch)
+
     def publisher(name):
         return SlicePublisher(client, driver, node, name, f"{node}-{name}")
 
@@ -246,8 +251,7 @@ async def test_a_new_version_deletes_the_pools_that_it_does_not_publish(client, 
         async with publisher(names[0]) as first, publisher(names[1]) as second:
             await first.publish([Device("a")])
             await second.publish([Device("b")])
-        slices = await slices_of(client, driver)
-        return {it["spec"]["pool"]["name"]: it["metadata"]["uid"] for it in slices}
+            return await until(lambda: pool_uids(client, driver), accept=lambda it: len(it) == 2)
 
     before = await uids_after_publishing("old", "kept")
     after = await uids_after_publishing("new", "kept")

@@ -34,6 +34,11 @@ def content(slice_: Object) -> list[Object]:
     return slice_["spec"].get("devices") or slice_["spec"].get("sharedCounters") or []
 
 
+def pool_name_of(slice_: Object) -> str:
+    """Return the name of the pool that a slice belongs to."""
+    return str(slice_["spec"]["pool"]["name"])
+
+
 def counter_slices(counters: Counters) -> list[list[Object]]:
     """Split the counter sets over slices, and return the `sharedCounters` of each slice."""
     sets = _counter_sets("name", counters)
@@ -105,8 +110,9 @@ def own_device(device: Any) -> Device:
     has_groups = any(use.compatibility_groups for use in given.consumes_counters)
     if given.node_name or given.node_selector or given.all_nodes or has_groups:
         raise ValueError(
-            f"device {given.name}: SlicePublisher cannot publish a selection of nodes or"
-            " compatibility groups; write this slice with Api.apply"
+            f"device {given.name}: a device cannot have its own selection of nodes or"
+            " compatibility groups; select the nodes in a DevicePool, or write this slice with"
+            " Api.apply"
         )
     return Device(
         given.name,

@@ -10,20 +10,23 @@ deterministic, so that a new instance of the driver updates the slices of the pr
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import KW_ONLY, dataclass, field, replace
 from typing import Any
 
+from draplugin.api.codec import encode
 from draplugin.api.limits import MAX_DEVICES, MAX_DEVICES_WITH_TAINTS
+from draplugin.api.nodes import NodeSelector
 from draplugin.api.versions import Object
-from draplugin.kube.resources import RESOURCESLICES
+from draplugin.kube.resources import NODES, RESOURCESLICES, Resource
 
 from ..model import Device, Taint
 from ._objects import Counters, content, counter_slices, device_object, is_list
+from ._ownership import with_owner
 
 
 @dataclass(frozen=True, slots=True)
 class Pool:
-    """The resource pool of one driver on one node.
+    """A resource pool of one driver; `node` is empty if the pool is for several nodes.
 
     `name` defaults to the name of the node. `prefix` is the name of the pool's first slice, and
     defaults to `<node>-<driver>`.
@@ -33,6 +36,11 @@ class Pool:
     node: str
     name: str = ""
     prefix: str = ""
+    _: KW_ONLY
+    # A pool without a node and without a selector is for all nodes.
+    _selector: NodeSelector | None = field(default=None, repr=False)
+    _owner: str = field(default="", repr=False)
+    _deleted_with: tuple[Resource, str] | None = field(default=None, repr=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "name", self.name or self.node)
@@ -41,6 +49,25 @@ class Pool:
     def slice_name(self, index: int = 0) -> str:
         """Return the name of a slice: `<prefix>` for index 0, `<prefix>-2` for index 1."""
         return self.prefix + (f"-{index + 1}" if index else "")
+
+    def _parent(self) -> tuple[Resource, str] | None:
+        """Return the object together with which the garbage collector deletes the slices."""
+        return (NODES, self.node) if self.node else self._deleted_with
+
+    def _references(self, uid: str | None) -> list[Object]:
+        """Return the owner references of the slices, if the parent has this UID."""
+        parent = self._parent()
+        if not parent or not uid:
+            return []
+        resource, name = parent
+        kind = {"apiVersion": resource.api_version, "kind": resource.kind}
+        return [{**kind, "name": name, "uid": uid, "controller": True}]
+
+    def _nodes(self) -> Object:
+        """Return the field of a slice's spec that says which nodes can use the devices."""
+        if self.node:
+            return {"nodeName": self.node}
+        return {"nodeSelector": encode(self._selector)} if self._selector else {"allNodes": True}
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,6 +141,7 @@ def plan(
         name
         for name, slice_ in usable.items()
         if not _is_current(slice_, contents[name], count, owner_uid, last_writes)
+        or not pool._nodes().items() <= slice_["spec"].items()
     ]
     generations = {slice_["spec"]["pool"]["generation"] for slice_ in usable.values()}
     generation = max(generations, default=0)
@@ -147,20 +175,20 @@ def slice_object(
 ) -> Object:
     """Return a ResourceSlice; an update keeps the other metadata of `base`, the stored slice."""
     metadata = dict(base["metadata"]) if base else {"name": name}
-    if owner_uid:
-        owner = {"apiVersion": "v1", "kind": "Node", "name": pool.node, "uid": owner_uid}
-        metadata["ownerReferences"] = [{**owner, "controller": True}]
-    return {
+    if references := pool._references(owner_uid):
+        metadata["ownerReferences"] = references
+    body = {
         "apiVersion": RESOURCESLICES.api_version,
         "kind": RESOURCESLICES.kind,
         "metadata": metadata,
         "spec": {
             "driver": pool.driver,
-            "nodeName": pool.node,
+            **pool._nodes(),
             "pool": {"name": pool.name, "generation": generation, "resourceSliceCount": count},
             "devices": list(devices),
         },
     }
+    return with_owner(body, pool._owner) if pool._owner else body
 
 
 def devices_of(devices: Sequence[Device], current: Iterable[Object]) -> list[Object]:
@@ -178,10 +206,10 @@ def dropped_fields(sent: Object, stored: Object) -> frozenset[str]:
     kept = {device["name"]: device for device in stored["spec"].get("devices") or ()}
     lost = {"sharedCounters"} & (sent["spec"].keys() - stored["spec"].keys())
     return frozenset(lost).union(
-        field
+        name
         for device in sent["spec"].get("devices") or ()
-        for field, value in device.items()
-        if value and not (kept.get(device["name"]) or {}).get(field)
+        for name, value in device.items()
+        if value and not (kept.get(device["name"]) or {}).get(name)
     )
 
 
@@ -212,7 +240,7 @@ def _with_times(device: Device, times: Mapping[_TaintKey, str]) -> list[Taint]:
 def _can_update(slice_: Object, pool: Pool) -> bool:
     # These fields are immutable: a slice that differs must be deleted and created again.
     spec = slice_["spec"]
-    fields = (spec["driver"], spec.get("nodeName"), spec["pool"]["name"])
+    fields = (spec["driver"], spec.get("nodeName") or "", spec["pool"]["name"])
     is_deleted = bool(slice_["metadata"].get("deletionTimestamp"))
     return fields == (pool.driver, pool.node, pool.name) and not is_deleted
 

@@ -1,4 +1,4 @@
-"""Publish one node's devices as ResourceSlices and keep the slices up to date.
+"""Publish the devices of one pool as ResourceSlices and keep the slices up to date.
 
 The kubelet deletes all slices of its node when it starts, and the slices of a driver 30 s after
 the driver's plugin has disconnected (kubernetes #132683, #141912; NVIDIA k8s-dra-driver-gpu #330).
@@ -18,16 +18,17 @@ from dataclasses import dataclass, replace
 from draplugin._deprecated import with_old_names
 from draplugin.api.limits import MAX_DEVICES_WITH_TAINTS
 from draplugin.api.versions import Object
-from draplugin.kube import NODES, RESOURCESLICES, Api, ApiError, Backoff, Change, Reflector
-from draplugin.kube.api import selectors
+from draplugin.kube import RESOURCESLICES, Api, ApiError, Backoff, Change
 from draplugin.kube.background import BackgroundTask
-from draplugin.kube.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Unavailable
+from draplugin.kube.errors import AlreadyExists, Conflict, Invalid, NotFound, Unavailable
 from draplugin.kube.resources import key_of, resource_version_of, uid_of
 
-from ..cdi import runtime_problem
 from ..metrics import Recorder
 from ..model import Device
-from ._objects import Counters, content, own_device
+from ._cleanup import Cleanup
+from ._objects import Counters, content, own_device, pool_name_of
+from ._ownership import is_asked, owner_of, with_answer, with_owner
+from ._scope import Scope
 from ._sharing import checked_counters
 from .plan import Plan, Pool, devices_of, dropped_fields, plan, split, without_times
 from .rejections import Rejections
@@ -39,8 +40,6 @@ RECREATE_RESET = 60.0
 # Seconds between two corrections of what another client has written. In a rolling update, both
 # instances would otherwise overwrite each other without a pause. Go: DefaultSyncDelay.
 _CORRECTION_INTERVAL = 30.0
-# The pools of all publishers that are running in this process.
-_running: list[Pool] = []
 
 
 @with_old_names
@@ -65,48 +64,28 @@ class Publication:
     runtime_problem: str = ""
 
 
-@with_old_names
-class SlicePublisher(BackgroundTask):
-    """Publishes the devices of one driver on one node, as the slices of one pool.
-
-    `pool` is the name of the pool, by default the node's name, and `prefix` is the name of its
-    first slice. A driver that never taints a device can raise `max_devices`, the size of a slice,
-    to 128. Nothing is written before `set_devices()` or `publish()` is called. `stop()` keeps the
-    slices.
-
-    For several pools, run a publisher for each, with its own `pool` and `prefix`. Both must be
-    unique in the cluster, so include the node's name. Start all publishers before any of them
-    publishes, because the first publication deletes the driver's slices on this node that belong to
-    no running publisher.
-    """
+class _PoolWriter(BackgroundTask):
+    """Keeps the slices of one pool in their desired state. The caller runs the scope's watch."""
 
     def __init__(
         self,
-        api: Api,
-        driver: str,
-        node: str,
-        pool: str | None = None,
-        prefix: str | None = None,
-        *,
-        max_devices: int = MAX_DEVICES_WITH_TAINTS,
-        recorder: Recorder | None = None,
+        scope: Scope,
+        pool: Pool,
+        max_devices: int,
+        recorder: Recorder,
         backoff: Backoff | None = None,
     ) -> None:
-        self.pool = Pool(driver, node, pool or "", prefix or "")
+        self.pool = pool
+        self._scope = scope
         self._max_devices = max_devices
-        self._api = api
-        self._recorder = recorder or Recorder()
+        self._api = scope.api
+        self._recorder = recorder
         self._backoff = backoff or Backoff()
         self._recreate_backoff = Backoff(minimum=0.1, maximum=10.0)
         self._recreated_at = float("-inf")
-        self._selector = f"spec.driver={driver},spec.nodeName={node}"
-        self._reflector = Reflector(api, RESOURCESLICES, field_selector=self._selector)
-        self._reflector.subscribe(self._on_change)
         self._desired: tuple[Device, ...] | None = None
         self._counters: Counters = {}
         self._next_correction: asyncio.TimerHandle | None = None
-        # The UIDs of the slices that belonged to no running publisher at the first publication.
-        self._abandoned: set[str] | None = None
         self._revision = 0
         self._published_revision = 0
         self._progress = asyncio.Condition()
@@ -121,74 +100,48 @@ class SlicePublisher(BackgroundTask):
         self._last_writes: dict[str, tuple[object, object]] = {}
         self._dropped_fields: dict[str, frozenset[str]] = {}
         self._rejections = Rejections()
-        self._owner_uid: str | None = None
-        self._owner_forbidden = False
-        self._runtime_problem = ""
         self._publication = Publication()
         self._reported: frozenset[str] = frozenset()
 
-    @property
-    def publication(self) -> Publication:
-        """The result of the last attempt to publish; `problem` also reports a failing watch."""
+    def _result(self) -> Publication:
         return replace(
             self._publication,
-            problem=self._publication.problem or self._reflector.problem or "",
-            runtime_problem=self._runtime_problem,
+            problem=self._publication.problem or self._scope.watch.problem or "",
+            runtime_problem=self._scope.runtime_problems.get(self.pool.node, ""),
         )
 
-    @property
-    def slices(self) -> Mapping[str, Object]:
-        """The slices of this driver on this node by name, from the watch."""
-        return self._reflector.items
+    def _is_published(self) -> bool:
+        return self._revision == self._published_revision
 
-    def set_devices(
-        self, devices: Iterable[Device] | None, *, counters: Counters | None = None
-    ) -> None:
-        """Replace the set of devices to publish; None deletes the pool's slices.
+    def _is_withdrawn(self) -> bool:
+        return self._desired is None
 
-        `counters` are the amounts that partitions consume: `{"gpu-0": {"memory": "80Gi"}}`. Raises
-        ValueError if they are invalid.
-        """
+    def _set(self, pool: Pool, devices: Iterable[Device] | None, counters: Counters | None) -> None:
         desired = None if devices is None else tuple(map(own_device, devices))
         counters = checked_counters(counters or {})
         # Python considers True equal to 1, and Semver("1.0.0") equal to "1.0.0". In the API they
         # are different attributes, so the JSON forms are compared too.
         is_same = devices_of(desired or (), ()) == devices_of(self._desired or (), ())
-        if self._revision and (desired, counters) == (self._desired, self._counters) and is_same:
+        is_equal = (pool, desired, counters) == (self.pool, self._desired, self._counters)
+        if self._revision and is_equal and is_same:
             return
+        self.pool = pool
         self._desired = desired
         self._counters = counters
         self._revision += 1
         self._wake.set()
 
-    def relist(self) -> None:
-        """List the slices again, in case their watch is broken; see `Reflector.relist`."""
-        self._reflector.relist()
-
-    async def publish(
-        self, devices: Iterable[Device] | None, *, counters: Counters | None = None
-    ) -> Publication:
-        """Set the devices like `set_devices`, and wait until the API server stores them.
-
-        API errors are retried, even after a timeout that the caller sets with `asyncio.timeout`.
-        """
-        self.set_devices(devices, counters=counters)
+    async def _wait_published(self) -> Publication:
         revision = self._revision
         async with self._progress:
             await self._progress.wait_for(lambda: self._published_revision >= revision)
         return self._publication
 
     async def run(self) -> None:
-        """Watch and publish until cancelled."""
-        _running.append(self.pool)
+        """Publish until cancelled."""
+        unsubscribe = self._scope.watch.subscribe(self._on_change)
         try:
-            await self._keep_published()
-        finally:
-            _running.remove(self.pool)
-
-    async def _keep_published(self) -> None:
-        async with self._reflector:
-            await self._reflector.wait_synced()
+            await self._scope.watch.wait_synced()
             self._wake.set()
             while True:
                 await self._wake.wait()
@@ -197,15 +150,21 @@ class SlicePublisher(BackgroundTask):
                 self._recreate_delay = 0.0
                 await asyncio.sleep(delay)
                 self._wake.clear()
-                if self._revision and not await self._attempt():
+                if not await self._attempt():
                     await asyncio.sleep(self._backoff.next(self._retry_after))
                     self._wake.set()
+        finally:
+            unsubscribe()
 
     async def _attempt(self) -> bool:
         """Publish once and return whether that succeeded."""
-        revision = self._revision
         try:
-            publication = await self._sync()
+            async with self._scope.writing:
+                await self._answer()
+                revision = self._revision
+                if not revision:
+                    return True
+                publication = await self._sync()
         except ApiError as error:
             self._failed(error)
             return False
@@ -215,11 +174,11 @@ class SlicePublisher(BackgroundTask):
             self._failed(error)
             return False
         self._backoff.reset()
-        self._report(publication)
         async with self._progress:
             self._publication = publication
             self._published_revision = revision
             self._progress.notify_all()
+        self._report(publication)
         return True
 
     def _failed(self, error: Exception) -> None:
@@ -231,17 +190,32 @@ class SlicePublisher(BackgroundTask):
             self._publication, problem=str(error) or repr(error), complete=False
         )
 
+    async def _answer(self) -> None:
+        """Tell a publisher that has asked about the pool's slices that they are in use."""
+        for slice_ in filter(is_asked, self._of_pool(self._scope.watch.items.values())):
+            references = self.pool._references(await self._owner())
+            await self._replace_metadata(with_answer(slice_, references))
+
+    async def _replace_metadata(self, body: Object) -> None:
+        self._written_version = None
+        with contextlib.suppress(Conflict, NotFound):
+            stored = await self._api.replace(RESOURCESLICES, body)
+            self._written_version = resource_version_of(stored)
+
     async def _sync(self) -> Publication:
         """Plan and write until the server's slices match the desired devices."""
         for _ in range(MAX_PASSES):
+            pool = self.pool
             desired, omissions = self._valid_devices()
             counters = self._counters
-            is_published = self._revision == self._published_revision
+            is_published = self._is_published()
             chunks = None if desired is None else split(desired, self._max_devices)
             current = self._of_pool(await self._current())
             owner = await self._owner() if chunks is not None else None
+            if pool != self.pool:
+                continue
             writes = plan(
-                self.pool,
+                pool,
                 chunks,
                 current,
                 owner_uid=owner,
@@ -261,7 +235,8 @@ class SlicePublisher(BackgroundTask):
                     omissions=omissions,
                     dropped_fields=frozenset[str]().union(*fields),
                 )
-            is_correction = is_published and not writes.creates
+            # A slice that is only missing is created at once.
+            is_correction = is_published and bool(writes.deletes or not writes.creates)
             if is_correction and self._next_correction:
                 return replace(self._publication, complete=False, problem="")
             await self._write(writes)
@@ -274,20 +249,8 @@ class SlicePublisher(BackgroundTask):
         self._next_correction = None
         self._wake.set()
 
-    def _of_pool(self, slices: list[Object]) -> list[Object]:
-        """Return the slices that this publisher may update or delete.
-
-        These are the slices of its pool, and the slices that belonged to no publisher of this
-        process at the first publication. If a publisher in another process owns such a slice, it
-        creates the slice again. The new slice has a new UID and is therefore left alone.
-        """
-        pools = {uid_of(slice_): slice_["spec"]["pool"]["name"] for slice_ in slices}
-        if self._abandoned is None:
-            own = (self.pool.driver, self.pool.node)
-            running = {pool.name for pool in _running if (pool.driver, pool.node) == own}
-            self._abandoned = {uid for uid, name in pools.items() if name not in running}
-        managed = self._abandoned | {uid for uid, name in pools.items() if name == self.pool.name}
-        return [slice_ for slice_ in slices if uid_of(slice_) in managed]
+    def _of_pool(self, slices: Iterable[Object]) -> list[Object]:
+        return [slice_ for slice_ in slices if pool_name_of(slice_) == self.pool.name]
 
     def _valid_devices(self) -> tuple[tuple[Device, ...] | None, tuple[Omission, ...]]:
         if self._desired is None:
@@ -309,17 +272,36 @@ class SlicePublisher(BackgroundTask):
                 await self._check_ownership(key_of(body))
 
     async def _check_ownership(self, name: str) -> None:
-        """Raise Conflict if the slice belongs to another driver, node or pool."""
-        with contextlib.suppress(NotFound):
-            spec = (await self._api.get(RESOURCESLICES, name))["spec"]
-            owner = (spec.get("driver"), spec.get("nodeName"))
-            if owner != (self.pool.driver, self.pool.node):
-                raise Conflict(f"slice {name} belongs to driver {owner[0]} on node {owner[1]}")
-            if (pool := spec["pool"]["name"]) != self.pool.name:
-                raise Conflict(
-                    f"slice {name} belongs to pool {pool}; give each pool its own prefix, which"
-                    " is not another one followed by a number"
-                )
+        """Raise Conflict if the slice belongs to another driver, node, pool or owner."""
+        try:
+            slice_ = await self._api.get(RESOURCESLICES, name)
+        except NotFound:
+            return
+        driver = slice_["spec"].get("driver")
+        node = slice_["spec"].get("nodeName") or ""
+        if (driver, node) != (self.pool.driver, self.pool.node):
+            place = f"on node {node}" if node else "for several nodes"
+            raise Conflict(f"slice {name} belongs to driver {driver} {place}")
+        if (pool := pool_name_of(slice_)) != self.pool.name:
+            raise Conflict(
+                f"slice {name} belongs to pool {pool}; unless that pool is about to be deleted,"
+                " give each pool its own prefix, which is not another one followed by a number"
+            )
+        owner = owner_of(slice_)
+        if self._scope.owner and not owner:
+            await self._adopt()
+        elif self._scope.owner not in ("", owner):
+            raise Conflict(
+                f"slice {name} belongs to the owner {owner}; give the pool another name, or delete"
+                " the slice if that owner is gone"
+            )
+
+    async def _adopt(self) -> None:
+        """Give the pool's slices that have no named owner to this owner, so that it sees them."""
+        listed = await self._api.list(RESOURCESLICES, field_selector=self._scope.fields)
+        for slice_ in self._of_pool(listed):
+            if not owner_of(slice_):
+                await self._replace_metadata(with_owner(slice_, self._scope.owner))
 
     async def _put(self, body: Object, request: Awaitable[Object]) -> None:
         name = key_of(body)
@@ -350,35 +332,18 @@ class SlicePublisher(BackgroundTask):
         self._deleting.discard(name)
 
     async def _current(self) -> list[Object]:
-        """Return this driver's slices on this node, in a state that includes the last write."""
-        if self._written_version is not None and self._reflector.includes(self._written_version):
-            return list(self._reflector.items.values())
-        query = selectors(None, self._selector)
-        listed, version = await self._api.list_with_version(RESOURCESLICES, query=query)
-        self._written_version = self._written_version or version
-        return listed
+        """Return the slices of the scope, in a state that includes the last write."""
+        slices, self._written_version = await self._scope.slices_since(self._written_version)
+        return slices
 
     async def _owner(self) -> str | None:
-        if self._owner_uid is None and not self._owner_forbidden:
-            try:
-                node = await self._api.get(NODES, self.pool.node)
-                self._owner_uid = uid_of(node)
-                self._check_runtime(node)
-            except Forbidden as error:
-                self._owner_forbidden = True
-                _log.warning(
-                    "cannot read the node; slices are published without an owner: %s", error
-                )
-        return self._owner_uid
-
-    def _check_runtime(self, node: Object) -> None:
-        info = (node.get("status") or {}).get("nodeInfo") or {}
-        problem = runtime_problem(str(info.get("containerRuntimeVersion")))
-        if problem and problem != self._runtime_problem:
-            _log.warning("%s", problem)
-        self._runtime_problem = problem
+        """Return the UID for the owner reference of the slices, or None if they get none."""
+        parent = self.pool._parent()
+        return await self._scope.uid(*parent) if parent else None
 
     def _on_change(self, change: Change) -> None:
+        if pool_name_of(change.object) != self.pool.name:
+            return
         if change.kind == "deleted":
             if change.key not in self._deleting:
                 self._deleted_by_others()
@@ -386,9 +351,10 @@ class SlicePublisher(BackgroundTask):
         self._wake.set()
 
     def _deleted_by_others(self) -> None:
-        # The Node object may have been replaced, and the garbage collector deletes every slice that
-        # refers to the old one, so the UID is read again.
-        self._owner_uid = None
+        # The object in the owner reference may have been replaced, and the garbage collector
+        # deletes every slice that refers to the old one, so the UID is read again.
+        if parent := self.pool._parent():
+            self._scope.forget_uid(*parent)
         now = asyncio.get_running_loop().time()
         if now - self._recreated_at > RECREATE_RESET:
             self._recreate_backoff.reset()
@@ -405,3 +371,79 @@ class SlicePublisher(BackgroundTask):
         for text in sorted(messages - self._reported):
             _log.warning("not published: %s", text)
         self._reported = frozenset(messages)
+
+
+@with_old_names
+class SlicePublisher(_PoolWriter):
+    """Publishes the devices of one driver on one node, as the slices of one pool.
+
+    `pool` is the name of the pool, by default the node's name, and `prefix` is the name of its
+    first slice. A driver that never taints a device can raise `max_devices`, the size of a slice,
+    to 128. Nothing is published before `set_devices()` or `publish()` is called. `stop()` keeps the
+    slices. The driver's other pools on this node are deleted after about a minute, unless a running
+    process publishes them or they have a named owner.
+
+    For several pools, use `PoolPublisher`. A SlicePublisher for each pool works too, in any order.
+    Each then needs a `pool` and a `prefix` that are unique in the cluster.
+    """
+
+    pool: Pool
+
+    def __init__(
+        self,
+        api: Api,
+        driver: str,
+        node: str,
+        pool: str | None = None,
+        prefix: str | None = None,
+        *,
+        max_devices: int = MAX_DEVICES_WITH_TAINTS,
+        recorder: Recorder | None = None,
+        backoff: Backoff | None = None,
+    ) -> None:
+        if not node:
+            raise ValueError("node is empty; for a pool of several nodes, use PoolPublisher")
+        target = Pool(driver, node, pool or "", prefix or "")
+        scope = Scope(api, driver, node)
+        super().__init__(scope, target, max_devices, recorder or Recorder(), backoff)
+        self._cleanup = Cleanup(scope, lambda name: name == self.pool.name)
+
+    @property
+    def publication(self) -> Publication:
+        """The result of the last attempt to publish; `problem` also reports a failing watch."""
+        return self._result()
+
+    @property
+    def slices(self) -> Mapping[str, Object]:
+        """The slices of this driver on this node by name, from the watch."""
+        return self._scope.watch.items
+
+    def set_devices(
+        self, devices: Iterable[Device] | None, *, counters: Counters | None = None
+    ) -> None:
+        """Replace the set of devices to publish; None deletes the pool's slices.
+
+        `counters` are the amounts that partitions consume: `{"gpu-0": {"memory": "80Gi"}}`. Raises
+        ValueError if they are invalid.
+        """
+        self._set(self.pool, devices, counters)
+        self._cleanup.enable()
+
+    def relist(self) -> None:
+        """List the slices again, in case their watch is broken; see `Reflector.relist`."""
+        self._scope.watch.relist()
+
+    async def publish(
+        self, devices: Iterable[Device] | None, *, counters: Counters | None = None
+    ) -> Publication:
+        """Set the devices like `set_devices`, and wait until the API server stores them.
+
+        API errors are retried, even after a timeout that the caller sets with `asyncio.timeout`.
+        """
+        self.set_devices(devices, counters=counters)
+        return await self._wait_published()
+
+    async def run(self) -> None:
+        """Watch and publish until cancelled."""
+        async with self._scope.watch, self._cleanup:
+            await super().run()

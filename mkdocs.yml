@@ -61,6 +61,7 @@ nav:
       - What to do about each alert: docs/how-to/alerts.md
       - DeviceClasses and claims: docs/how-to/deviceclass.md
       - Write a DRA driver: docs/how-to/driver.md
+      - Publish several pools or network devices: docs/how-to/pools.md
       - Write a claim by hand: docs/how-to/single-pod.md
       - Samples:
           - All samples: deploy/samples/README.md
@@ -78,6 +79,7 @@ nav:
           - Decide who can use which controller: deploy/samples/rooms/README.md
           - The example driver: packages/draplugin/examples/fortune-driver/README.md
           - A driver with hot-plug: packages/draplugin/examples/serial-driver/README.md
+          - A driver for network devices: packages/draplugin/examples/printer-driver/README.md
   - Reference:
       - Devices, claims and conditions: docs/reference/devices.md
       - Which controllers work: docs/reference/controllers.md

@@ -67,7 +67,8 @@ async def running(code: str, **variables: str) -> AsyncIterator[asyncio.StreamRe
 
 
 def test_each_example_has_a_test(examples) -> None:
-    assert examples.keys() - {"serial_driver"} == TESTED  # that one is in draplugin's tests/cluster
+    # These two have their tests in packages/draplugin/tests.
+    assert examples.keys() - {"serial_driver", "printer_driver"} == TESTED
 
 
 async def test_inputid_classifies_a_keyboard(examples, folder) -> None:

@@ -44,6 +44,24 @@ def pairs(seed: int, count: int) -> list[Pair]:
     ]
 
 
+# Each of these expressions is an integer if `{}` is an integer.
+_WRAPPERS = (
+    *("({})", "{}+1", "{}*1", "1+({})", "1+1*({})", "-({})", "int({})", "[{}][0]"),
+    *("(0<({})?1:0)", "(true?1:{})", "(true&&{}>0||false?1:0)", "[1].map(x,{}).size()"),
+)
+
+
+def deep_expressions(seed: int, count: int) -> Iterator[str]:
+    """Generate expressions whose depth is near one of the parser's limits."""
+    rng = random.Random(seed)
+    for _ in range(count):
+        wrappers = rng.sample(_WRAPPERS, rng.randint(1, 3))
+        text = "1"
+        for _ in range(rng.choice((82, 83, 84, 123, 124, 125, 170, 248, 249, 250))):
+            text = rng.choice(wrappers).format(text)
+        yield f"{text}>0"
+
+
 def device(rng: random.Random) -> dict[str, Any]:
     """Generate a device as in a ResourceSlice, with its driver."""
     driver = rng.choice(DRIVERS)

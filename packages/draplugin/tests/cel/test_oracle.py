@@ -18,11 +18,15 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from draplugin.cel import compile_new
+from draplugin.cel._cost import worst_case
+from draplugin.cel.program import _deep_recursion
 
 from . import generate
+from .chains import CHAINS
 from .generate import Pair
 from .rows import DEVICE, POSITIONS, ROWS, expand
-from .verdicts import kubernetes_verdict, own_verdict
+from .verdicts import Verdict, kubernetes_verdict, own_verdict
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 _SEED = 20_260_801
@@ -66,6 +70,23 @@ def test_kubernetes_gives_recorded_results(evaluate: Evaluate) -> None:
     pairs = zip(ROWS, results, strict=True)
     differing = {row[0] for row, answer in pairs if _differs(expand(row[0]), DEVICE, answer)}
     assert differing == set()
+
+
+def test_long_selectors_have_recorded_results_and_same_estimate(evaluate: Evaluate) -> None:
+    results = evaluate([(row[1], DEVICE) for row in CHAINS])
+    verdicts = {row[0]: kubernetes_verdict(it) for row, it in zip(CHAINS, results, strict=True)}
+    assert verdicts == {name: Verdict(stored, created) for name, _, stored, created in CHAINS}
+    for (name, expression, _, created), result in zip(CHAINS, results, strict=True):
+        with _deep_recursion():
+            assert not created or worst_case(compile_new(expression).root) == result["max_cost"], (
+                name
+            )
+
+
+def test_generated_nesting_meets_same_limits(evaluate: Evaluate) -> None:
+    seed = int(os.environ.get("DRAPLUGIN_SEED", _SEED))
+    pairs = [(generate.Expr(text), DEVICE) for text in generate.deep_expressions(seed, 40)]
+    assert _differing(evaluate, pairs) == [], f"seed {seed}"
 
 
 def test_errors_have_same_position(evaluate: Evaluate) -> None:

@@ -2,11 +2,18 @@
 
 Two details of that grammar affect which expressions are valid: in `a ? b : c`, a conditional `b`
 needs parentheses, and a minus sign before a number is part of the number.
+
+cel-go has two limits of 250 levels (parser/parser.go at v0.29). The first counts how often a rule
+of the grammar is inside itself. The second counts the height of the tree, but only conditionals,
+comparisons, arithmetic, selections, indexes and method calls. So `1 + 1 + ...` can have 250
+operators, whereas `a || b || ...` can have any number.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 
 from .ast import Aggregate, Call, Entry, Ident, Literal, Node, Select
 from .errors import CompileError, Issue, ParseError
@@ -15,7 +22,7 @@ from .literals import parse_bytes, parse_double, parse_int, parse_string, parse_
 from .macros import Factory, Macros
 from .values import Value
 
-#: Binary operators from lowest to highest precedence; all are left-associative.
+#: Binary operators from lowest to highest precedence.
 _LEVELS: tuple[dict[str, str], ...] = (
     {"||": "_||_"},
     {"&&": "_&&_"},
@@ -23,6 +30,9 @@ _LEVELS: tuple[dict[str, str], ...] = (
     {"+": "_+_", "-": "_-_"},
     {"*": "_*_", "/": "_/_", "%": "_%_"},
 )
+# The levels of the logical operators, and the grammar's rule for each other level.
+_LOGICAL_LEVELS = (0, 1)
+_RULES = {2: "relation", 3: "calc", 4: "calc"}
 _SIGNS = {"!": "!_", "-": "-_"}
 _CLOSING = {"[": "]", "{": "}"}
 _RESERVED = frozenset(
@@ -53,7 +63,9 @@ class _Parser:
         self._stream = stream
         self._next = 0
         self._macros = macros
-        self._depth = 0
+        self._open_rules = Counter[str]()
+        # The greatest height among the operands that the current chain of operators has so far.
+        self._height = 0
 
     def parse(self) -> Node:
         node = self._expression()
@@ -83,35 +95,69 @@ class _Parser:
         actual = repr(token.text) if token.text else "the end"
         return ParseError(token.offset, f"expected {expected}, found {actual}")
 
-    def _deeper(self, by: int) -> None:
-        self._depth += by
-        if self._depth > _MAX_DEPTH:
-            raise ParseError(-1, f"nested deeper than {_MAX_DEPTH} levels")
+    @contextmanager
+    def _inside(self, *rules: str) -> Iterator[None]:
+        """Count these rules of the grammar as open during the `with` block."""
+        for rule in rules:
+            self._open_rules[rule] += 1
+            _check_depth(self._open_rules[rule])
+        yield
+        for rule in rules:
+            self._open_rules[rule] -= 1
+
+    def _begin_chain(self) -> int:
+        """Start to measure a chain of operators; return the argument for `_end_chain`."""
+        outer = self._height
+        self._height = 0
+        return outer
+
+    def _add_link(self) -> None:
+        self._height += 1
+        _check_depth(self._height)
+
+    def _end_chain(self, outer: int) -> None:
+        self._height = max(self._height, outer)
 
     def _expression(self) -> Node:
-        self._deeper(1)
-        node = self._binary(0)
-        if question_mark := self._accept("?"):
-            if_true = self._binary(0)
-            self._expect(":")
-            node = Call("_?_:_", [node, if_true, self._expression()], offset=question_mark.offset)
-        self._deeper(-1)
+        outer = self._begin_chain()
+        with self._inside("expr"):
+            with self._inside("relation", "calc"):
+                node = self._binary(0)
+            if question_mark := self._accept("?"):
+                with self._inside("relation", "calc"):
+                    if_true = self._binary(0)
+                self._expect(":")
+                operands = [node, if_true, self._expression()]
+                node = Call("_?_:_", operands, offset=question_mark.offset)
+                self._add_link()
+        self._end_chain(outer)
         return node
 
     def _binary(self, level: int) -> Node:
         if level == len(_LEVELS):
             return self._unary()
+        if level in _LOGICAL_LEVELS:
+            return self._logical(level)
+        outer = self._begin_chain()
         node = self._binary(level + 1)
         operators = _LEVELS[level]
-        links = 0
         while self._token.kind in operators:
             operator = self._take()
-            links += level > 1
-            self._deeper(level > 1)
-            right = self._binary(level + 1)
+            with self._inside(_RULES[level]):
+                right = self._binary(level + 1)
             node = Call(operators[operator.kind], [node, right], offset=operator.offset)
-        self._deeper(-links)
+            self._add_link()
+        self._end_chain(outer)
         return node
+
+    def _logical(self, level: int) -> Node:
+        ((sign, function),) = _LEVELS[level].items()
+        terms = [self._binary(level + 1)]
+        offsets = []
+        while operator := self._accept(sign):
+            offsets.append(operator.offset)
+            terms.append(self._binary(level + 1))
+        return _balanced(function, terms, offsets)
 
     def _unary(self) -> Node:
         first = self._token
@@ -127,16 +173,15 @@ class _Parser:
         return self._token.kind == "-" and self._stream[self._next + 1].kind in ("int", "float")
 
     def _member(self) -> Node:
+        outer = self._begin_chain()
         node = self._primary()
-        links = 0
         while self._token.kind in (".", "["):
             operator = self._take()
-            links += 1
-            self._deeper(1)
             node = (
                 self._dot(node, operator) if operator.kind == "." else self._index(node, operator)
             )
-        self._deeper(-links)
+            self._add_link()
+        self._end_chain(outer)
         return node
 
     def _dot(self, operand: Node, dot: Token) -> Node:
@@ -226,6 +271,24 @@ class _Parser:
         if opening := self._accept("("):
             return self._call(name, opening.offset, self._arguments(), None)
         return Ident(name, offset=token.offset)
+
+
+def _check_depth(depth: int) -> None:
+    if depth > _MAX_DEPTH:
+        raise ParseError(-1, f"nested deeper than {_MAX_DEPTH} levels")
+
+
+def _balanced(function: str, terms: Sequence[Node], offsets: Sequence[int]) -> Node:
+    """Join terms with a logical operator in a balanced tree, as cel-go does (parser/helper.go).
+
+    `offsets` are the positions of the operators. The terms are still evaluated from left to right.
+    """
+    if not offsets:
+        return terms[0]
+    middle = len(offsets) // 2
+    left = _balanced(function, terms[: middle + 1], offsets[:middle])
+    right = _balanced(function, terms[middle + 1 :], offsets[middle + 1 :])
+    return Call(function, [left, right], offset=offsets[middle])
 
 
 def _field(token: Token) -> str:

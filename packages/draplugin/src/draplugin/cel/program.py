@@ -16,7 +16,7 @@ from . import types
 from .ast import Node
 from .checker import check
 from .environment import COST_LIMIT, LENGTH_LIMIT, NEWEST, Environment, Version, environment
-from .errors import CompileError, EvaluationError, Issue
+from .errors import AbortedError, CompileError, EvaluationError, Issue
 from .interpreter import Frame, evaluate, fold_constants
 from .lexer import Source
 from .metering import Meter
@@ -25,7 +25,7 @@ from .validators import find_problems, find_unbounded
 from .values import Map, Value, type_name
 
 # An expression can have 250 nested levels, each of which needs several Python frames.
-_RECURSION = 20_000
+_RECURSION = 25_000
 
 
 @with_old_names
@@ -48,7 +48,12 @@ class Selector:
     def _matches(self, device: Mapping[str, Any] | Map, meter: Meter) -> bool:
         with _deep_recursion():
             value = device if isinstance(device, Map) else device_value(device)
-            result = evaluate(self.root, Frame(meter, {"device": value}))
+            try:
+                result = evaluate(self.root, Frame(meter, {"device": value}))
+            except RecursionError:
+                # A variable of `cel.bind` is evaluated where it is first read, so the depths of
+                # variables that read each other add up. It takes more than LENGTH_LIMIT bytes.
+                raise AbortedError("the variables of cel.bind are nested too deeply") from None
         if not isinstance(result, bool):
             raise EvaluationError(f"the result is of type {type_name(result)}, not bool")
         return result

@@ -2,6 +2,8 @@
 
 `has(x) && x == 1` is safe in either order, because `&&` ignores an error on one side if the other
 side is false. Likewise, a side of `||` can rely on what exists if the other side is false.
+
+No function here calls itself, because a valid selector can be deeper than Python's call stack.
 """
 
 from __future__ import annotations
@@ -9,6 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import reduce
 
 from draplugin.cel.ast import Call, Comprehension, Ident, Literal, Node, Select, children, walk
 
@@ -23,7 +26,7 @@ LEAF = re.compile(r'device\.(attributes|capacity)\["([^"]*)"\]\.([^.]*)')
 
 def unguarded(root: Node) -> list[str]:
     """Return the attributes and capacities that are read without a check, without duplicates."""
-    return list(dict.fromkeys(_reads(root, _NONE, {})))
+    return list(dict.fromkeys(_reads(root)))
 
 
 def names_read(root: Node) -> list[tuple[str, str, str]]:
@@ -31,20 +34,28 @@ def names_read(root: Node) -> list[tuple[str, str, str]]:
 
     The group is `attributes` or `capacity`.
     """
-    paths = dict.fromkeys(_paths(root, {}))
+    paths = dict.fromkeys(_paths(root))
     return [(match[1], match[2], match[3]) for path in paths if (match := LEAF.match(path))]
 
 
-def _paths(node: Node, names: Names) -> Iterator[str]:
-    if isinstance(node, Comprehension) and node.is_bind:
-        names = {**names, node.accumulator: node.initial}
-    path = path_of(node, names)
-    if path is None and isinstance(node, Call) and node.function in ("_?._", "_[?_]"):
-        path = path_of(replace(node, function="_[_]"), names)
-    if path is not None:
-        yield path
-    for child in children(node):
-        yield from _paths(child, names)
+def _paths(root: Node) -> Iterator[str]:
+    for node, names in with_names(root):
+        path = path_of(node, names)
+        if path is None and isinstance(node, Call) and node.function in ("_?._", "_[?_]"):
+            path = path_of(replace(node, function="_[_]"), names)
+        if path is not None:
+            yield path
+
+
+def with_names(root: Node) -> Iterator[tuple[Node, Names]]:
+    """Yield every node of a tree, with the names that `cel.bind` defines there."""
+    stack: list[tuple[Node, Names]] = [(root, {})]
+    while stack:
+        node, names = stack.pop()
+        if isinstance(node, Comprehension) and node.is_bind:
+            names = {**names, node.accumulator: node.initial}
+        yield node, names
+        stack.extend((child, names) for child in reversed([*children(node)]))
 
 
 def reads_driver(root: Node) -> bool:
@@ -59,35 +70,45 @@ def path_of(node: Node, names: Names) -> str | None:
 
     Names that `cel.bind` defines are resolved.
     """
-    match node:
-        case Ident(name) if name in names:
-            return path_of(
-                names[name], {other: value for other, value in names.items() if other != name}
-            )
-        case Ident("device"):
-            return "device"
-        case Select(operand, field) if inner := path_of(operand, names):
-            return f"{inner}.{field}"
-        case Call("_[_]", [operand, Literal(key)]) if inner := path_of(operand, names):
-            return f"{inner}.{key}" if inner.count(".") > 1 else f'{inner}["{key}"]'
-    return None
+    steps: list[Node] = []
+    resolved = set()
+    while True:
+        match node:
+            case Ident(name) if name in names and name not in resolved:
+                resolved.add(name)
+                node = names[name]
+            case Ident("device"):
+                return reduce(_extended, reversed(steps), "device")
+            case Select(operand) | Call("_[_]", [operand, Literal()]):
+                steps.append(node)
+                node = operand
+            case _:
+                return None
 
 
-def _reads(node: Node, known: Known, names: Names) -> Iterator[str]:
-    if isinstance(node, Select) and node.test:
-        yield from _reads(node.operand, known, names)
-        return
-    path = path_of(node, names)
-    if path is not None:
-        # Only an attribute or capacity can be missing: an unknown domain is an empty map.
-        if LEAF.match(path) and path not in known:
-            yield path
-        return
-    if isinstance(node, Comprehension) and node.is_bind:
-        yield from _reads(node.result, known, {**names, node.accumulator: node.initial})
-        return
-    for child, child_known in _with_known(node, known, names):
-        yield from _reads(child, child_known, names)
+def _extended(path: str, step: Node) -> str:
+    """Return the path after a field selection or an index with a literal."""
+    match step:
+        case Call(_, [_, Literal(key)]):
+            return f"{path}.{key}" if path.count(".") > 1 else f'{path}["{key}"]'
+    assert isinstance(step, Select)
+    return f"{path}.{step.field}"
+
+
+def _reads(root: Node) -> Iterator[str]:
+    stack: list[tuple[Node, Known, Names]] = [(root, _NONE, {})]
+    while stack:
+        node, known, names = stack.pop()
+        if isinstance(node, Select) and node.test:
+            stack.append((node.operand, known, names))
+        elif (path := path_of(node, names)) is not None:
+            # Only an attribute or capacity can be missing: an unknown domain is an empty map.
+            if LEAF.match(path) and path not in known:
+                yield path
+        elif isinstance(node, Comprehension) and node.is_bind:
+            stack.append((node.result, known, {**names, node.accumulator: node.initial}))
+        else:
+            stack.extend((*pair, names) for pair in reversed([*_with_known(node, known, names)]))
 
 
 def _with_known(node: Node, known: Known, names: Names) -> Iterator[tuple[Node, Known]]:
@@ -114,12 +135,16 @@ def _with_known(node: Node, known: Known, names: Names) -> Iterator[tuple[Node, 
 
 def _implied(node: Node, names: Names, value: bool) -> Known:
     """Return the paths that must exist if the expression `node` evaluates to `value`."""
-    match node:
-        case Call("!_", [negated]):
-            return _implied(negated, names, not value)
-        case Call(function, [left, right]) if function == ("_&&_" if value else "_||_"):
-            return _implied(left, names, value) | _implied(right, names, value)
-        case Select(operand, name, test=True) | Call("@in", [Literal(name), operand]) if value:
-            path = path_of(operand, names)
-            return _NONE if path is None else frozenset({f"{path}.{name}"})
-    return _NONE
+    paths = set()
+    stack = [(node, value)]
+    while stack:
+        node, value = stack.pop()
+        match node:
+            case Call("!_", [negated]):
+                stack.append((negated, not value))
+            case Call(function, [left, right]) if function == ("_&&_" if value else "_||_"):
+                stack += [(left, value), (right, value)]
+            case Select(operand, name, test=True) | Call("@in", [Literal(name), operand]) if value:
+                if path := path_of(operand, names):
+                    paths.add(f"{path}.{name}")
+    return frozenset(paths)

@@ -15,7 +15,7 @@ from typing import Any
 
 from draplugin.api import ResourceSlice
 from draplugin.cel import CompileError, UnavailableError, compile_stored
-from draplugin.cel.ast import Aggregate, Call, Comprehension, Literal, Node, children
+from draplugin.cel.ast import Aggregate, Call, Literal, Node
 
 from . import guards
 
@@ -159,16 +159,14 @@ def compared(expression: str) -> list[tuple[str, Literal]]:
     does not compile.
     """
     try:
-        return list(
-            {id(pair[1]): pair for pair in _compared(compile_stored(expression).root, {})}.values()
-        )
-    except (CompileError, UnavailableError, RecursionError):
+        root = compile_stored(expression).root
+    except (CompileError, UnavailableError):
         return []
+    pairs = (pair for node, names in guards.with_names(root) for pair in _compared(node, names))
+    return list({id(pair[1]): pair for pair in pairs}.values())
 
 
 def _compared(node: Node, names: guards.Names) -> Iterator[tuple[str, Literal]]:
-    if isinstance(node, Comprehension) and node.is_bind:
-        names = {**names, node.accumulator: node.initial}
     if isinstance(node, Call) and node.function in ("_==_", "_!=_", "@in"):
         for read, other in (node.args, reversed(node.args)):
             values = (
@@ -183,8 +181,6 @@ def _compared(node: Node, names: guards.Names) -> Iterator[tuple[str, Literal]]:
                     for literal in literals
                     if type(literal.value) in (str, int, bool)
                 )
-    for child in children(node):
-        yield from _compared(child, names)
 
 
 def _meant(path: str, value: Any, known: Known) -> tuple[Value, str]:

@@ -118,7 +118,8 @@ class DeviceTaint:
 class Device:
     """A device. Attributes and capacities without a domain belong to the driver's domain.
 
-    `node_allocatable_resources` (alpha in 1.37) is kept as it is.
+    `node_allocatable_resources` (alpha in 1.37) and `node_allocatable_resource_mappings` (alpha,
+    only in 1.36) are kept as they are.
     """
 
     name: str = required(default="")
@@ -134,6 +135,7 @@ class Device:
     binding_failure_conditions: tuple[str, ...] = ()
     allow_multiple_allocations: bool | None = None
     node_allocatable_resources: Any = field(default=None, hash=False)
+    node_allocatable_resource_mappings: Any = field(default=None, hash=False)
 
 
 @dataclass(frozen=True, slots=True)

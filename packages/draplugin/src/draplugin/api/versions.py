@@ -56,7 +56,7 @@ _NOT_IN_V1ALPHA3: dict[str, tuple[str, ...]] = {
         "spec.skipNodeOperations",
         *_paths(_DEVICE, "consumesCounters nodeName nodeSelector allNodes taints bindsToNode"),
         *_paths(_DEVICE, "bindingConditions bindingFailureConditions allowMultipleAllocations"),
-        f"{_DEVICE}.nodeAllocatableResources",
+        *_paths(_DEVICE, "nodeAllocatableResources nodeAllocatableResourceMappings"),
         *_paths(f"{_DEVICE}.attributes.*", "ints bools strings versions"),
         f"{_DEVICE}.capacity.*.requestPolicy",
     ),

@@ -6,13 +6,16 @@ import argparse
 import codecs
 import io
 import json
+import sys
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from draplugin import cel
 from draplugin.api import files
 from draplugin.api.files import Document, read_documents
+from draplugin.explain._domains import domain_hint
 from draplugin.validation.slices import LIST_KINDS, LISTS_SINCE
 
 from . import common
@@ -23,7 +26,8 @@ HELP = """Evaluate device selectors as Kubernetes does.
 With -e, evaluate the expression on one device, which is a JSON object with driver, attributes and
 capacity as in a ResourceSlice. Without -e, read JSON lines from standard input, each with the keys
 "expression" and "device". For each evaluation, print a JSON line with the keys "compile_error",
-"match" and "eval_error".
+"match" and "eval_error". If a valid expression has the name of an attribute in place of a domain,
+print the corrected expression to standard error.
 """
 
 
@@ -48,6 +52,8 @@ def run(options: argparse.Namespace) -> int:
     for query in _queries(options):
         result = evaluate(query, server, new=options.new)
         print(json.dumps(result, ensure_ascii=False))
+        if not result["compile_error"] and (hint := _hint(query)):
+            print(f"warning: {hint}", file=sys.stderr)
         all_match = all_match and result["match"] is True
     return 0 if all_match else 1
 
@@ -70,12 +76,29 @@ def evaluate(query: Mapping[str, Any], server: cel.Version, *, new: bool) -> dic
         selector = (cel.compile_new if new else cel.compile_stored)(expression, server)
         result["match"] = selector.matches(device)
     except cel.CompileError as error:
-        result["compile_error"] = str(error)
+        result["compile_error"] = _compile_message(error, query)
     except (cel.EvaluationError, cel.AbortedError) as error:
         result["eval_error"] = str(error)
     except (AttributeError, TypeError, ValueError) as error:
         raise UsageError(f"the device is not written as in a ResourceSlice: {error}") from None
     return result
+
+
+def _compile_message(error: cel.CompileError, query: Mapping[str, Any]) -> str:
+    """Return the correction of a misplaced name if that causes the error, or else the error."""
+    first = error.issues[0]
+    try:
+        cel.compile_stored(query["expression"])
+    except cel.CompileError as stored:
+        # An error elsewhere is about a limit for new expressions, or about an older server.
+        other = stored.issues[0]
+        if (other.line, other.column) == (first.line, first.column) and (hint := _hint(query)):
+            return str(replace(first, message=hint))
+    return str(error)
+
+
+def _hint(query: Mapping[str, Any]) -> str:
+    return domain_hint(query["expression"], [query.get("device") or {}])
 
 
 def _queries(options: argparse.Namespace) -> Iterator[Mapping[str, Any]]:

@@ -8,36 +8,46 @@ from collections.abc import Mapping
 from typing import Any
 
 from draplugin.api._yaml import dump
-from draplugin.api.reading import read_lenient
 from draplugin.api.versions import GROUP, VERSIONS, convert, version_of
-from draplugin.validation import Cause
+from draplugin.cel import NEWEST, Version
+from draplugin.validation import SERVED, Cause
+from draplugin.validation._decoding import decoding_errors
 
 _STEP = re.compile(r"\[(\d+)\]|([^.\[\]]+)")
 
 
-def correct(obj: Mapping[str, Any], errors: tuple[Cause, ...]) -> tuple[Cause, ...]:
+def correct(
+    obj: Mapping[str, Any], errors: tuple[Cause, ...], server: Version = NEWEST
+) -> tuple[Cause, ...]:
     """Replace errors about unknown fields by what should be written instead, if that is clear."""
     if not any(error.reason == "UnknownField" for error in errors):
         return errors
-    other_form = _other_form(obj)
+    other_form = _other_form(obj, server)
     if other_form is not None:
         return (other_form, *(error for error in errors if error.reason != "UnknownField"))
-    return tuple(dict.fromkeys(_indented(obj, error, errors) or error for error in errors))
+    return tuple(dict.fromkeys(_indented(obj, error, errors, server) or error for error in errors))
 
 
-def _other_form(obj: Mapping[str, Any]) -> Cause | None:
+def _other_form(obj: Mapping[str, Any], server: Version) -> Cause | None:
     """Return the correction of an object that has the form of another API version."""
     version = version_of(obj)
     for other in VERSIONS:
         candidate = {**obj, "apiVersion": f"{GROUP}/{other}"}
-        if other == version or any(problem.unknown for problem in read_lenient(candidate)[1]):
+        first, last = SERVED[other]
+        # `convert` knows v1alpha3 as it is in its first release.
+        release = first if other == "v1alpha3" else min(max(server, first), last)
+        if other == version or _has_unknown_field(candidate, release):
             continue
         converted = convert(candidate, version)
-        if not converted.lost:
+        if not converted.lost and not _has_unknown_field(converted.object, server):
             path, block = _difference(obj, converted.object, "")
             text = f"this is the form of {GROUP}/{other}; in {version} write\n{dump(block)}"
             return Cause(path, "OtherVersion", text)
     return None
+
+
+def _has_unknown_field(obj: Mapping[str, Any], server: Version) -> bool:
+    return any(error.reason == "UnknownField" for error in decoding_errors(obj, server))
 
 
 def _difference(before: Any, after: Any, path: str) -> tuple[str, Any]:
@@ -54,7 +64,9 @@ def _difference(before: Any, after: Any, path: str) -> tuple[str, Any]:
     return _difference(changed[0][1], changed[0][2], changed[0][0])
 
 
-def _indented(obj: Mapping[str, Any], error: Cause, errors: tuple[Cause, ...]) -> Cause | None:
+def _indented(
+    obj: Mapping[str, Any], error: Cause, errors: tuple[Cause, ...], server: Version
+) -> Cause | None:
     """Return a correction if unknown fields only lack indentation under a sibling such as `cel`."""
     path = error.field.rpartition(".")[0]
     parent = _part(obj, path)
@@ -68,22 +80,22 @@ def _indented(obj: Mapping[str, Any], error: Cause, errors: tuple[Cause, ...]) -
             continue
         block = {**outer, target: {**(present or {}), **inner}}
         # A map such as `labels` accepts any key, so it does not prove wrong indentation.
-        takes_any = _fits(obj, path, {**outer, target: {"-": ""}})
-        if _fits(obj, path, block) and not takes_any:
+        takes_any = _fits(obj, path, {**outer, target: {"-": ""}}, server)
+        if _fits(obj, path, block, server) and not takes_any:
             names = ", ".join(f"`{name}`" for name in inner)
             text = f"{names} must be indented, so that it belongs to `{target}`:\n"
             return Cause(path, "WrongIndentation", text + dump(block))
     return None
 
 
-def _fits(obj: Mapping[str, Any], path: str, block: Mapping[str, Any]) -> bool:
+def _fits(obj: Mapping[str, Any], path: str, block: Mapping[str, Any], server: Version) -> bool:
     """Return whether `block` can be decoded if it replaces the part of `obj` at `path`."""
     changed = copy.deepcopy(dict(obj))
     part = _part(changed, path)
     part.clear()
-    elsewhere = read_lenient(changed)[1] if path else []
+    elsewhere = decoding_errors(changed, server) if path else []
     part.update(block)
-    return all(problem in elsewhere for problem in read_lenient(changed)[1])
+    return all(problem in elsewhere for problem in decoding_errors(changed, server))
 
 
 def _part(obj: Any, path: str) -> Any:

@@ -8,7 +8,7 @@ every claim as soon as a device lacks it.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from functools import cache
 from typing import Any
 
@@ -23,8 +23,10 @@ from draplugin.api.limits import MAX_DOMAIN_BYTES
 from draplugin.api.versions import GROUP
 from draplugin.cel import NEWEST, CompileError, Selector, UnavailableError, Version, compile_stored
 from draplugin.validation import Cause, validate
+from draplugin.validation._workloads import value_errors
 
 from . import _outdated, guards, workloads
+from ._domains import domain_hint
 from .cluster import ClusterState, read_cluster
 from .corrections import correct
 from .matching import evaluate, selector_input
@@ -166,7 +168,7 @@ def lint(obj: Readable, context: Context | None = None, *, file: str = "", line:
         errors = (Cause("kind", "UnknownKind", problem),)
         warnings = ()
     else:
-        errors = tuple(workloads.claim_errors(obj))
+        errors = (*value_errors(obj), *workloads.claim_errors(obj))
         warnings = tuple(_workload_warnings(obj, context))
     return Report(file, line, str(obj.get("kind") or ""), _name(obj), not errors, errors, warnings)
 
@@ -175,7 +177,7 @@ def _check(obj: Mapping[str, Any], context: Context) -> tuple[tuple[Cause, ...],
     permits_admin = context.admin_namespaces.get(_namespace(obj), True)
     try:
         errors = validate(obj, context.server, admin_namespace=permits_admin).causes
-        errors = correct(obj, errors)
+        errors = correct(obj, errors, context.server)
     except UnavailableError as error:
         return (), (Cause("", "NotChecked", str(error)),)
     except ValueError as error:
@@ -186,8 +188,45 @@ def _check(obj: Mapping[str, Any], context: Context) -> tuple[tuple[Cause, ...],
         value = read(obj)
     except ValueError:
         return errors, ()
+    errors, warnings = _with_domain_hints(errors, value, context)
     errors = (*errors, *_parameter_errors(value))
-    return errors, (*_outdated.beta_warnings(obj, context.server), *_warnings(value, context))
+    beta_warnings = _outdated.beta_warnings(obj, context.server)
+    return errors, (*beta_warnings, *warnings, *_warnings(value, context))
+
+
+def _with_domain_hints(
+    errors: tuple[Cause, ...], value: Any, context: Context
+) -> tuple[tuple[Cause, ...], tuple[Cause, ...]]:
+    """Return the errors and the warnings for selectors that use a name as a domain.
+
+    If such a selector does not compile, its correction replaces the message of the error.
+    """
+    warnings = []
+    for field_path, expression, hint in _domain_hints(value, context):
+        if _compiled(expression):
+            warnings.append(Cause(field_path, "NameAsDomain", hint))
+            continue
+        # Before 1.33, the server's paths have no `exactly`.
+        paths = (field_path, field_path.replace(".exactly", ""))
+        errors = tuple(
+            replace(error, message=hint)
+            if error.field in paths and error.reason == "FieldValueInvalid"
+            else error
+            for error in errors
+        )
+    return errors, tuple(warnings)
+
+
+def _domain_hints(value: Any, context: Context) -> Iterator[tuple[str, str, str]]:
+    """Yield the path, the expression and the correction of each selector that needs one."""
+    devices, _ = context._about_devices()
+    owners: Iterable[tuple[str, Any]] = _request_specs(value)
+    for path, owner in [("spec", value.spec)] if isinstance(value, DeviceClass) else owners:
+        in_class = context.cluster.class_selectors(getattr(owner, "device_class_name", ""))
+        others = [selector.expression for selector in (*in_class, *owner.selectors)]
+        for index, selector in enumerate(owner.selectors):
+            if hint := domain_hint(selector.expression, devices.values(), others):
+                yield f"{path}.selectors[{index}].cel.expression", selector.expression, hint
 
 
 def _name(obj: Mapping[str, Any]) -> str:

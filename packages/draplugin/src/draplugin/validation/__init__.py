@@ -14,12 +14,13 @@ from typing import TYPE_CHECKING
 from draplugin._deprecated import old_names
 from draplugin.api import versions
 from draplugin.api._models import Readable, plain
-from draplugin.api.codec import DecodeProblem
 from draplugin.api.reading import KINDS, read_lenient
 from draplugin.cel import NEWEST, Version
 
 from . import objects, slices
-from .findings import MISTYPED, UNKNOWN, Cause, Field, to_v1beta1_path
+from ._decoding import decoding_errors
+from ._v1beta1 import check_empty_values
+from .findings import Cause, Field
 
 #: API version -> first and last Kubernetes release that serves classes, claims and slices in it.
 SERVED: dict[str, tuple[Version, Version]] = {
@@ -70,21 +71,17 @@ def validate(
         raise ValueError(
             f"Kubernetes {server_text} does not serve {versions.GROUP}/{version}, only {served}"
         )
-    value, problems = read_lenient(obj)
-    if problems:
-        return ValidationResult(tuple(sorted(_cause(version, problem) for problem in problems)))
+    if errors := decoding_errors(obj, server):
+        return ValidationResult(tuple(errors))
+    value, _ = read_lenient(obj)
     root = Field(version, server)
     _RULES[kind](root, value)
+    if version == "v1beta1":
+        check_empty_values(root, obj)
     # Before 1.34, a server drops the field adminAccess by default.
     if not admin_namespace and server >= (1, 34) and kind.startswith("ResourceClaim"):
         objects.check_admin_access(root, value)
     return ValidationResult(tuple(dict.fromkeys(root.causes)))
-
-
-def _cause(version: str, problem: DecodeProblem) -> Cause:
-    is_old = version in ("v1alpha3", "v1beta1")
-    path = to_v1beta1_path(problem.path) if is_old else problem.path
-    return Cause(path, UNKNOWN if problem.unknown else MISTYPED, problem.message)
 
 
 __all__ = ["SERVED", "Cause", "ValidationResult", "validate"]

@@ -22,7 +22,7 @@ from draplugin.api.slice import (
 
 from .capacity import check_request_policy
 from .devices import check_effect, check_node_selector
-from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, TOO_MANY, UNKNOWN, Field
+from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, TOO_MANY, Field
 from .names import check_driver_name, check_metadata, check_qualified_name
 
 _MAX_VALUES = 48
@@ -145,8 +145,6 @@ def _check_device(per_device: bool, field: Field, device: Device) -> None:
 
 def _check_attribute(field: Field, attribute: DeviceAttribute) -> None:
     # The feature gate for lists is off by default: the server drops them before validation.
-    for name in encode(attribute).keys() & LIST_KINDS if field.server < LISTS_SINCE else ():
-        field.at(name).add(UNKNOWN, "unknown field; lists exist since Kubernetes 1.36")
     string = attribute.string_value
     version = attribute.version_value
     singles = (attribute.int_value, attribute.bool_value, string, version)

@@ -22,6 +22,7 @@ from draplugin.kube import (
     Invalid,
     NotFound,
     Reflector,
+    Resource,
     Unauthorized,
     Unavailable,
     key_of,
@@ -266,6 +267,58 @@ async def test_server_without_supported_api_version_raises_not_found(
     server.on("GET", "/apis/resource.k8s.io", json_reply({"versions": [{"version": "v9"}]}))
     with pytest.raises(NotFound, match=r"serves resource.k8s.io v9; one of v1, v1beta2, v1beta1"):
         await server.api().list(RESOURCESLICES)
+
+
+GROUP = "/apis/resource.k8s.io"
+RULES = Resource("resource.k8s.io", "v1", "devicetaintrules", "DeviceTaintRule", namespaced=False)
+
+
+def serve_rules(server: ScriptedServer, served: str | None) -> None:
+    """Serve three versions of the group, of which only `served` has DeviceTaintRules."""
+    versions = ("v1", "v1beta2", "v1alpha3")
+    server.set_object(GROUP, {"versions": [{"version": version} for version in versions]})
+    for version in versions:
+        names = ["resourceslices", *["devicetaintrules"] * (version == served)]
+        server.set_object(f"{GROUP}/{version}", {"resources": [{"name": name} for name in names]})
+        server.set_object(f"{GROUP}/{version}/resourceslices", {"items": []})
+        rules = json_reply({"items": [item(version)]})
+        reply = rules if version == served else status(404, "NotFound")
+        server.on("GET", f"{GROUP}/{version}/devicetaintrules", reply)
+
+
+@pytest.mark.parametrize("version", ["v1", "v1beta2", "v1alpha3"])
+async def test_each_kind_is_read_in_the_version_that_has_it(server, version):
+    serve_rules(server, version)
+    api = server.api()
+    (rule,) = await api.list(RULES)
+    assert (rule["metadata"]["name"], rule["apiVersion"]) == (version, "resource.k8s.io/v1")
+    server.requests.clear()
+    await api.list(RULES)
+    await api.list(RESOURCESLICES)
+    assert [request.path for request in server.requests] == [
+        f"{GROUP}/{version}/devicetaintrules",
+        GROUP,
+        f"{GROUP}/v1/resourceslices",
+    ]
+
+
+async def test_the_version_of_a_kind_follows_the_upgrades_of_the_server(server):
+    api = server.api()
+    serve_rules(server, None)
+    with pytest.raises(NotFound, match="does not serve devicetaintrules"):
+        await api.list(RULES)
+    for version in ("v1alpha3", "v1"):
+        serve_rules(server, version)
+        assert [rule["metadata"]["name"] for rule in await api.list(RULES)] == [version]
+
+
+async def test_a_missing_object_does_not_repeat_the_discovery(server):
+    serve_rules(server, "v1")
+    missing = {"code": 404, "reason": "NotFound", "details": {"name": "r"}}
+    server.on("GET", f"{GROUP}/v1/devicetaintrules/r", json_reply(missing, 404))
+    with pytest.raises(NotFound):
+        await server.api().get(RULES, "r")
+    assert len(server.requests_to("GET", GROUP)) == 1
 
 
 EVENT_LIST = "/apis/events.k8s.io/v1/namespaces/ns/events"

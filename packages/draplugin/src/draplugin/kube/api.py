@@ -1,7 +1,8 @@
 """Requests to the Kubernetes API, with objects as plain dicts and typed errors.
 
 Objects of resource.k8s.io always have the format of v1; they are converted if the API server only
-serves an older version. Requests are not retried; that is up to the caller.
+serves an older version. The version is chosen for each kind: Kubernetes 1.34 serves claims in v1,
+but DeviceTaintRules only in v1alpha3. Requests are not retried; that is up to the caller.
 """
 
 from __future__ import annotations
@@ -24,7 +25,14 @@ from draplugin.api.formats import cut
 from draplugin.api.versions import GROUP, Object
 
 from .errors import AlreadyExists, ApiError, NotConfigured, NotFound, Unavailable
-from .resources import EVENTS, Resource
+from .resources import (
+    DEVICECLASSES,
+    EVENTS,
+    RESOURCECLAIMS,
+    RESOURCECLAIMTEMPLATES,
+    RESOURCESLICES,
+    Resource,
+)
 from .serviceaccount import ServiceAccount
 from .transport import Credentials, Query, Transport
 
@@ -34,6 +42,11 @@ _JSON_PATCH = "application/json-patch+json"
 _APPLY = "application/apply-patch+yaml"
 PAGE_SIZE = 500
 MAX_NOTE_BYTES = 1024
+# Every version of resource.k8s.io has these resources, so they need no discovery of their own.
+_IN_EVERY_VERSION = frozenset(
+    resource.plural
+    for resource in (DEVICECLASSES, RESOURCECLAIMS, RESOURCECLAIMTEMPLATES, RESOURCESLICES)
+)
 # This alias is needed because `list` is the name of a method in the class Api.
 Objects = list[Object]
 
@@ -58,6 +71,8 @@ class Api:
         #: A description of the cluster for messages to users.
         self.origin = "the cluster"
         self._dra_version: str | None = None
+        # The versions of the other resources of resource.k8s.io, by plural.
+        self._discovered: dict[str, str] = {}
         self._negotiating = asyncio.Lock()
 
     @classmethod
@@ -125,7 +140,7 @@ class Api:
         return int(version.get("major") or 0), int(minor or 0)
 
     async def dra_version(self, *, refresh: bool = False) -> str:
-        """Return the version of resource.k8s.io that is used with this server, preferably `v1`.
+        """Return the version of resource.k8s.io for classes, claims and slices, preferably `v1`.
 
         It is determined once, or again with `refresh`. Raises NotFound if none is supported.
         """
@@ -334,10 +349,8 @@ class Api:
             async with self._transport.lines(path, query=full, timeout=timeout) as lines:
                 yield _events(resource, lines)
         except NotFound as error:
-            if _is_dra(resource) and not error.reason:
-                # As in `_call`, a 404 without a reason means that the server no longer serves this
-                # API version. The next watch uses another version.
-                await self.dra_version(refresh=True)
+            # The next watch uses another version.
+            await self._forget_unserved(resource, error)
             raise
 
     async def _call(
@@ -369,20 +382,41 @@ class Api:
         try:
             return await send(resolved)
         except NotFound as error:
-            # A 404 without a reason means that the path is unknown: the server no longer has this
-            # version of the API.
-            if not _is_dra(resource) or error.reason:
+            if not await self._forget_unserved(resource, error):
                 raise
-            await self.dra_version(refresh=True)
             return await send(await self._resolve(resource))
 
     async def _resolve(self, resource: Resource) -> Resource:
-        return resource.with_version(await self.dra_version()) if _is_dra(resource) else resource
+        """Return the resource in the version that the server has. Raises NotFound."""
+        if not _is_dra(resource):
+            return resource
+        if resource.plural in _IN_EVERY_VERSION:
+            return resource.with_version(await self.dra_version())
+        if resource.plural not in self._discovered:
+            self._discovered[resource.plural] = await self._discover(resource.plural)
+        return resource.with_version(self._discovered[resource.plural])
+
+    async def _forget_unserved(self, resource: Resource, error: NotFound) -> bool:
+        """Drop the chosen version if the error says that it is not served; return whether so."""
+        if not _is_dra(resource):
+            return False
+        if resource.plural in _IN_EVERY_VERSION:
+            # The 404 for an unknown version has no reason.
+            if not error.reason:
+                await self.dra_version(refresh=True)
+            return not error.reason
+        # The 404 for an unknown resource in a known version has a reason, but names no object.
+        is_unserved = not (error.body.get("details") or {}).get("name")
+        if is_unserved:
+            self._discovered.pop(resource.plural, None)
+        return is_unserved
+
+    async def _served_versions(self) -> Sequence[str]:
+        group = await self._transport.request("GET", f"/apis/{GROUP}", timeout=self.timeout)
+        return [entry["version"] for entry in group.get("versions") or ()]
 
     async def _negotiate(self) -> str:
-        path = f"/apis/{GROUP}"
-        group = await self._transport.request("GET", path, timeout=self.timeout)
-        served = [entry["version"] for entry in group.get("versions") or ()]
+        served = await self._served_versions()
         chosen = versions.newest(served)
         if chosen is None:
             raise NotFound(
@@ -391,6 +425,16 @@ class Api:
                 status=404,
             )
         return chosen
+
+    async def _discover(self, plural: str) -> str:
+        """Return the newest supported version of resource.k8s.io that has this resource."""
+        served = await self._served_versions()
+        for version in (version for version in versions.VERSIONS if version in served):
+            path = f"/apis/{GROUP}/{version}"
+            listed = await self._transport.request("GET", path, timeout=self.timeout)
+            if any(entry.get("name") == plural for entry in listed.get("resources") or ()):
+                return version
+        raise NotFound(f"the API server does not serve {plural}.{GROUP}", status=404)
 
     async def _increase_count(self, body: Object) -> None:
         metadata = body["metadata"]

@@ -107,7 +107,8 @@ def test_explain_reports_objects_that_cannot_be_read_and_explains_the_others(
     assert "claim play/good: can be allocated on node n1" in printed.out
     broken, bad = printed.err.splitlines()
     assert "broken.yaml:1: " in broken
-    assert f"{file}:5: ResourceClaim bad: spec.devices.requests[0].exactly.foo: unknown" in bad
+    assert bad == f"draplugin: {file}:5: ResourceClaim bad has errors; this object is ignored"
+    assert "error spec.devices.requests[0].exactly.foo: unknown" in printed.out
 
 
 def test_explain_reads_pods_and_templates(file: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -347,7 +347,7 @@ def test_eviction_of_allocated_claim_is_reported() -> None:
     ]
 
 
-def taint_rule(effect: str, **selector: str) -> dict[str, Any]:
+def taint_rule(effect: str, **selector: Any) -> dict[str, Any]:
     spec = {"deviceSelector": selector, "taint": {"key": "from-rule", "effect": effect}}
     return {
         "apiVersion": "resource.k8s.io/v1",
@@ -366,6 +366,12 @@ def taint_rule(effect: str, **selector: str) -> dict[str, Any]:
         (taint_rule("NoSchedule", driver="other.example.com"), "a"),
         (taint_rule("None", driver=DRIVER), "a"),
         (taint_rule("NoSchedule"), None),
+        # Only Kubernetes 1.33 and 1.34 have these fields.
+        (taint_rule("NoSchedule", deviceClassName="gpu", device="a"), "b"),
+        (taint_rule("NoSchedule", deviceClassName="missing"), "a"),
+        (taint_rule("NoSchedule", **selector(f"{ATTRIBUTES}.model == 'a'")), None),
+        (taint_rule("NoSchedule", **selector(f"{ATTRIBUTES}.model == 'b'")), "a"),
+        (taint_rule("NoSchedule", **selector(f"{ATTRIBUTES}.missing")), "a"),
         (
             {**taint_rule("NoSchedule"), "spec": {"taint": {"key": "k", "effect": "NoSchedule"}}},
             "a",

@@ -5,7 +5,6 @@ import json
 import pytest
 from draplugin.api.files import read_documents
 from draplugin.cli import main
-from draplugin.explain import allocator
 from draplugin.explain._extended import counts
 from draplugin.explain.cluster import read_cluster
 from draplugin.explain.report import explain
@@ -147,23 +146,6 @@ def test_the_scheduler_places_the_pod_of_the_working_objects(explained, kubectl,
         lambda: kubectl("get", "pod", namespace, "-n", namespace, "-o=jsonpath={.spec.nodeName}")
     )
     kubectl("delete", "--force", "--wait=false", "-n", namespace, "-f-", stdin=text)
-
-
-def test_a_search_without_a_solution_ends_however_many_nodes_there_are(explained, monkeypatch):
-    monkeypatch.setattr(allocator, "_MAX_STEPS", 50_000)
-    _, device_class, resource_slice, claim, _ = (it.object for it in read_documents(WORKING))
-    resource_slice["spec"] |= {
-        "nodeName": None,
-        "allNodes": True,
-        "devices": [{"name": f"d{n}", "attributes": {"model": {"int": n % 2}}} for n in range(40)],
-    }
-    claim["spec"]["devices"]["requests"] = [
-        {"name": f"r{n}", "exactly": {"deviceClassName": "den"}} for n in range(21)
-    ]
-    nodes = [{"apiVersion": "v1", "kind": "Node", "metadata": {"name": f"n{n}"}} for n in range(20)]
-    result = explained("\n".join(map(json.dumps, [device_class, resource_slice, claim, *nodes])))
-    assert "too many combinations" in result["summary"]
-    assert "the constraint matchAttribute" in result["change"]
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from contextlib import suppress
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -15,11 +17,26 @@ from draplugin.kube._config_files import paths
 from .common import UsageError, clean
 
 _RULES = Resource(GROUP, "v1", "devicetaintrules", "DeviceTaintRule", namespaced=False)
+# What an explanation misses if the user may not list a resource in the whole cluster.
+_GAPS = {
+    kube.RESOURCECLAIMS: "the claims of other namespaces, which may use a device that seems free",
+    kube.NODES: "Nodes, whose labels and taints may exclude the pod",
+    _RULES: "DeviceTaintRules, which may taint a device that seems available",
+}
 Objects = list[dict[str, Any]]
 
 
-def read(kubeconfig: str | None, context: str | None, namespace: str | None) -> tuple[Objects, str]:
-    """Read the cluster's objects that an explanation needs, and return them with the namespace.
+@dataclass(slots=True)
+class Reading:
+    """The objects of a cluster, the namespace to use, and notes about what could not be read."""
+
+    namespace: str
+    objects: Objects = field(default_factory=list)
+    gaps: list[str] = field(default_factory=list)
+
+
+def read(kubeconfig: str | None, context: str | None, namespace: str | None) -> Reading:
+    """Read the cluster's objects that an explanation needs.
 
     The namespace is `namespace` if that is given, or else the default of the kubeconfig's context
     or of the pod.
@@ -34,42 +51,47 @@ def read(kubeconfig: str | None, context: str | None, namespace: str | None) -> 
         raise UsageError(f"cannot read from the cluster: {error}") from None
 
 
-async def _read(
-    kubeconfig: str | None, context: str | None, namespace: str | None
-) -> tuple[Objects, str]:
+async def _read(kubeconfig: str | None, context: str | None, namespace: str | None) -> Reading:
     # kubectl prefers a kubeconfig to the service account of a pod. Passing a context, even "",
     # makes `Api.connect` do the same.
     if kubeconfig is None and paths(None):
         context = context or ""
     async with await Api.connect(kubeconfig, context=context) as api:
-        namespace = namespace or api.namespace
-        _say(f"reading {api.origin}")
-        objects = [*await api.list(kube.DEVICECLASSES), *await api.list(kube.RESOURCESLICES)]
+        print(f"draplugin: reading {clean(api.origin)}", file=sys.stderr)
+        reading = Reading(namespace or api.namespace)
+        for resource in (kube.DEVICECLASSES, kube.RESOURCESLICES):
+            reading.objects += await api.list(resource)
         for resource in (kube.RESOURCECLAIMS, kube.RESOURCECLAIMTEMPLATES, kube.PODS):
-            objects += await _everywhere(api, resource, namespace)
-        for resource in (kube.NODES, _RULES):
-            objects += await _if_allowed(api, resource)
-    return objects, namespace
+            if not await _add_all(api, resource, reading):
+                reading.objects += await api.list(resource, reading.namespace)
+        await _add_all(api, kube.NODES, reading)
+        # The client raises NotFound only if no API version has the rules, so none can exist.
+        with suppress(NotFound):
+            await _add_all(api, _RULES, reading)
+        await _complete_rules(api, reading.objects)
+    return reading
 
 
-async def _everywhere(api: Api, resource: Resource, namespace: str) -> Objects:
+async def _complete_rules(api: Api, objects: Objects) -> None:
+    """Give each rule without a selector the empty selector, if the scheduler treats it so.
+
+    The API says that such a rule selects no device. Before 1.37, the scheduler applies it to all
+    devices (`applyPatches` in k8s.io/dynamic-resource-allocation/resourceslice/tracker at v0.36).
+    """
+    specs = [obj["spec"] for obj in objects if obj["kind"] == _RULES.kind]
+    incomplete = [spec for spec in specs if "deviceSelector" not in spec]
+    if incomplete and await api.server_version() < (1, 37):
+        for spec in incomplete:
+            spec["deviceSelector"] = {}
+
+
+async def _add_all(api: Api, resource: Resource, reading: Reading) -> bool:
+    """Add the objects of all namespaces to `reading`, and return whether RBAC allows that."""
     try:
-        return await api.list(resource)
+        reading.objects += await api.list(resource)
     except Forbidden:
-        if resource is kube.RESOURCECLAIMS:
-            _say("you may not list the claims of other namespaces: they may use a free device")
-        return await api.list(resource, namespace)
-
-
-async def _if_allowed(api: Api, resource: Resource) -> Objects:
-    try:
-        return await api.list(resource)
-    except NotFound:
-        return []
-    except Forbidden:
-        _say(f"{resource.kind}s are ignored, because you may not list them")
-        return []
-
-
-def _say(text: str) -> None:
-    print(f"draplugin: {clean(text)}", file=sys.stderr)
+        if resource in _GAPS:
+            gap = f"this answer may be incomplete, because you may not list {_GAPS[resource]}"
+            reading.gaps.append(gap)
+        return False
+    return True

@@ -5,9 +5,9 @@ from __future__ import annotations
 import argparse
 import json
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, TextIO
+from typing import Any
 
 from draplugin._deprecated.explain import json_keys as deprecated_keys
 from draplugin.api import ResourceClaim
@@ -16,14 +16,15 @@ from draplugin.api.files import Document
 from draplugin.api.meta import ObjectMeta
 from draplugin.cel import NEWEST
 from draplugin.explain._extended import claim_for
+from draplugin.explain.advice import NO_CHANGE
 from draplugin.explain.cluster import ClusterState, Pod, read_cluster
-from draplugin.explain.lint import Context, Report
+from draplugin.explain.lint import Context
 from draplugin.explain.matching import Status, limited_cost
 from draplugin.explain.pod import explain_pod
 from draplugin.explain.report import Explanation, class_names, explain
-from draplugin.explain.workloads import mapping_at
+from draplugin.explain.workloads import mapping_at, uses_claims
 
-from . import lint
+from ._findings import Findings, why_unreadable
 from .common import (
     FILES,
     UsageError,
@@ -31,7 +32,6 @@ from .common import (
     clean,
     format_table,
     paint,
-    place,
     read_documents,
     server_version,
 )
@@ -83,40 +83,21 @@ def run(options: argparse.Namespace) -> int:
     if bool(options.kind) == bool(options.file) or bool(options.kind) != bool(options.name):
         raise UsageError("specify either -f FILE, or `claim NAME`, or `pod NAME`")
     documents = [document for name in options.file for document in read_documents(name)]
-    objects, problems = _readable(documents)
-    files = read_cluster(objects)
-    others: list[dict[str, Any]] = []
-    if options.kind or (not files.slices and (files.claims or files.templates or files.pods)):
-        from . import _cluster
-
-        try:
-            others, options.namespace = _cluster.read(
-                options.kubeconfig, options.context, options.namespace
-            )
-        except UsageError as error:
-            # Also report the unreadable files, because one of them may contain the missing slices.
-            raise UsageError("; ".join([*map(clean, problems), str(error)])) from None
-    if options.namespace:
-        objects = [_in_namespace(obj, options.namespace) for obj in objects]
-    context = Context.of([*others, *objects], server_version(options))
-    with limited_cost():
-        findings = _findings(documents, context)
-        try:
-            cluster, queries = _queries(options, objects, others)
-        except UsageError:
-            _print_findings(findings, sys.stderr)
-            raise
-        explanations = [found for query in queries for found in _explain(cluster, query)]
-        findings += _findings(_used(others, queries), replace(context, server=NEWEST))
-    _print_findings(findings, sys.stderr if options.json or not explanations else sys.stdout)
-    for problem in problems:
-        print(f"draplugin: {clean(problem)}; this object is ignored", file=sys.stderr)
+    findings = Findings()
+    try:
+        with limited_cost():
+            queries, explanations = _examine(options, documents, findings)
+    except UsageError:
+        # The findings may name the cause, such as an unreadable file with the missing slices.
+        findings.show(sys.stderr)
+        raise
+    findings.show(sys.stderr if options.json or not explanations else sys.stdout)
     if not explanations:
         limits = ", ".join(name for query in queries if query.pod for name in query.pod._limits)
         why = f"; no DeviceClass has the extendedResourceName {limits}" if limits else ""
         raise UsageError(f"there is no claim to explain{why}")
     if options.json:
-        more = {"findings": [report.as_json() for report in findings]}
+        more = {"findings": [report.as_json() for report in findings.reports]}
         print(
             "\n".join(
                 json.dumps(explanation.as_json() | deprecated_keys(explanation) | more)
@@ -125,60 +106,116 @@ def run(options: argparse.Namespace) -> int:
         )
     else:
         print("\n\n".join(map(render, explanations)))
-    is_refused = problems or not all(report.accepted for report in findings)
     verdicts = {explanation.verdict for explanation in explanations}
-    return 0 if verdicts <= {"allocated", "possible"} and not is_refused else 1
+    return 0 if verdicts <= {"allocated", "possible"} and not findings.has_errors else 1
 
 
-def _readable(documents: Sequence[Document]) -> tuple[list[dict[str, Any]], list[str]]:
-    """Return the objects that can be read, and an error message for each other document."""
-    objects = []
-    problems = []
-    for document in documents:
-        problem = document.problem
-        try:
-            read_cluster([document.object])
-        except ValueError as error:
-            problem = str(error)
-        if problem:
-            problems.append(f"{place(document)}: {problem}")
-        else:
-            objects.append(document.object)
-    return objects, problems
+def _examine(
+    options: argparse.Namespace, documents: Sequence[Document], findings: Findings
+) -> tuple[list[_Query], list[Explanation]]:
+    """Explain the selected claims, and add what lint finds to `findings` even after an error."""
+    server = server_version(options)
+    problems = [why_unreadable(document) for document in documents]
+    pairs = list(zip(documents, problems, strict=True))
+    objects = [document.object for document, problem in pairs if not problem]
+    others: list[dict[str, Any]] = []
+    queries: list[_Query] = []
+    try:
+        others, gaps = _from_cluster(options, read_cluster(objects))
+        objects = [_in_namespace(obj, options.namespace) for obj in objects]
+        cluster, queries = _queries(options, objects, others)
+    finally:
+        context = Context.of([*others, *objects], server)
+        for document, problem in pairs:
+            findings.check(_as_applied(document, options.namespace), context, problem)
+        stored = _used(others, objects, options, queries)
+        findings.check_stored(stored, replace(context, server=NEWEST))
+    explanations = [
+        _completed(explanation, findings.correction(_names(claim, query.pod)), gaps)
+        for query in queries
+        for claim, explanation in zip(query.claims, _explain(cluster, query), strict=True)
+    ]
+    return queries, explanations
 
 
-def _in_namespace(obj: dict[str, Any], namespace: str) -> dict[str, Any]:
+def _from_cluster(
+    options: argparse.Namespace, files: ClusterState
+) -> tuple[list[dict[str, Any]], list[str]]:
+    """Return the cluster's objects and notes about unreadable ones, unless the files suffice.
+
+    Sets `options.namespace` to the default of the cluster if it is not set.
+    """
+    has_claims = files.claims or files.templates or files.pods
+    if not options.kind and (files.slices or not has_claims):
+        return [], []
+    from . import _cluster
+
+    reading = _cluster.read(options.kubeconfig, options.context, options.namespace)
+    options.namespace = reading.namespace
+    return reading.objects, reading.gaps
+
+
+def _completed(explanation: Explanation, correction: str, gaps: Sequence[str]) -> Explanation:
+    """Add the notes about unreadable objects, and lint's correction if nothing else is advised."""
+    change = correction if correction and explanation.change == NO_CHANGE else explanation.change
+    return replace(explanation, change=change, notes=(*explanation.notes, *gaps))
+
+
+def _in_namespace(obj: dict[str, Any], namespace: str | None) -> dict[str, Any]:
     """Return the object with `namespace` filled in if it names none, as kubectl would apply it."""
     metadata = mapping_at(obj, "metadata")
-    return {**obj, "metadata": {**metadata, "namespace": metadata.get("namespace") or namespace}}
+    if not namespace or metadata.get("namespace"):
+        return obj
+    return {**obj, "metadata": {**metadata, "namespace": namespace}}
 
 
-def _findings(documents: Iterable[Document], context: Context) -> list[Report]:
-    return [report for report in lint.check(documents, context) if report.errors or report.warnings]
+def _as_applied(document: Document, namespace: str | None) -> Document:
+    """Put a workload into its namespace, where lint looks for the claims that it names."""
+    if not uses_claims(document.object):
+        return document
+    return replace(document, object=_in_namespace(document.object, namespace))
 
 
-def _print_findings(findings: Sequence[Report], file: TextIO) -> None:
-    for report in findings:
-        print(lint.render(report), end="\n\n", file=file)
-
-
-def _used(objects: Sequence[dict[str, Any]], queries: Sequence[_Query]) -> Iterator[Document]:
-    """Iterate over the claims, classes and pods of the cluster that the queries are about."""
-    claims = [claim for query in queries for claim in query.claims]
-    uids = {claim.metadata.uid for claim in claims}
-    names = {("DeviceClass", "", name) for claim in claims for name in class_names(claim)}
-    names |= {
-        ("Pod", query.pod.namespace, query.pod.name)
-        for query in queries
-        if query.pod and query.pod.is_created
+def _names(claim: ResourceClaim, pod: Pod | None) -> dict[str, set[str]]:
+    """Return the names of the objects that the explanation of a claim is about, by kind."""
+    # A claim that is made from a template without a pod has the name of that template.
+    templates = {entry.template for entry in pod.claims} if pod else {claim.metadata.name}
+    return {
+        "ResourceClaim": {claim.metadata.name},
+        "ResourceClaimTemplate": templates - {""},
+        "DeviceClass": class_names(claim),
+        "Pod": {pod.name} if pod else set(),
     }
-    for obj in objects:
-        metadata = obj["metadata"]
-        if (
-            metadata["uid"] in uids
-            or (obj["kind"], metadata.get("namespace", ""), metadata["name"]) in names
-        ):
-            yield Document("cluster", 0, obj)
+
+
+def _used(
+    stored: Sequence[dict[str, Any]],
+    in_files: Sequence[dict[str, Any]],
+    options: argparse.Namespace,
+    queries: Sequence[_Query],
+) -> Iterator[dict[str, Any]]:
+    """Iterate over the cluster's objects that are explained, unless the files replace them."""
+    keys = {("Pod", options.namespace, options.name)} if options.kind == "pod" else set()
+    for query in queries:
+        for claim in query.claims:
+            keys |= {("DeviceClass", "", name) for name in class_names(claim)}
+            if claim.metadata.uid:
+                keys.add(("ResourceClaim", claim.metadata.namespace, claim.metadata.name))
+        if pod := query.pod:
+            if pod.is_created:
+                keys.add(("Pod", pod.namespace, pod.name))
+            # A template matters only until the pod has its claim.
+            templates = (entry.template for entry in pod.claims if not entry.claim)
+            keys |= {("ResourceClaimTemplate", pod.namespace, name) for name in templates}
+    keys -= set(map(_key, in_files))
+    return (obj for obj in stored if _key(obj) in keys)
+
+
+def _key(obj: dict[str, Any]) -> tuple[str, str, str]:
+    kind = str(obj.get("kind"))
+    metadata = mapping_at(obj, "metadata")
+    namespace = "" if kind == "DeviceClass" else str(metadata.get("namespace") or "")
+    return kind, namespace, str(metadata.get("name"))
 
 
 def _explain(cluster: ClusterState, query: _Query) -> list[Explanation]:

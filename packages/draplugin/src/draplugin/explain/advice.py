@@ -20,12 +20,13 @@ from draplugin.api.claim import (
 from draplugin.api.slice import Device
 from draplugin.cel import CompileError, compile_stored
 
-from .allocator import MAX_DEVICES, Outcome, allocate
+from ._selector_findings import mistake_in
+from .allocator import _GAVE_UP, MAX_DEVICES, Outcome, _StepLimitError, _would_fit
 from .cluster import ClusterState, Node
 from .eviction import Eviction, _find_device
 from .matching import DeviceId, Status, untolerated_taint
 from .rows import Row
-from .spelling import Known, _one_line, compared, correct_selector, installed
+from .spelling import Known, _one_line, compared, installed
 
 #: The advice for a claim that is allocated or can be.
 NO_CHANGE = "none"
@@ -38,6 +39,10 @@ _CHANGES = {
 }
 _FREE = (Status.AVAILABLE, Status.CHOSEN)
 _LISTED = 5
+_SMALLER_SEARCH = (
+    "reduce the combinations: merge similar requests into one request with a count, add selectors,"
+    " or remove constraints"
+)
 _MISSING_KEY = re.compile(r"no such key: (\S+)")
 
 
@@ -50,11 +55,16 @@ def advise(
         return NO_CHANGE
     failed = {outcome.failed_request for outcome in outcomes if outcome.failed_request}
     relevant = [row for row in rows if row.request.partition("/")[0] in failed] or rows
+    if {outcome.error for outcome in outcomes} - {""} == {_GAVE_UP}:
+        return _failing_selector(cluster, claim, rows) or _SMALLER_SEARCH
+    remark = ""
     for check in _CHECKS:
-        change = check(cluster, claim, relevant)
-        if change:
-            return change
-    return "request fewer devices, or devices that are available on the same node"
+        try:
+            if change := check(cluster, claim, relevant):
+                return change + remark
+        except _StepLimitError:
+            remark = "; explain gave up searching for a more exact suggestion"
+    return f"request fewer devices, or devices that are available on the same node{remark}"
 
 
 def advise_on_evictions(evictions: Sequence[Eviction]) -> str:
@@ -105,14 +115,16 @@ def _broken_selector(cluster: ClusterState, claim: ResourceClaim, _: Sequence[Ro
         try:
             compile_stored(expression)
         except CompileError as error:
-            return f"correct {name}: {error}"
+            return f"correct {name}: {mistake_in(cluster, expression) or error}"
     return ""
 
 
-def _failing_selector(_: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str:
+def _failing_selector(cluster: ClusterState, _: ResourceClaim, rows: Sequence[Row]) -> str:
     row = _first(rows, Status.ERROR)
     if row is None:
         return ""
+    if mistake := row.selector and mistake_in(cluster, row.selector):
+        return f"correct {row.reason.partition(': ')[0]}: {mistake}"
     missing = _MISSING_KEY.search(row.reason)
     if missing is None:
         return f"correct the selector that fails for {row.device}: {row.reason}"
@@ -171,7 +183,7 @@ def _fits(
         first_available=(spec,) if isinstance(spec, DeviceSubRequest) else (),
     )
     alone = replace(claim, spec=replace(claim.spec, devices=DeviceClaim(requests=(request,))))
-    return any(allocate(cluster, alone, node).devices for node in on)
+    return any(_would_fit(cluster, alone, node) for node in on)
 
 
 def _tainted(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
@@ -248,7 +260,7 @@ def _no_match(cluster: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> 
         counts.items(), key=lambda item: (" of request " in item[0][0], item[1])
     )
     selector = reason.removesuffix(" is false")
-    text = correct_selector(expression, Known.of(cluster.slices)) or _one_line(expression)
+    text = mistake_in(cluster, expression) or _one_line(expression)
     return f"change {selector}, which is false for {count_devices(count)}: {text}"
 
 
@@ -263,7 +275,8 @@ def _constraints(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row
     for removed in (*zip(constraints), constraints) if constraints else ():
         kept = tuple(constraint for constraint in constraints if constraint not in removed)
         spec = replace(claim.spec, devices=replace(claim.spec.devices, constraints=kept))
-        if any(allocate(cluster, replace(claim, spec=spec), node).devices for node in nodes):
+        relaxed = replace(claim, spec=spec)
+        if any(_would_fit(cluster, relaxed, node) for node in nodes):
             names = " and ".join(
                 f"matchAttribute {constraint.match_attribute}"
                 if constraint.match_attribute

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from functools import reduce
 from typing import Any
 
 from draplugin._deprecated import with_old_names
@@ -18,6 +17,7 @@ from draplugin.api.slice import Device, DeviceTaint, ResourceSliceSpec
 from draplugin.api.versions import GROUP
 
 from . import _extended, workloads
+from ._taint_rules import apply_rules
 from .matching import DeviceId, SelectorResult, evaluate, selector_input
 from .workloads import items_at, mapping_at
 
@@ -87,7 +87,10 @@ _Pools = dict[tuple[str, str], list[ResourceSlice]]
 @with_old_names
 @dataclass(frozen=True, slots=True)
 class ClusterState:
-    """The objects that an explanation is based on; `classes` are keyed by name."""
+    """The objects that an explanation is based on; `classes` are keyed by name.
+
+    All searches for devices in one state share a limit of steps.
+    """
 
     classes: Mapping[str, DeviceClass] = field(default_factory=dict, hash=False)
     slices: tuple[ResourceSlice, ...] = ()
@@ -95,7 +98,7 @@ class ClusterState:
     nodes: tuple[Node, ...] = ()
     templates: tuple[ResourceClaimTemplate, ...] = ()
     pods: tuple[Pod, ...] = ()
-    # The number of steps that long searches have taken, by claim. Copies of this state share it.
+    # The number of steps that searches have taken, under "all". Copies of this state share it.
     _steps: dict[str, int] = field(default_factory=dict, compare=False, kw_only=True)
     # A cache of selector results by expression and device. Copies of this state with other claims
     # share it.
@@ -104,6 +107,9 @@ class ClusterState:
     index: dict[str | None, _Pools] = field(default_factory=dict, compare=False, repr=False)
     # A cache that is derived from the claims, so each copy of this state has its own.
     usage: dict[str, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
+    # Caches of the results of searches, and of what lint says about selectors.
+    _outcomes: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
+    _mistakes: dict[str, str] = field(default_factory=dict, init=False, compare=False, repr=False)
 
     def pools_by_node(self) -> Mapping[str | None, _Pools]:
         """Return the pools by the name of each node that one of their slices names.
@@ -215,12 +221,10 @@ def read_cluster(objects: Iterable[Readable], *, skip_invalid: bool = False) -> 
         elif (obj.get("apiVersion"), kind) == ("v1", "Pod") or _needs_devices(obj):
             by_kind.setdefault("Pod", []).append(_pod(obj))
     rules = sorted(by_kind.get("DeviceTaintRule", []), key=_name)
+    classes = {value.metadata.name: value for value in by_kind.get("DeviceClass", [])}
     return ClusterState(
-        {
-            device_class.metadata.name: device_class
-            for device_class in by_kind.get("DeviceClass", [])
-        },
-        tuple(reduce(_tainted, rules, value) for value in by_kind.get("ResourceSlice", [])),
+        classes,
+        tuple(apply_rules(value, rules, classes) for value in by_kind.get("ResourceSlice", [])),
         tuple(by_kind.get("ResourceClaim", [])),
         tuple(by_kind.get("Node", [])),
         tuple(by_kind.get("ResourceClaimTemplate", [])),
@@ -231,28 +235,6 @@ def read_cluster(objects: Iterable[Readable], *, skip_invalid: bool = False) -> 
 def _needs_devices(obj: Mapping[str, Any]) -> bool:
     spec = mapping_at(obj, *workloads.POD_SPECS.get(str(obj.get("kind")), ("-",)))
     return workloads.uses_claims(obj) or bool(_extended.counts(spec))
-
-
-def _tainted(resource_slice: ResourceSlice, rule: Mapping[str, Any]) -> ResourceSlice:
-    """Add the taint of a DeviceTaintRule to the devices that it selects."""
-    rule_spec = mapping_at(rule, "spec")
-    spec = resource_slice.spec
-    selector = rule_spec.get("deviceSelector")
-
-    def selects(field_name: str, value: str) -> bool:
-        # A rule without a selector selects no device; an empty selector selects all.
-        return isinstance(selector, Mapping) and selector.get(field_name) in (None, value)
-
-    if not selects("driver", spec.driver) or not selects("pool", spec.pool.name):
-        return resource_slice
-    taint = decode(DeviceTaint, rule_spec.get("taint"))[0]
-    devices = [
-        replace(device, taints=(*device.taints, taint))
-        if selects("device", device.name)
-        else device
-        for device in spec.devices or ()
-    ]
-    return replace(resource_slice, spec=replace(spec, devices=tuple(devices)))
 
 
 def _name(obj: Mapping[str, Any]) -> str:
@@ -296,7 +278,7 @@ def _pod(obj: Mapping[str, Any]) -> Pod:
     waiting = (
         condition
         for condition in items_at(status, "conditions")
-        if condition.get("reason") == "Unschedulable"
+        if condition.get("reason") in ("Unschedulable", "SchedulerError")
     )
     return Pod(
         str(metadata.get("namespace") or "default"),
@@ -313,7 +295,7 @@ def _pod(obj: Mapping[str, Any]) -> Pod:
         scheduler=str(spec.get("schedulerName") or ""),
         is_created=bool(metadata.get("uid")) and obj["kind"] == "Pod",
         is_starting=status.get("phase") == "Pending" and bool(spec.get("nodeName")),
-        unscheduled=next((str(condition.get("message", "")) for condition in waiting), ""),
+        unscheduled=next((str(item.get("message") or item["reason"]) for item in waiting), ""),
         _limits={} if is_decided else _extended.counts(spec),
     )
 

@@ -95,6 +95,31 @@ def obstacles(
         )
 
 
+def _unscheduled(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Obstacle | None:
+    """Return that the scheduler has refused the pod, if the pod's status says so.
+
+    Without `pod`, the pods that wait for the claim are considered.
+    """
+    pods = [pod] if pod else []
+    if pod is None and claim.metadata.uid and claim.status.allocation is None:
+        pods = [
+            other
+            for other in cluster.pods
+            if other.namespace == (claim.metadata.namespace or "default")
+            and any(entry.claim == claim.metadata.name for entry in other.claims)
+        ]
+    # The scheduler reserves a claim before it binds the pod and updates the pod's status.
+    consumers = {consumer.name for consumer in claim.status.reserved_for}
+    for other in pods:
+        if other.unscheduled and not other.node and other.name not in consumers:
+            return Obstacle(
+                f"the scheduler has not placed pod {other.name}",
+                "wait a moment if the cluster has just changed, or else remove the cause that the"
+                f" scheduler names: {other.unscheduled}",
+            )
+    return None
+
+
 def notes(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Iterator[str]:
     """Yield notes about what else may keep the pod from getting the claim.
 
@@ -111,6 +136,8 @@ def notes(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Itera
         yield f"the pod is for the scheduler {pod.scheduler}, which has to support claims"
     if pod.unscheduled:
         yield f"the scheduler says: {pod.unscheduled}"
+    elif pod.is_created and not pod.node:
+        yield "the pod is Pending, and no scheduler has given a reason yet"
     describe = f"kubectl describe pod {pod.name} -n {pod.namespace}"
     if is_extended(claim) and not claim.metadata.uid:
         yield "the scheduler makes this claim for the extended resources of the pod's containers"

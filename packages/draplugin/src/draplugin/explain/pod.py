@@ -8,9 +8,19 @@ from dataclasses import replace
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import AllocationResult, DeviceAllocationResult
 
-from .allocator import allocate
+from .advice import _SMALLER_SEARCH
+from .allocator import _GAVE_UP, _StepLimitError, allocate
 from .cluster import ClusterState, Node, Pod
-from .report import Explanation, candidate_nodes, class_names, explain, explain_on
+from .pools import _distinct_nodes
+from .report import (
+    Explanation,
+    _simulate,
+    _succeeds,
+    _undecided,
+    _unless_unscheduled,
+    candidate_nodes,
+    class_names,
+)
 
 _EXPLAINED_SEPARATELY = (
     "no node has the devices for all claims of the pod; each claim is explained as if it were"
@@ -25,15 +35,24 @@ def explain_pod(
 
     Unlike the scheduler, it tries no other devices for a claim if a later claim fails.
     """
-    for node in candidate_nodes(cluster, pod):
-        states = _allocate_in_order(cluster, claims, node)
+    nodes = candidate_nodes(cluster, pod)
+    usable = (node for node in nodes if all(_can_use(claim, node) for claim in claims))
+    undecided = None
+    for node in _distinct_nodes(cluster, usable):
+        try:
+            states = _allocate_in_order(cluster, claims, node)
+        except _StepLimitError:
+            undecided = undecided or node
+            continue
         if states is not None:
-            pairs = zip(states, claims, strict=True)
-            return [explain_on(state, claim, pod, [node]) for state, claim in pairs]
-    explanations = [explain(cluster, claim, pod) for claim in claims]
-    if all(explanation.verdict in ("possible", "allocated") for explanation in explanations):
-        explanations = [_without_common_node(explanation) for explanation in explanations]
-    if len(explanations) == 1:
+            return [
+                _unless_unscheduled(cluster, claim, pod, _simulate(state, claim, pod, [node]))
+                for state, claim in zip(states, claims, strict=True)
+            ]
+    explanations = [_simulate(cluster, claim, pod, nodes) for claim in claims]
+    if all(map(_succeeds, explanations)):
+        explanations = [_without_common_node(alone, undecided) for alone in explanations]
+    if len(explanations) == 1 or undecided:
         return explanations
     return [
         replace(explanation, notes=(*explanation.notes, _EXPLAINED_SEPARATELY))
@@ -41,30 +60,40 @@ def explain_pod(
     ]
 
 
-def _without_common_node(explanation: Explanation) -> Explanation:
+def _without_common_node(explanation: Explanation, undecided: Node | None) -> Explanation:
     if explanation.verdict == "allocated":
         return explanation
+    if undecided is not None:
+        summary = _undecided(undecided)
+        return replace(explanation, verdict="error", summary=summary, change=_SMALLER_SEARCH)
     summary = "cannot be allocated on the same node as the pod's other claims"
     change = "request devices that are available on the same node"
     return replace(explanation, verdict="waiting", summary=summary, change=change)
 
 
+def _can_use(claim: ResourceClaim, node: Node) -> bool:
+    """Return whether the node can access the devices that the claim already has, if any."""
+    selector = claim.status.allocation.node_selector if claim.status.allocation else None
+    return selector is None or selector.matches(node.name, node.labels)
+
+
 def _allocate_in_order(
     cluster: ClusterState, claims: Sequence[ResourceClaim], node: Node
 ) -> list[ClusterState] | None:
-    """Return the cluster state before each allocation, or None if the node lacks devices."""
+    """Return the cluster state before each allocation, or None if the node lacks devices.
+
+    Raises _StepLimitError.
+    """
     states = []
     for claim in claims:
         states.append(cluster)
-        allocation = claim.status.allocation
-        if allocation is not None:
-            selector = allocation.node_selector
-            if selector is not None and not selector.matches(node.name, node.labels):
-                return None
+        if claim.status.allocation is not None:
             continue
         if not class_names(claim) <= cluster.classes.keys():
             return None
         outcome = allocate(cluster, claim, node)
+        if outcome.error == _GAVE_UP:
+            raise _StepLimitError
         if outcome.devices is None:
             return None
         if claim is claims[-1]:

@@ -7,6 +7,7 @@ slices or has two devices of the same name (structured/internal/incubating at v0
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Hashable, Iterable, Iterator
 from dataclasses import dataclass
 
 from draplugin.api import ResourceSlice
@@ -53,6 +54,27 @@ def pools(cluster: ClusterState, node: Node) -> list[Pool]:
     candidates = {**index.get(None, {}), **index.get(node.name, {})}
     accessible = [pool for key, slices in candidates.items() if (pool := _pool(*key, slices, node))]
     return sorted(accessible, key=lambda pool: (_has_binding(pool), pool.driver, pool.name))
+
+
+def _view(node_pools: Iterable[Pool]) -> Hashable:
+    """Return a key that is equal for nodes that can access the same devices."""
+    return tuple(
+        (
+            *(pool.driver, pool.name, pool.problem),
+            tuple((id(offered.device), offered.accessible) for offered in pool.devices),
+        )
+        for pool in node_pools
+    )
+
+
+def _distinct_nodes(cluster: ClusterState, nodes: Iterable[Node]) -> Iterator[Node]:
+    """Yield the nodes, without those that access the same devices as an earlier node."""
+    seen = set()
+    for node in nodes:
+        view = _view(pools(cluster, node))
+        if view not in seen:
+            seen.add(view)
+            yield node
 
 
 def _pool(driver: str, name: str, slices: list[ResourceSlice], node: Node) -> Pool | None:

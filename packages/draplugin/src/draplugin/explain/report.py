@@ -11,9 +11,9 @@ from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceAllocationConfiguration
 from draplugin.api.codec import encode
 
-from . import advice, placement
+from . import advice, allocator, placement
 from ._extended import is_extended
-from .allocator import Outcome, allocate
+from .allocator import _GAVE_UP, Outcome, allocate
 from .cluster import ClusterState, Node, Pod, claim_key
 from .configuration import expected_configuration, stored_configuration
 from .eviction import Eviction, evictions
@@ -54,7 +54,8 @@ class RequestSummary:
 class Explanation:
     """Why a claim is allocated, can be allocated, or cannot.
 
-    * `verdict`: `allocated`, `possible`, `waiting`, or `error` if the scheduler aborts.
+    * `verdict`: `allocated`, `possible`, `waiting`, or `error` if the scheduler aborts or the
+      search has reached its limit. A claim whose pod the scheduler has refused is `waiting`.
     * `summary`: the verdict with its reason, such as `can be allocated on node n1: ...`.
     * `change`: the first thing to change, `none` if nothing has to.
     * `node`: the node on which a `possible` claim would be allocated.
@@ -86,6 +87,33 @@ def explain_on(
     cluster: ClusterState, claim: ResourceClaim, pod: Pod | None, nodes: Sequence[Node]
 ) -> Explanation:
     """Explain the allocation of a claim on these nodes."""
+    return _unless_unscheduled(cluster, claim, pod, _simulate(cluster, claim, pod, nodes))
+
+
+def _unless_unscheduled(
+    cluster: ClusterState, claim: ResourceClaim, pod: Pod | None, explanation: Explanation
+) -> Explanation:
+    """Withdraw a success if the scheduler, which knows more causes, has refused the pod."""
+    obstacle = placement._unscheduled(cluster, claim, pod) if _succeeds(explanation) else None
+    if obstacle is None:
+        return explanation
+    summary = f"{explanation.summary}; but {obstacle.reason}"
+    if explanation.verdict == "possible":
+        summary = (
+            f"is not allocated: {obstacle.reason}, although node {explanation.node} seems to have"
+            " the devices"
+        )
+    return replace(explanation, verdict="waiting", summary=summary, change=obstacle.change, node="")
+
+
+def _succeeds(explanation: Explanation) -> bool:
+    return explanation.verdict in ("allocated", "possible")
+
+
+def _simulate(
+    cluster: ClusterState, claim: ResourceClaim, pod: Pod | None, nodes: Sequence[Node]
+) -> Explanation:
+    """Explain an allocation from the objects alone, whatever the scheduler has decided."""
     if claim.status.allocation is not None:
         explanation = _explain_allocated(cluster, claim, pod, nodes)
     else:
@@ -164,7 +192,8 @@ def _explain_outcomes(
     rows: tuple[Row, ...],
 ) -> Explanation:
     change = advice.advise(cluster, claim, tuple(outcomes.values()), rows)
-    aborted = next((outcome for outcome in outcomes.values() if outcome.error), None)
+    failed = (outcome for outcome in outcomes.values() if outcome.error)
+    aborted = min(failed, key=lambda outcome: outcome.error == _GAVE_UP, default=None)
     possible = next((outcome for outcome in outcomes.values() if outcome.devices is not None), None)
     if aborted is not None or possible is None:
         verdict = "waiting" if aborted is None else "error"
@@ -187,7 +216,16 @@ def _explain_outcomes(
     )
 
 
+def _undecided(node: Node) -> str:
+    return (
+        f"may or may not be allocated: explain gave up on node {node.name} at its limit of"
+        f" {allocator._MAX_STEPS:,} steps, because {_GAVE_UP}; the scheduler may time out too"
+    )
+
+
 def _refusal(outcomes: Mapping[str, Outcome], aborted: Outcome | None) -> str:
+    if aborted is not None and aborted.error == _GAVE_UP:
+        return _undecided(aborted.node)
     if aborted is not None:
         node = aborted.node.name
         return f"cannot be allocated: the scheduler aborts on node {node}: {aborted.error}"

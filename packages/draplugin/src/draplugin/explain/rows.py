@@ -12,7 +12,7 @@ from draplugin.api.quantity import QuantityError
 from .allocator import Outcome
 from .cluster import ClusterState, Node
 from .matching import DeviceId, SelectorResult, Status, untolerated_taint
-from .pools import OfferedDevice, pools
+from .pools import OfferedDevice, _distinct_nodes, pools
 from .usage import (
     Counters,
     Usage,
@@ -49,12 +49,15 @@ def device_rows(
     `outcomes` maps each node name to the result of the allocation on that node.
     """
     usage = Usage.of(other for other in cluster.claims if other is not claim)
+    distinct = {node.name for node in _distinct_nodes(cluster, nodes)}
     for option in claim.spec.devices.options:
         # A device is listed only for the first node, and again for each node that chooses it.
         seen: set[DeviceId] = set()
         for node in nodes:
             devices = outcomes[node.name].devices or ()
             chosen = {DeviceId.of(device) for device in devices if device.request == option.name}
+            if not chosen and node.name not in distinct:
+                continue
             node_pools = pools(cluster, node)
             offers = [(pool.problem, offered) for pool in node_pools for offered in pool.devices]
             left = available_counters(node_pools, usage)

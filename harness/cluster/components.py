@@ -12,7 +12,6 @@ from harness.cluster import audit
 LOOPBACK = "127.0.0.1"
 # The host's loopback address, as a guest on QEMU's user network reaches it.
 HOST_FROM_GUEST = "10.0.2.2"
-_ETCD_SOCKET = "etcd.sock:0"
 SERVICES = "10.96.0.0/16"
 # The first address of this range always belongs to the Service `kubernetes`.
 KUBERNETES_SERVICE = "10.96.0.1"
@@ -59,21 +58,12 @@ def _switches(name: str, values: Mapping[str, bool]) -> list[str]:
 def etcd(run: Path) -> list[str]:
     """Return the arguments of etcd, which has to start in `run`. It does not sync its data to disk.
 
-    It listens on unix sockets, which other users cannot reach. etcd 3.4 and 3.5 accept only a
-    socket in the current folder whose name looks like host:port (client/pkg/types/urls.go).
+    It listens on unix sockets, which other users cannot reach.
     """
-    client = f"unix://{_ETCD_SOCKET}"
-    peer = "unix://peer.sock:0"
-    return [
-        f"--data-dir={run}/etcd",
-        "--unsafe-no-fsync",
-        "--name=one",
-        f"--listen-client-urls={client}",
-        f"--advertise-client-urls={client}",
-        f"--listen-peer-urls={peer}",
-        f"--initial-advertise-peer-urls={peer}",
-        f"--initial-cluster=one={peer}",
-    ]
+    # Not imported at the top, because the unit tests of other packages run without draplugin.
+    from draplugin import _etcd
+
+    return _etcd.arguments(run)
 
 
 def api_server(run: Path, ports: Ports, options: Options) -> list[str]:
@@ -81,8 +71,10 @@ def api_server(run: Path, ports: Ports, options: Options) -> list[str]:
 
     It addresses kubelets by node name through the tunnel, because all guests have the same address.
     """
+    from draplugin import _etcd
+
     return [
-        f"--etcd-servers=unix://{run}/{_ETCD_SOCKET}",
+        f"--etcd-servers={_etcd.url(run)}",
         f"--bind-address={LOOPBACK}",
         f"--secure-port={ports.api_server}",
         f"--advertise-address={HOST_FROM_GUEST}",

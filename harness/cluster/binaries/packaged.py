@@ -25,8 +25,18 @@ def download(folder: Path, programs: Iterable[str]) -> None:
     with TemporaryDirectory(dir=folder) as name:
         work = Path(name)
         _unpack_etcd(work)
-        _unpack_kubernetes(work)
+        _unpack_kubernetes(work, _PACKAGES, RELEASE)
         for program in programs:
+            shutil.move(work / "usr/bin" / program, folder)
+
+
+def download_api_server(folder: Path, release: str) -> None:
+    """Download only etcd and the kube-apiserver of a release such as 1.32 into `folder`."""
+    with TemporaryDirectory(dir=folder) as name:
+        work = Path(name)
+        _unpack_etcd(work)
+        _unpack_kubernetes(work, ["kubernetes-server"], release)
+        for program in ("etcd", "kube-apiserver"):
             shutil.move(work / "usr/bin" / program, folder)
 
 
@@ -39,8 +49,8 @@ def _unpack_etcd(work: Path) -> None:
         raise UnavailableError(f"cannot download the package etcd-server: {done.stderr.strip()}")
 
 
-def _unpack_kubernetes(work: Path) -> None:
+def _unpack_kubernetes(work: Path, packages: Iterable[str], release: str) -> None:
     try:
-        conda.unpack([f"{package} {RELEASE}.*" for package in _PACKAGES], work)
+        conda.unpack([f"{package} {release}.*" for package in packages], work)
     except conda.CondaError as error:
         raise UnavailableError(str(error)) from error

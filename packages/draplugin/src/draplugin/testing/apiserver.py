@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import secrets
 import shutil
 import socket
@@ -19,6 +20,8 @@ import urllib.error
 import urllib.request
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+
+from draplugin import _etcd
 
 ASSETS = "KUBEBUILDER_ASSETS"
 PROGRAMS = ("etcd", "kube-apiserver")
@@ -45,11 +48,12 @@ def find_assets(environment: Mapping[str, str] = os.environ) -> Path:
 class LocalApiServer:
     """An API server with etcd on a free port of the loopback interface, in a temporary directory.
 
-    `flags` are arguments of kube-apiserver, such as `--feature-gates=...`.
+    `flags` are arguments of kube-apiserver, such as `--feature-gates=...`. On Kubernetes 1.32 and
+    1.33, Dynamic Resource Allocation is switched on.
     """
 
     def __init__(self, assets: Path, flags: Sequence[str] = ()) -> None:
-        self._assets = assets
+        self._assets = Path(assets).absolute()
         self._flags = tuple(flags)
         self._directory = Path(tempfile.mkdtemp(prefix="apiserver-"))
         #: The path of a kubeconfig with administrator rights.
@@ -66,7 +70,7 @@ class LocalApiServer:
         self.url = f"https://127.0.0.1:{port}"
         try:
             (self._directory / "tokens").write_text(f"{self._token},admin,admin,system:masters\n")
-            self._spawn("etcd", *self._etcd_flags())
+            self._spawn("etcd", *_etcd.arguments(self._directory))
             self._spawn("kube-apiserver", *self._apiserver_flags(port))
             self._wait_ready()
             self._write_kubeconfig()
@@ -86,25 +90,13 @@ class LocalApiServer:
     def _spawn(self, name: str, *flags: str) -> None:
         with (self._directory / f"{name}.log").open("wb") as log:
             command = [str(self._assets / name), *flags]
-            self._processes.append(subprocess.Popen(command, stdout=log, stderr=log))
-
-    def _etcd_flags(self) -> list[str]:
-        client, peer = (f"unix://{self._directory}/{name}.sock" for name in ("etcd", "peer"))
-        return [
-            f"--data-dir={self._directory}/etcd",
-            f"--listen-client-urls={client}",
-            f"--advertise-client-urls={client}",
-            f"--listen-peer-urls={peer}",
-            f"--initial-advertise-peer-urls={peer}",
-            f"--initial-cluster=default={peer}",
-            # The data is not needed after a crash.
-            "--unsafe-no-fsync",
-        ]
+            folder = self._directory if name == "etcd" else None
+            self._processes.append(subprocess.Popen(command, stdout=log, stderr=log, cwd=folder))
 
     def _apiserver_flags(self, port: int) -> list[str]:
         directory = self._directory
         return [
-            f"--etcd-servers=unix://{directory}/etcd.sock",
+            f"--etcd-servers={_etcd.url(directory)}",
             "--bind-address=127.0.0.1",
             f"--secure-port={port}",
             f"--cert-dir={directory}/certs",
@@ -116,6 +108,7 @@ class LocalApiServer:
             "--service-cluster-ip-range=10.0.0.0/24",
             # No controller creates service accounts here.
             "--disable-admission-plugins=ServiceAccount",
+            *_flags_for_dra(self._assets / "kube-apiserver"),
             *self._flags,
         ]
 
@@ -158,6 +151,17 @@ class LocalApiServer:
             f"--- {path.name}\n{path.read_text(errors='replace')[-2000:]}"
             for path in sorted(self._directory.glob("*.log"))
         )
+
+
+def _flags_for_dra(program: Path) -> list[str]:
+    """Return the flags that switch DRA on in a release of Kubernetes that has it off by default."""
+    version = subprocess.run([program, "--version"], capture_output=True, text=True, check=False)
+    if not re.search(r"\bv1\.3[23]\.", version.stdout):
+        return []
+    return [
+        "--feature-gates=DynamicResourceAllocation=true",
+        "--runtime-config=resource.k8s.io/v1beta1=true",
+    ]
 
 
 def _free_port() -> int:

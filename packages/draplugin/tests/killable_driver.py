@@ -17,7 +17,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from draplugin import Api, Claim, ClaimRef, NodeEnvironment, Plugin, Prepared, cdi
+from draplugin import Api, Claim, ClaimRef, NodeEnvironment, Plugin, Prepared, UndoLog, cdi
 from draplugin.driver.claimservice import ClaimService
 from draplugin.kube.transport import Transport
 
@@ -71,21 +71,24 @@ class CountedCoroutine:
 
 
 class LockFileDriver:
-    """A driver that creates a lock file for each claim, as an effect outside of the CDI files."""
+    """A driver that creates a lock file for each claim, and finds it only through its undo log."""
 
-    def __init__(self, locks: Path) -> None:
+    def __init__(self, locks: Path, undo: UndoLog) -> None:
+        self.undo = undo
         self.locks = locks
         locks.mkdir(exist_ok=True)
 
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
         await asyncio.sleep(0)
+        await self.undo.record(claim, "lock", claim.uid)
         (self.locks / claim.uid).write_text(claim.name)
         await asyncio.sleep(0)
         return [Prepared(a.device, a.pool, env={"LOCK": claim.uid}) for a in claim.allocations]
 
     async def unprepare(self, ref: ClaimRef) -> None:
         await asyncio.sleep(0)
-        (self.locks / ref.uid).unlink(missing_ok=True)
+        for name in self.undo.entries(ref).values():
+            (self.locks / name).unlink(missing_ok=True)
         await asyncio.sleep(0)
 
 
@@ -93,7 +96,8 @@ def plugin(root: Path, url: str) -> Plugin:
     """Return the plugin of a LockFileDriver with its directories below `root`."""
     api = Api(Transport(NoCredentials(url)))
     store = cdi.Store(root / "cdi", f"{DRIVER}/cookie")
-    environment, handler = NodeEnvironment(api, "node-1", root), LockFileDriver(root / "locks")
+    environment = NodeEnvironment(api, "node-1", root)
+    handler = LockFileDriver(root / "locks", UndoLog(environment, DRIVER))
     return Plugin(environment, DRIVER, handler, store, events=False, collect_orphans=False)
 
 

@@ -4,7 +4,18 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from . import backup, claim_options, fleet, gamepad, identity, installer, keys, logins, workloads
+from . import (
+    backup,
+    claim_options,
+    drivers,
+    fleet,
+    gamepad,
+    identity,
+    installer,
+    keys,
+    logins,
+    workloads,
+)
 from .gamepad import BOND, MIRROR, OBSERVED, SNAPSHOT, world
 
 __all__ = ["BOND", "MIRROR", "OBSERVED", "SNAPSHOT", "world", "write"]
@@ -13,5 +24,6 @@ __all__ = ["BOND", "MIRROR", "OBSERVED", "SNAPSHOT", "world", "write"]
 def write(folder: Path) -> None:
     """Write all samples to a folder."""
     gamepad.write(folder)  # first, because it writes the key file
-    for module in (backup, claim_options, fleet, identity, installer, keys, logins, workloads):
+    others = (backup, claim_options, drivers, fleet, identity, installer, keys, logins, workloads)
+    for module in others:
         module.write(folder)

@@ -74,7 +74,11 @@ def devices(sticks: dict[str, Stick], prepared: Sequence[Prepared]) -> Iterator[
     The kernel gives that number to the next device, and a running container cannot get another.
     """
     present = {name: stick.connection for name, stick in sticks.items()}
-    lost = {it.device for it in prepared if it.annotations["connection"] != present.get(it.device)}
+    lost = {
+        device.device
+        for device in prepared
+        if device.annotations["connection"] != present.get(device.device)
+    }
     for name in sorted(sticks.keys() | lost):
         attributes = sticks[name].attributes if name in sticks else {}
         yield Device(name, attributes, (UNPLUGGED,) if name in lost else ())
@@ -98,7 +102,7 @@ class Sticks:
         if stick is None:
             raise Refused(f"plug in {allocation.device}")
         # The kubelet can repeat the call while the containers run with the number that they have.
-        earlier = {it.device: it.annotations for it in self.store.devices(claim.uid)}
+        earlier = {device.device: device.annotations for device in self.store.devices(claim.uid)}
         path = str(parameters_for(claim, allocation, Parameters).path)
         return Prepared(
             allocation.device,
@@ -109,7 +113,7 @@ class Sticks:
         )
 
     async def unprepare(self, ref: ClaimRef) -> None:
-        """Log what the claim had. A driver that has changed a device would undo that here."""
+        """Log what the claim had. A driver that changes a device would use UndoLog here."""
         for device in self.store.devices(ref.uid):
             log.info("%s has released %s", ref, device.device_nodes[0].host_path)
 

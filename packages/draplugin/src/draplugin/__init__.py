@@ -20,6 +20,7 @@ from ._deprecated import old_modules, old_names
 if TYPE_CHECKING:
     from . import kube, parameters
     from .driver import cdi
+    from .driver._undo import UndoLog
     from .driver.environment import NodeEnvironment, wait_for_termination
     from .driver.health import HealthHandler
     from .driver.metrics import PrometheusRecorder, Recorder
@@ -32,7 +33,10 @@ if TYPE_CHECKING:
         Device,
         DeviceNode,
         Handler,
+        Hook,
+        HookName,
         Mount,
+        NetDevice,
         OpaqueConfig,
         Prepared,
         PreparedClaim,
@@ -42,22 +46,33 @@ if TYPE_CHECKING:
         Toleration,
     )
     from .driver.plugin import Plugin, Registration
-    from .driver.slices import Omission, Publication, SlicePublisher, cut_string
+    from .driver.slices import (
+        DevicePool,
+        Omission,
+        PoolPublisher,
+        Publication,
+        SlicePublisher,
+        cut_string,
+    )
     from .driver.wire import DeviceHealth
     from .kube import Api, Reflector
     from .parameters import parameters_for
 else:
     _NAMES = {
+        "driver._undo": ("UndoLog",),
         "driver.environment": ("NodeEnvironment", "wait_for_termination"),
         "driver.health": ("HealthHandler",),
         "driver.metrics": ("PrometheusRecorder", "Recorder"),
         "driver.model": (
             *("Allocation", "AttributeValue", "Claim", "ClaimRef", "Device", "DeviceNode"),
             *("Handler", "Mount", "OpaqueConfig", "Prepared", "PreparedClaim", "Refused"),
-            *("Capacity", "Semver", "Taint", "Toleration"),
+            *("Capacity", "Semver", "Taint", "Toleration", "Hook", "HookName", "NetDevice"),
         ),
         "driver.plugin": ("Plugin", "Registration"),
-        "driver.slices": ("Omission", "Publication", "SlicePublisher", "cut_string"),
+        "driver.slices": (
+            *("Omission", "Publication", "SlicePublisher", "cut_string"),
+            *("DevicePool", "PoolPublisher"),
+        ),
         "driver.wire": ("DeviceHealth",),
         "kube": ("Api", "Reflector"),
         "parameters": ("parameters_for",),
@@ -87,13 +102,18 @@ __all__ = [
     "Device",
     "DeviceHealth",
     "DeviceNode",
+    "DevicePool",
     "Handler",
     "HealthHandler",
+    "Hook",
+    "HookName",
     "Mount",
+    "NetDevice",
     "NodeEnvironment",
     "Omission",
     "OpaqueConfig",
     "Plugin",
+    "PoolPublisher",
     "Prepared",
     "PreparedClaim",
     "PrometheusRecorder",
@@ -106,6 +126,7 @@ __all__ = [
     "SlicePublisher",
     "Taint",
     "Toleration",
+    "UndoLog",
     "cdi",
     "cut_string",
     "kube",

@@ -13,6 +13,16 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from draplugin import (
+    Device,
+    Hook,
+    NetDevice,
+    NodeEnvironment,
+    Plugin,
+    Prepared,
+    SlicePublisher,
+    cdi,
+)
 from draplugin.kube import (
     DEVICECLASSES,
     PODS,
@@ -94,12 +104,17 @@ class Lab:
     async def logs(self, name: str) -> str:
         return await asyncio.to_thread(self.kubectl, "logs", name, "-n", self.namespace)
 
-    async def start_pod(self, name: str) -> str:
+    async def start_pod(self, name: str, command: str = "env | grep ^FORTUNE") -> str:
         """Create a pod with a cookie, wait until it runs, and return the UID of its claim."""
+        await self.create_pod(name, command)
+        await eventually(lambda: self.is_running(name), f"start of pod {name}")
+        return str((await self.claim_of(name))["metadata"]["uid"])
+
+    async def create_pod(self, name: str, command: str) -> None:
         container = {
             "name": "main",
             "image": images.BUSYBOX,
-            "command": ["sh", "-c", "env | grep ^FORTUNE; exec sleep 3600"],
+            "command": ["sh", "-c", f"{command}; exec sleep 3600"],
             "resources": {"claims": [{"name": "cookie"}]},
         }
         spec = {
@@ -110,8 +125,6 @@ class Lab:
         }
         metadata = {"name": name, "namespace": self.namespace}
         await self.api.create(PODS, {"metadata": metadata, "spec": spec})
-        await eventually(lambda: self.is_running(name), f"start of pod {name}")
-        return str((await self.claim_of(name))["metadata"]["uid"])
 
     async def is_running(self, name: str) -> bool:
         return bool((await self.get_pod(name))["status"]["phase"] == "Running")
@@ -243,6 +256,50 @@ async def test_restarts_of_kubelet_and_containerd_do_not_affect_a_running_pod(
         await lab.delete_pod("other")
         assert lab.prepared_uids() == []
         assert (lab.count_calls(uid), lab.count_calls(other)) == ((1, 1), (1, 1))
+
+
+class WithEdits:
+    """Adds a hook and a group. The pod `network` also gets a network device."""
+
+    def __init__(self, output: Path) -> None:
+        self.output = output
+
+    async def prepare(self, claim):
+        script = f'echo "$WORD $1" > {self.output}'
+        hook = Hook("createRuntime", "/bin/sh", ["sh", "-c", script, "sh", "ran"], {"WORD": "it"})
+        network = [NetDevice("cookie0", "bus")] if claim.name.startswith("network") else []
+        (allocation,) = claim.allocations
+        edits = {"hooks": [hook], "additional_gids": [4321], "net_devices": network}
+        return [Prepared(allocation.device, allocation.pool, **edits)]
+
+    async def unprepare(self, ref):
+        pass
+
+
+async def test_containerd_runs_a_hook_adds_a_group_and_refuses_only_an_unknown_edit(
+    lab: Lab, tmp_path: Path
+) -> None:
+    """The lab's containerd does not know CDI 1.1.0, which network devices need."""
+
+    async def refusal() -> str:
+        statuses = (await lab.get_pod("network"))["status"].get("containerStatuses") or [{}]
+        return statuses[0].get("state", {}).get("waiting", {}).get("message", "")
+
+    environment = NodeEnvironment(lab.api, lab.node.name)
+    store = cdi.Store(CDI, f"{DRIVER}/cookie")
+    async with (
+        Plugin(environment, DRIVER, WithEdits(tmp_path / "hook"), store),
+        SlicePublisher(lab.api, DRIVER, lab.node.name) as slices,
+    ):
+        await slices.publish([Device("cookie-1"), Device("cookie-2")])
+        await lab.create_pod("network", "true")
+        assert "unresolvable CDI devices" in await eventually(refusal, "containerd's refusal")
+        await lab.start_pod("member", "id -G")
+        groups = await eventually(lambda: lab.logs("member"), "output of the container")
+        assert "4321" in groups.split()
+        assert (tmp_path / "hook").read_text() == "it ran\n"
+        await lab.delete_pod("network")
+        await lab.delete_pod("member")
 
 
 async def _gone(pod_uid: str) -> bool:

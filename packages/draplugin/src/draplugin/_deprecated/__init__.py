@@ -92,6 +92,10 @@ NAMES: dict[str, dict[str, str | Code]] = {
         "UNREADABLE": Code(f"{_DRIVER}:UNREADABLE", "draplugin.driver.cdi.Store.corrupt_files"),
         "with_requests": "draplugin.driver.claimservice:with_requests",
     },
+    "draplugin.driver.claimservice": {
+        "P": Code("draplugin.driver._files:P", ""),
+        "T": Code("draplugin.driver._files:T", ""),
+    },
     "draplugin.driver.metrics": {"NoRecorder": "draplugin:Recorder"},
     "draplugin.driver.slices": {"Drop": "draplugin:Omission", "cut": "draplugin:cut_string"},
     "draplugin.explain": {

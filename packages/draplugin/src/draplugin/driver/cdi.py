@@ -2,22 +2,20 @@
 
 Each claim has one file, `<vendor>-<claim uid>.json`. It contains the container edits for the
 container runtime and, in annotations, what else belongs to a PreparedClaim, which the driver needs
-after a restart. The driver stores nothing elsewhere, so `unprepare` needs only this directory.
+after its restart. A reboot of the node deletes the files, because /var/run is in memory.
 
 Files are written atomically. While a claim is unprepared, its file has a name that the container
 runtime ignores. If the driver is killed meanwhile, the devices still count as prepared. Reading
 never changes a file, because another thread may be writing it.
 
 The format follows the CDI specification 0.6.0 (SPEC.md; annotations, and dots in the class, exist
-since 0.6.0), parser.go of container-device-interface for names, and its validation for the rule
-that each device needs at least one edit.
+since 0.6.0), and parser.go of container-device-interface for names.
 """
 
 from __future__ import annotations
 
 import json
 import logging
-import os
 import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import asdict
@@ -25,12 +23,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from draplugin._deprecated import old_names, with_old_names
-from draplugin.api.codec import decode, encode
+from draplugin.api.codec import decode
 
-from ._fields import completed
-from .model import ClaimRef, DeviceNode, Mount, Prepared, PreparedClaim
+from . import _edits, _files
+from .model import ClaimRef, Prepared, PreparedClaim
 
-CDI_VERSION = "0.6.0"
+#: The version of CDI in a file, unless one of its edits needs a later version.
+CDI_VERSION = _edits.CDI_VERSION
+#: The only edit of a device that changes nothing; a container runtime rejects a device without any.
+PLACEHOLDER_ENV = _edits.PLACEHOLDER_ENV
 DEFAULT_DIRECTORY = Path("/var/run/cdi")
 UNPREPARING = ".unpreparing"
 # The format number that is written into each file. It is increased only if an earlier release would
@@ -39,10 +40,6 @@ _FORMAT = 2
 # The suffixes after `.json` that hide a file from the container runtime. Format 1 used `.releasing`
 # instead of UNPREPARING, and added `.unreadable` to files that it could not parse.
 _HIDDEN = (UNPREPARING, ".releasing", ".unreadable", ".releasing.unreadable")
-
-# The container runtime rejects a file with a device that has no edits. Such a device gets this
-# edit, and its ID is not returned to the kubelet.
-PLACEHOLDER_ENV = "DRAPLUGIN_NO_EDITS=1"
 
 _log = logging.getLogger(__name__)
 _kind_part = re.compile(r"[A-Za-z]([A-Za-z0-9_.-]*[A-Za-z0-9])?\Z")
@@ -133,14 +130,14 @@ class Store:
         body = json.dumps(self.spec(prepared), indent=1, sort_keys=True).encode() + b"\n"
         try:
             for device in prepared.devices:
-                _check_edits(device)
+                _edits.check(device)
             # A file that cannot be read again would block all other claims of the node.
             for entry in json.loads(body)["devices"]:
                 self._prepared(entry)
         except ValueError as error:
             raise CdiError(f"claim {claim}: {error}") from error
         self.directory.mkdir(mode=0o755, parents=True, exist_ok=True)
-        _write_atomically(target, body)
+        _files.write_atomically(target, body)
         self._parsed.pop(target, None)
         for stale in _leftovers(target):
             stale.unlink(missing_ok=True)
@@ -229,7 +226,7 @@ class Store:
             path.replace(_unpreparing(path))
         except FileNotFoundError:
             return
-        _sync_directory(self.directory)
+        _files.sync_directory(self.directory)
 
     def finish_unprepare(self, uid: str) -> None:
         """Delete the claim's file; do nothing if the claim is unknown."""
@@ -246,7 +243,7 @@ class Store:
         if len(set(names)) != len(names):
             raise CdiError(f"claim {claim.ref}: a device is listed twice: {sorted(names)}")
         return {
-            "cdiVersion": CDI_VERSION,
+            "cdiVersion": _edits.required_version(claim.devices),
             "kind": self.kind,
             "annotations": {
                 f"{self.vendor}/format": str(_FORMAT),
@@ -273,7 +270,7 @@ class Store:
                 f"{self.vendor}/device": json.dumps(identity, sort_keys=True),
                 f"{self.vendor}/state": json.dumps(dict(device.annotations), sort_keys=True),
             },
-            "containerEdits": _edits(device),
+            "containerEdits": _edits.to_json(device),
         }
 
     def _parse(self, path: Path) -> PreparedClaim:
@@ -298,14 +295,10 @@ class Store:
 
     def _prepared(self, entry: dict[str, Any]) -> Prepared:
         annotations = entry["annotations"]
-        edits = entry["containerEdits"]
-        env = (text.partition("=") for text in edits.get("env", ()) if text != PLACEHOLDER_ENV)
         fields = {
             **json.loads(annotations[f"{self.vendor}/device"]),
             "annotations": json.loads(annotations[f"{self.vendor}/state"]),
-            "deviceNodes": [completed(DeviceNode, node) for node in edits.get("deviceNodes", ())],
-            "mounts": [completed(Mount, mount) for mount in edits.get("mounts", ())],
-            "env": {name: value for name, _, value in env},
+            **_edits.from_json(entry["containerEdits"]),
         }
         device, problems = decode(Prepared, fields)
         # A newer version of the driver can have written more fields.
@@ -345,12 +338,7 @@ class Store:
 
 
 def _leftovers(path: Path) -> tuple[Path, ...]:
-    return *(path.with_name(path.name + suffix) for suffix in _HIDDEN), _temporary(path)
-
-
-def _temporary(path: Path) -> Path:
-    # The name is fixed for each claim, so the next write replaces the file of a killed process.
-    return path.with_name(f".{path.name}.tmp")
+    return *(path.with_name(path.name + suffix) for suffix in _HIDDEN), _files.temporary_path(path)
 
 
 def _cdi_name(uid: str, device: Prepared) -> str:
@@ -361,60 +349,6 @@ def _cdi_name(uid: str, device: Prepared) -> str:
 
 def _unpreparing(path: Path) -> Path:
     return path.with_name(path.name + UNPREPARING)
-
-
-def _edits(device: Prepared) -> dict[str, Any]:
-    edits = {
-        "deviceNodes": encode(device.device_nodes),
-        "mounts": encode(device.mounts),
-        "env": [f"{name}={value}" for name, value in sorted(device.env.items())],
-    }
-    return {name: items for name, items in edits.items() if items} or {"env": [PLACEHOLDER_ENV]}
-
-
-def _check_edits(device: Prepared) -> None:
-    """Raise ValueError if the device's edits would make a container runtime reject the CDI file.
-
-    The rules are from container-edits.go of CDI.
-    """
-    for name, value in device.env.items():
-        if not name or "=" in name or value is None:
-            raise ValueError(f"the environment variable {name!r} needs a plain name and a value")
-    if not all(mount.host_path and mount.container_path for mount in device.mounts):
-        raise ValueError("a mount has no path")
-    for node in device.device_nodes:
-        if not node.path:
-            raise ValueError("a device node has no path")
-        if min(node.file_mode or 0, node.uid or 0, node.gid or 0) < 0:
-            raise ValueError(f"the mode, the user or the group of {node.path} is negative")
-        if node.type not in (None, "", "b", "c", "u", "p"):
-            raise ValueError(f"the type of {node.path} is {node.type!r}, not b, c, u or p")
-        if (node.permissions or "").strip("rwm") and node.permissions != "none":
-            raise ValueError(f"the permissions of {node.path} can only have the letters r, w and m")
-
-
-def _write_atomically(target: Path, body: bytes) -> None:
-    # The container runtime ignores names that do not end in .json, such as the temporary one.
-    temporary = _temporary(target)
-    descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-    try:
-        with os.fdopen(descriptor, "wb") as file:
-            file.write(body)
-            file.flush()
-            os.fsync(file.fileno())
-        temporary.replace(target)
-    except BaseException:
-        temporary.unlink(missing_ok=True)
-        raise
-    _sync_directory(target.parent)
-
-
-def _sync_directory(directory: Path) -> None:
-    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
 
 
 if not TYPE_CHECKING:

@@ -4,6 +4,7 @@ Each step can be repeated, and the process can be killed between any two of them
 written after the driver has prepared the devices; if it is missing, the kubelet either prepares or
 unprepares the claim again. The file is hidden from the container runtime before the driver
 unprepares the devices, so that no container gets them. Unprepare works without the API server.
+The entries that the driver has added to its UndoLog are deleted only after it has undone them.
 
 All of this runs in the claim's queue. A change outside of the queue could write the file of a claim
 that was unprepared in the meantime, and the device would then be refused to every other claim.
@@ -18,11 +19,14 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence, Set
 from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from functools import partial
-from typing import ParamSpec, TypeVar
+from typing import TYPE_CHECKING
 
+from draplugin._deprecated import old_names
 from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS, Api, ApiError, NotFound, Object
 
-from . import cdi, claims, overlap
+from . import _variables, cdi, claims, overlap
+from ._files import in_thread
+from ._undo import UndoLog, claims_in_use, delete_entries
 from .claimqueue import ClaimQueue, ShuttingDown
 from .metrics import Recorder
 from .model import Allocation, Claim, ClaimRef, Handler, Prepared, PreparedClaim, Refused
@@ -33,8 +37,6 @@ _log = logging.getLogger(__name__)
 # The reason of a refusal if the request for the claim or its class to the API server fails.
 _UNAVAILABLE = "ApiUnavailable"
 _Operation = Callable[[ClaimRef], Awaitable[tuple[PreparedDevice, ...]]]
-T = TypeVar("T")
-P = ParamSpec("P")
 
 
 class ClaimService:
@@ -43,7 +45,8 @@ class ClaimService:
     All of this work runs in `queue`. If the queue is stopped, `update` returns False and the other
     methods raise ShuttingDown. `on_refused` is called with each refused claim and the message.
     `on_prepared` is called with each prepared or updated claim and its devices. `lock` prevents
-    other instances of the driver from changing claims at the same time.
+    other instances of the driver from changing claims at the same time. `undo` is the driver's log
+    of changes to its hardware.
     """
 
     def __init__(
@@ -57,11 +60,13 @@ class ClaimService:
         on_refused: Callable[[ClaimRef, str], None],
         on_prepared: Callable[[Claim, Sequence[Prepared]], None],
         lock: AbstractAsyncContextManager[None] | None = None,
+        undo: UndoLog | None = None,
     ) -> None:
         self._driver = driver
         self._handler = handler
         self._api = api
         self._store = store
+        self._undo = undo
         self._recorder = recorder
         self._on_refused = on_refused
         self._on_prepared = on_prepared
@@ -70,7 +75,11 @@ class ClaimService:
 
     async def prepare_claims(self, refs: Sequence[ClaimRef]) -> Mapping[str, PrepareResult]:
         """Prepare the claims concurrently and return the result of each by UID."""
-        return await self._call("prepare", self._prepare, refs)
+        results = await self._call("prepare", self._prepare, refs)
+        # One call contains the claims of one pod.
+        if sum(len(result.devices) for result in results.values()) > 1:
+            await in_thread(self._warn_about_variables, results.keys())
+        return results
 
     async def unprepare_claims(self, refs: Sequence[ClaimRef]) -> Mapping[str, PrepareResult]:
         """Unprepare the claims concurrently and return the result of each by UID."""
@@ -92,7 +101,7 @@ class ClaimService:
             return before, devices
 
         async def work() -> bool:
-            before, devices = await _in_thread(rewrite)
+            before, devices = await in_thread(rewrite)
             if before is None:
                 return False
             # A device's status is not stored in the file, so it can change even if the file does
@@ -132,7 +141,10 @@ class ClaimService:
         self._preparing[ref] = claim.allocations
         try:
             devices = complete_devices(claim, await self._handler.prepare(claim))
-            await _in_thread(self._store.write, ref, devices)
+            await in_thread(self._store.write, ref, devices)
+        except Exception:
+            await self._roll_back(ref)
+            raise
         finally:
             del self._preparing[ref]
         self._on_prepared(claim, devices)
@@ -147,15 +159,39 @@ class ClaimService:
             for device in devices
         )
 
+    async def _roll_back(self, ref: ClaimRef) -> None:
+        """Unprepare a claim whose `prepare` has failed after it recorded a change of the hardware.
+
+        The kubelet would unprepare the claim only when its pod is deleted. A claim with a CDI file
+        stays prepared, because its containers can be running.
+        """
+
+        def is_needed() -> bool:
+            has_entries = self._undo is not None and bool(self._undo.entries(ref))
+            return has_entries and not self._store.devices(ref.uid)
+
+        if await in_thread(is_needed):
+            await self._run("unprepare", self._unprepare, ref)
+
+    def _warn_about_variables(self, uids: Set[str]) -> None:
+        prepared = (claim for claim in self._store.claims() if claim.ref.uid in uids)
+        for warning in _variables.conflicts(prepared):
+            _log.warning("%s", warning)
+
     async def _unprepare(self, ref: ClaimRef) -> tuple[PreparedDevice, ...]:
         """Hide the claim's file, let the driver unprepare its devices, and delete the file."""
         if cdi.is_claim_uid(ref.uid):
-            await _in_thread(self._store.begin_unprepare, ref.uid)
+            await in_thread(self._store.begin_unprepare, ref.uid)
             await self._handler.unprepare(ref)
-            await _in_thread(self._store.finish_unprepare, ref.uid)
+            await in_thread(self._delete_files, ref.uid)
         # A claim whose UID is not valid in a file name was never prepared. An error would keep its
         # pod Terminating.
         return ()
+
+    def _delete_files(self, uid: str) -> None:
+        if self._undo is not None:
+            delete_entries(self._undo, uid)
+        self._store.finish_unprepare(uid)
 
     async def _call(
         self, operation: str, step: _Operation, refs: Sequence[ClaimRef]
@@ -219,7 +255,7 @@ class ClaimService:
         # Another claim can be completed while the files are read. It is then missing from both the
         # files read so far and `self._preparing`, but not from this copy.
         preparing = dict(self._preparing)
-        prepared = await _in_thread(self._prepared_devices, claim)
+        prepared = await in_thread(self._prepared_devices, claim)
         overlap.refuse_overlap(claim, {**prepared, **preparing, **self._preparing})
 
     def _prepared_devices(self, claim: Claim) -> dict[ClaimRef, Sequence[overlap.DeviceUse]]:
@@ -239,7 +275,7 @@ class ClaimService:
                     "delete that claim's pod",
                     "DeviceInUse",
                 )
-        return {other.ref: other.devices for other in self._store.prepared()}
+        return {other.ref: other.devices for other in claims_in_use(self._store, self._undo)}
 
 
 async def _read(request: Awaitable[Object], text: str) -> Object | None:
@@ -250,20 +286,6 @@ async def _read(request: Awaitable[Object], text: str) -> Object | None:
         return None
     except ApiError as error:
         raise Refused(f"cannot read {text}: {error}", _UNAVAILABLE) from error
-
-
-async def _in_thread(function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
-    """Run `function` in a thread, and wait for its end even if the caller is cancelled.
-
-    A thread cannot be cancelled, and would otherwise change the claim's file while the next work
-    for the claim is already running.
-    """
-    thread = asyncio.ensure_future(asyncio.to_thread(function, *args, **kwargs))
-    try:
-        return await asyncio.shield(thread)
-    except asyncio.CancelledError:
-        await asyncio.wait([thread])
-        raise
 
 
 def complete_devices(claim: Claim, devices: Sequence[Prepared]) -> tuple[Prepared, ...]:
@@ -323,3 +345,7 @@ def _allocations_of(claim: Claim, device: Prepared) -> list[Allocation]:
         if (allocation.pool, allocation.device) == (device.pool, device.device)
         and device.share_id in (None, allocation.share_id)
     ]
+
+
+if not TYPE_CHECKING:
+    __getattr__ = old_names(__name__)

@@ -2,7 +2,7 @@
 
 A driver's handler receives a Claim and returns Prepared devices. All types are immutable. Their
 fields follow k8s.io/api resource/v1 types.go (ResourceClaim status.allocation) and the CDI
-specification 0.6.0 (container edits).
+specification (container edits).
 """
 
 from __future__ import annotations
@@ -130,18 +130,70 @@ class Mount:
         check_items(self, options=str)
 
 
+#: The points in the life of a container at which the container runtime can run a `Hook`.
+HookName = Literal[
+    "prestart", "createRuntime", "createContainer", "startContainer", "poststart", "poststop"
+]
+
+
+@dataclass(frozen=True, slots=True)
+class Hook:
+    """A program that the container runtime runs for each container (CDI containerEdits.hooks).
+
+    `hook_name` says when it runs: `createRuntime`, `createContainer`, `startContainer`,
+    `poststart`, `poststop` or `prestart`, which the OCI runtime specification describes. `path` is
+    an absolute path on the node; only for `startContainer` is it a path in the container. `args`
+    begins with the program's name, as for execv(3). The runtime stops the program after `timeout`
+    seconds.
+
+    A hook runs with the privileges of the container runtime. Never build its path or its arguments
+    from unchecked parameters of a claim.
+    """
+
+    hook_name: HookName
+    path: str
+    args: tuple[str, ...] = ()
+    env: Mapping[str, str] = field(default_factory=dict, hash=False)
+    timeout: int | None = None
+
+    def __post_init__(self) -> None:
+        check_fields(self, str, "hook_name", "path")
+        check_items(self, args=str)
+        check_type("Hook.env", self.env, Mapping)
+        check_fields(self, int, "timeout")
+
+
+@dataclass(frozen=True, slots=True)
+class NetDevice:
+    """A network interface that is moved from the node into the pod (CDI containerEdits.netDevices).
+
+    `host_interface_name` is its name on the node, and `name` its name in the pod. It needs a
+    container runtime that knows CDI 1.1.0. With an older one, the claim's containers do not start.
+    """
+
+    host_interface_name: str
+    name: str
+
+    def __post_init__(self) -> None:
+        check_fields(self, str, "host_interface_name", "name")
+
+
 @dataclass(frozen=True, slots=True)
 class Prepared:
     """A device that is prepared for a claim, and the changes to the claim's containers.
 
     `pool` and `device` identify one allocation of the claim. `requests` are the names of the
     requests that the device belongs to; if empty, they are taken from the allocation.
-    `device_nodes`, `env` and `mounts` are added to each container that uses the claim.
+    `device_nodes`, `env`, `mounts`, `hooks` and `net_devices` are added to each container that uses
+    the claim. `additional_gids` are supplementary groups for its processes, and need a container
+    runtime that knows CDI 0.7.0. Give each device its own variables: if two devices set one
+    variable to different values, a container gets only one value, and the plugin logs a warning.
 
     `annotations` hold the driver's own state. They are stored in the CDI file, and
-    `cdi.Store.devices()` returns them, even after a restart. Keys are names with an optional domain
-    (`inputs`, `example.com/inputs`), values are arbitrary text. A value that is not a string raises
-    TypeError.
+    `cdi.Store.devices()` returns them, even after a restart of the driver. They are lost if
+    `prepare` does not return or the node reboots, so use `UndoLog` for changes of the hardware.
+    Keys are names with an optional domain (`inputs`, `example.com/inputs`), values are arbitrary
+    text. A value that is not a string raises TypeError.
 
     `status` is written to the claim's `status.devices` (`data`, `conditions`, `networkData`) and is
     not stored locally. `share_id` and `admin_access` are filled in from the allocation.
@@ -157,10 +209,15 @@ class Prepared:
     share_id: str | None = named("shareID", default=None)
     admin_access: bool = False
     status: Mapping[str, Any] | None = field(default=None, hash=False, compare=False)
+    _: KW_ONLY
+    hooks: tuple[Hook, ...] = ()
+    additional_gids: tuple[int, ...] = ()
+    net_devices: tuple[NetDevice, ...] = ()
 
     def __post_init__(self) -> None:
         check_fields(self, str, "device", "pool", "share_id")
         check_items(self, requests=str, device_nodes=DeviceNode, mounts=Mount)
+        check_items(self, hooks=Hook, additional_gids=int, net_devices=NetDevice)
         check_fields(self, Mapping, "status")
         for key, value in dict(self.annotations).items():
             check_type(f"Prepared.annotations[{key!r}]", value, str)
@@ -168,7 +225,14 @@ class Prepared:
     @property
     def has_edits(self) -> bool:
         """Whether the device changes containers at all; only then does it get a CDI device ID."""
-        return bool(self.device_nodes or self.env or self.mounts)
+        return bool(
+            self.device_nodes
+            or self.env
+            or self.mounts
+            or self.hooks
+            or self.additional_gids
+            or self.net_devices
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -257,15 +321,17 @@ class Handler(Protocol):
         The plugin has already checked that the claim exists and that none of its devices is
         prepared for another claim, and it writes the CDI file afterwards. Raise Refused with a
         message for the user if a device cannot be prepared. Any other exception also fails the
-        claim, and is logged with its traceback.
+        claim, and is logged with its traceback. Before each change of the hardware, record how to
+        undo it with `UndoLog.record()`.
         """
         ...
 
     async def unprepare(self, ref: ClaimRef) -> None:
         """Undo `prepare()`, using only local state; do nothing if the claim is unknown.
 
-        `cdi.Store.devices(ref.uid)` returns the devices that `prepare()` returned. When this method
-        is called, new containers no longer get the devices. If it raises Refused, the kubelet calls
-        again later.
+        `UndoLog.entries(ref)` returns what `prepare()` has recorded, even if it failed or the node
+        has rebooted. `cdi.Store.devices(ref.uid)` returns the devices that `prepare()` returned
+        since the last reboot. When this method is called, new containers no longer get the devices.
+        If it raises Refused, the kubelet calls again later.
         """
         ...

@@ -21,6 +21,7 @@ from draplugin.kube import RESOURCECLAIMS, Backoff
 
 from . import cdi, wire
 from ._instance_lock import InstanceLock
+from ._undo import UndoLog, claims_in_use
 from .claimservice import ClaimService
 from .environment import NodeEnvironment
 from .health import HealthFeed, HealthHandler
@@ -73,6 +74,7 @@ class Plugin:
     ) -> None:
         self.driver = check_driver_name(driver)
         self.store = store
+        self._undo = UndoLog(environment, driver)
         self._node = environment.node
         self._api = environment.api
         self._directory = environment.plugins_dir.absolute() / driver
@@ -98,6 +100,7 @@ class Plugin:
             on_refused=self._send_event,
             on_prepared=self._write_status,
             lock=InstanceLock(self._directory),
+            undo=self._undo,
         )
 
     @property
@@ -227,7 +230,7 @@ class Plugin:
     def _orphans(self) -> OrphanCollector:
         return OrphanCollector(
             self._api,
-            prepared=lambda: [claim.ref for claim in self.store.prepared()],
+            prepared=lambda: [claim.ref for claim in claims_in_use(self.store, self._undo)],
             busy=self._claims.queue.busy,
             unprepare=self._claims.unprepare_if,
         )

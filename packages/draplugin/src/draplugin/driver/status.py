@@ -66,7 +66,8 @@ class StatusWriter:
         _log.error(
             "device status is disabled: %s; the driver needs resourceclaims/status"
             " update and patch, and since Kubernetes 1.36 resourceclaims/driver with the verbs"
-            " associated-node:update and associated-node:patch and resourceNames [%s]",
+            " associated-node:update and associated-node:patch and resourceNames [%s];"
+            " for a claim that is not bound to this node, the verbs begin with arbitrary-node",
             error,
             self._driver,
         )

@@ -1,0 +1,35 @@
+"""What draplugin stores for other drivers opens whole. These formats exist from 0.4.0 on."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from draplugin import ClaimRef, Hook, NetDevice, NodeEnvironment, UndoLog, cdi
+
+DRIVER = "lamps.example.com"
+CLAIM = ClaimRef("games", "lamp", "claim-uid")
+RECORDED = sorted(Path(__file__).parent.glob("*/data/drivers"))
+
+
+@pytest.fixture(params=[*RECORDED, "today"], ids=[*(path.parts[-3] for path in RECORDED), "today"])
+def root(request) -> Path:
+    if request.param == "today":
+        return request.getfixturevalue("written_today").folder / "drivers"
+    return request.param
+
+
+def test_an_undo_log_has_its_entries_and_its_marker(root) -> None:
+    entries = UndoLog(NodeEnvironment(None, "node-1", root), DRIVER).entries(CLAIM)
+    assert list(entries.items()) == [("dimmer", {"level": 3, "timer": None}), ("colour", "white")]
+    stored = json.loads((root / "plugins" / DRIVER / "claim-uid.undo.json").read_text())
+    assert stored["format"] == 2
+
+
+def test_a_cdi_file_has_its_hooks_groups_and_network_devices(root) -> None:
+    (device,) = cdi.Store(root / "cdi", f"{DRIVER}/lamp").devices(CLAIM.uid)
+    hook = Hook("createContainer", "/opt/setup", ("setup", "desk"), {"LEVEL": "3"}, 5)
+    assert device.hooks == (hook,)
+    assert device.additional_gids == (20,)
+    assert device.net_devices == (NetDevice("can0", "bus"),)

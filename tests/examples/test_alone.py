@@ -12,7 +12,9 @@ from pathlib import Path
 import pytest
 
 from harness.bluetooth import inputs
+from harness.cluster.binaries import packaged
 from harness.waiting import until
+from tools import cache
 
 ROOT = Path(__file__).parents[2]
 pytestmark = pytest.mark.timeout(600)
@@ -127,7 +129,22 @@ def guide(environment, tmp_path):
 @pytest.mark.api
 def test_the_driver_of_the_guide_passes_its_test_and_the_conformance_suite(guide, control_plane):
     output = guide(KUBEBUILDER_ASSETS=control_plane.binaries).stdout
-    assert re.findall(r"= (\d+) passed in", output) == ["1", "21"], output
+    assert re.findall(r"= (\d+) passed in", output) == ["1", "25"], output
+
+
+@pytest.mark.api
+@pytest.mark.parametrize(
+    ("release", "summary"),
+    [("1.32", "24 passed, 1 skipped"), (packaged.RELEASE, "25 passed")],
+    ids=["the oldest for a driver", "the oldest for the operator"],
+)
+def test_the_guide_works_with_an_old_kubernetes_and_the_etcd_of_debian(guide, release, summary):
+    """Kubernetes 1.32 has no subrequests, so the suite skips that rule."""
+    programs = cache.entry(
+        f"api-server-{release}", lambda folder: packaged.download_api_server(folder, release)
+    )
+    output = guide(KUBEBUILDER_ASSETS=programs).stdout
+    assert re.findall(r"= (\d+ passed.*) in", output) == ["1 passed", summary], output
 
 
 @pytest.mark.api
@@ -147,7 +164,7 @@ def test_the_suite_leaves_nothing_in_a_cluster(guide, api, kubectl):
         return set(names.split())
 
     before = objects()
-    assert "21 passed" in guide(f"--driver-kubeconfig {api}").stdout
+    assert "25 passed" in guide(f"--driver-kubeconfig {api}").stdout
     assert {name for name in objects() - before if re.search("conformance|unknown", name)} == set()
 
 

@@ -23,6 +23,16 @@ def pytest_load_initial_conftests(early_config: Any, parser: Any, args: list[str
         help="async context manager `make(draplugin.NodeEnvironment)` that runs the driver",
     )
     group.addoption(
+        "--driver-hardware",
+        metavar="MODULE:FUNCTION",
+        help="function that takes a draplugin.NodeEnvironment and returns the hardware's state",
+    )
+    group.addoption(
+        "--driver-parameters",
+        metavar="JSON",
+        help="opaque parameters for the driver in each claim of the suite",
+    )
+    group.addoption(
         "--driver-kubeconfig",
         metavar="FILE",
         help="kubeconfig of a running API server instead of the one in KUBEBUILDER_ASSETS",

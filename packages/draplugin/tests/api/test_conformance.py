@@ -89,4 +89,4 @@ def test_the_example_driver_passes_the_conformance_suite(
         command, cwd=EXAMPLE, env=environment, capture_output=True, text=True, check=False
     )
     assert result.returncode == 0, result.stdout + result.stderr
-    assert f"{len(CHECKS)} passed" in result.stdout
+    assert f"{len(CHECKS)} passed, 4 skipped" in result.stdout

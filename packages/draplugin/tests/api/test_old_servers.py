@@ -53,6 +53,17 @@ async def test_the_newest_served_version_is_used(old: tuple[str, Path]) -> None:
         assert await api.dra_version() == version
 
 
+async def test_an_object_without_a_kind_is_converted_too(old: tuple[str, Path]) -> None:
+    requests = [{"name": "a", "exactly": {"deviceClassName": "c"}}]
+    metadata = {"name": "without-kind", "namespace": "default"}
+    async with connected(old[1]) as api:
+        body = {"metadata": metadata, "spec": {"devices": {"requests": requests}}}
+        created = await api.create(RESOURCECLAIMS, body)
+        del created["kind"]
+        replaced = await api.replace(RESOURCECLAIMS, created)
+    assert replaced["spec"]["devices"]["requests"][0]["exactly"]["deviceClassName"] == "c"
+
+
 async def test_slices_are_published_and_returned_as_v1(old: tuple[str, Path]) -> None:
     device = Device("a", {"x": 1}, (Taint("example.com/t", "NoExecute"),), {"memory": "1Gi"})
     async with (

@@ -76,6 +76,12 @@ def test_the_suggested_change_names_the_mistake_in_the_selector(
     assert "has(" not in change
 
 
+@pytest.mark.parametrize(("name", "advises_has"), [("conected", False), ("connected", True)])
+def test_only_a_correct_name_gets_the_warning_about_has(name, advises_has, run, tmp_path):
+    file = write(tmp_path / "f", claim(**selector(f"{ATTRIBUTES}.{name}")), CLASS, SLICE)
+    assert ("is read without has()" in run("lint", file)) == advises_has
+
+
 def test_a_refused_claim_needs_a_change_although_its_device_is_free(run, tmp_path):
     file = write(tmp_path / "f", claim("bad", count=-1), claim("good"), CLASS, SLICE)
     changes = [

@@ -16,6 +16,22 @@ from .codec import REQUIRED, QuantityText, named, required
 from .meta import ListMeta, ObjectMeta
 from .nodes import NodeSelector
 
+__all__ = [
+    "CapacityRequestPolicy",
+    "CapacityRequestPolicyRange",
+    "Counter",
+    "CounterSet",
+    "Device",
+    "DeviceAttribute",
+    "DeviceCapacity",
+    "DeviceCounterConsumption",
+    "DeviceTaint",
+    "ResourcePool",
+    "ResourceSlice",
+    "ResourceSliceList",
+    "ResourceSliceSpec",
+]
+
 _NO_QUANTITY = QuantityText()
 
 

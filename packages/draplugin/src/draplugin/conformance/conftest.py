@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pkgutil
-import sys
 from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -15,6 +13,7 @@ from draplugin._deprecated import old_names
 from draplugin.testing.apiserver import ApiServerNotFound, find_assets
 from draplugin.testing.fixtures import api_server, kubelet_root
 
+from . import _options
 from .harness import DriverFactory, Harness, start_harness
 
 __all__ = ["api_server", "harness", "kubeconfig", "kubelet_root", "make"]
@@ -34,15 +33,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 @pytest.fixture(scope="session")
 def make(pytestconfig: pytest.Config) -> DriverFactory:
     """Return the factory that runs the driver under test, which the option `--driver` names."""
-    name = pytestconfig.getoption("--driver", default=None)
-    if not name:
-        pytest.exit("the option --driver module:make is missing", pytest.ExitCode.USAGE_ERROR)
-    if ":" not in name:
-        raise ValueError(f"--driver {name}: the format is module:attribute")
-    if str(pytestconfig.invocation_params.dir) not in sys.path:
-        sys.path.insert(0, str(pytestconfig.invocation_params.dir))
-    made: DriverFactory = pkgutil.resolve_name(name)
-    return made
+    return _options.read(pytestconfig)
 
 
 @pytest.fixture(scope="session")
@@ -65,7 +56,11 @@ async def harness(
 ) -> AsyncIterator[Harness]:
     """Provide a node with a fake kubelet, on which the test starts the driver."""
     async with start_harness(kubeconfig, kubelet_root, make) as ready:
-        yield ready
+        if isinstance(make, _options.DriverUnderTest):
+            ready.hardware = make.hardware
+            ready.parameters = make.parameters
+        async with ready._restoring_hardware():
+            yield ready
 
 
 if not TYPE_CHECKING:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import copy
 import itertools
 import json
 import secrets
 import shutil
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeVar
@@ -22,6 +23,8 @@ from draplugin.kube.resources import uid_of
 from draplugin.kube.transport import Endpoint, Transport
 from draplugin.testing import FakeKubelet, Timings
 from draplugin.testing.kubelet import RegisteredPlugin
+
+from . import _claims
 
 T = TypeVar("T")
 DriverFactory = Callable[[NodeEnvironment], contextlib.AbstractAsyncContextManager[object]]
@@ -72,7 +75,11 @@ class BlockableCredentials(Kubeconfig):
 @with_old_names
 @dataclass
 class Harness:
-    """A node with a fake kubelet; `running()` starts the driver on it."""
+    """A node with a fake kubelet; `running()` starts the driver on it.
+
+    `hardware` returns the state of the driver's hardware, for the rules that compare it.
+    `parameters` are the default of `create_claim()`.
+    """
 
     admin: Api
     node: str
@@ -82,6 +89,8 @@ class Harness:
     environment: NodeEnvironment
     make: DriverFactory
     plugin: RegisteredPlugin | None = None
+    hardware: Callable[[NodeEnvironment], object] | None = None
+    parameters: Mapping[str, Any] | None = None
 
     @contextlib.asynccontextmanager
     async def running(self) -> AsyncIterator[str]:
@@ -97,7 +106,10 @@ class Harness:
         return await self.admin.list(RESOURCESLICES, field_selector=f"spec.nodeName={self.node}")
 
     async def published(self) -> list[Object]:
-        """Wait until the node's pools are complete, and return their slices."""
+        """Wait until the node has a pool and all its pools are complete; return their slices.
+
+        A driver can still publish further pools afterwards.
+        """
 
         async def complete() -> list[Object]:
             slices = await self.slices()
@@ -119,35 +131,61 @@ class Harness:
         ]
 
     async def create_claim(
-        self, driver: str, device: tuple[str, str] | None = None, request: str = "device"
+        self,
+        driver: str,
+        device: tuple[str, str] | str | None = None,
+        request: str = "device",
+        *,
+        devices: Sequence[tuple[str, str] | str] = (),
+        parameters: Mapping[str, Any] | Sequence[Mapping[str, Any] | None] | None = None,
     ) -> ClaimRef:
-        """Create a claim with `device` allocated, by default the first published device."""
-        pool, name = device or (await self.devices())[0]
-        base, slash, sub = request.partition("/")
-        device_class: Object = {"deviceClassName": "conformance"}
-        spec: Object = {"name": base, "exactly": device_class}
-        if slash:
-            spec = {"name": base, "firstAvailable": [{"name": sub, **device_class}]}
+        """Create a claim to which `device` or all `devices` are allocated.
+
+        A device is the name of a published device, or a pool and a name. The default is the first
+        published device. Each device gets its own request: `request`, then `device-2`, and so on.
+        `parameters` are the driver's opaque parameters: a mapping for all devices, or a list with
+        one mapping or None for each device.
+        """
+        if device is not None and devices:
+            raise TypeError("create_claim() takes either device or devices, not both")
+        chosen = [await self._pool_and_name(item) for item in devices or (device,)]
+        requests = _claims.request_names(request, len(chosen))
+        given = self.parameters if parameters is None else parameters
+        configs = _claims.configs(driver, requests, given)
         body = {
             "metadata": {
                 "name": f"{self.node}-{next(_numbers)}",
                 "namespace": self.namespace,
                 "labels": {_LABEL: self.node},
             },
-            "spec": {"devices": {"requests": [spec]}},
+            "spec": {
+                "devices": {"requests": list(map(_claims.request, requests)), "config": configs}
+            },
         }
         created = await self.admin.create(RESOURCECLAIMS, body)
-        result = {"request": request, "driver": driver, "pool": pool, "device": name}
-        # Unless the allocation selects the node, the server does not let a driver on that node
-        # write the status of a device.
-        on_node = {"key": "metadata.name", "operator": "In", "values": [self.node]}
-        selector = {"nodeSelectorTerms": [{"matchFields": [on_node]}]}
+        results = [
+            {"request": request_name, "driver": driver, "pool": pool, "device": name}
+            for request_name, (pool, name) in zip(requests, chosen, strict=True)
+        ]
         created["status"] = {
-            "allocation": {"devices": {"results": [result]}, "nodeSelector": selector},
+            "allocation": _claims.allocation(self.node, results, configs),
             "reservedFor": [CONSUMER],
         }
         await self.admin.replace(RESOURCECLAIMS, created, subresource="status")
         return ClaimRef(self.namespace, created["metadata"]["name"], uid_of(created))
+
+    async def _pool_and_name(self, device: tuple[str, str] | str | None) -> tuple[str, str]:
+        """Return the pool and the name of a device, and wait for it if only its name is known."""
+        if device and not isinstance(device, str):
+            return device
+
+        async def matching() -> list[tuple[str, str]]:
+            return [found for found in await self.devices() if not device or found[1] == device]
+
+        found = await eventually(matching, f"the driver published no device {device or 'at all'}")
+        if device and len(found) > 1:
+            raise ValueError(f"several pools have a device {device}; pass a pool and a name")
+        return found[0]
 
     def cdi_edits(self) -> dict[str, Any]:
         """Return the container edits of all devices in the CDI files, by CDI device ID."""
@@ -159,8 +197,35 @@ class Harness:
         return found
 
     def reboot(self) -> None:
-        """Delete the CDI files, as a reboot does with /var/run."""
+        """Delete the CDI files, as a reboot does with /var/run. The kubelet's directory stays."""
         shutil.rmtree(self.environment.cdi_dir, ignore_errors=True)
+
+    def _hardware_state(self) -> object:
+        # The function can return the driver's own dictionary, which changes later.
+        return copy.deepcopy(self.hardware(self.environment)) if self.hardware else None
+
+    @contextlib.asynccontextmanager
+    async def _restoring_hardware(self) -> AsyncIterator[None]:
+        """Unprepare all claims at the end if the hardware has changed, and require its old state.
+
+        Many rules end with a prepared claim. The next test has a new node, on which the driver
+        would take the changed state of the hardware for the original one.
+        """
+        before = self._hardware_state()
+        yield
+        if self._hardware_state() == before:
+            return
+        await self.kubelet.restart()
+        async with self.running() as driver:
+            for claim in await _claims_of(self.admin, self.namespace, self.node):
+                ref = ClaimRef(self.namespace, claim["metadata"]["name"], uid_of(claim))
+                await self.kubelet.unprepare(driver, ref)
+        after = self._hardware_state()
+        if after != before:
+            raise AssertionError(
+                f"all claims of the test are unprepared, but the hardware is {after!r} instead of "
+                f"{before!r}; record each change with draplugin.UndoLog before you make it"
+            )
 
 
 @contextlib.asynccontextmanager
@@ -195,10 +260,13 @@ async def start_harness(
         yield Harness(admin, node, namespace, kubelet, credentials, environment, make)
 
 
+async def _claims_of(admin: Api, namespace: str, node: str) -> list[Object]:
+    return await admin.list(RESOURCECLAIMS, namespace, label_selector=f"{_LABEL}={node}")
+
+
 async def _delete_claims(admin: Api, namespace: str, node: str) -> None:
     """Delete the claims of a test, and the events that its driver has created."""
-    claims = await admin.list(RESOURCECLAIMS, namespace, label_selector=f"{_LABEL}={node}")
-    for claim in claims:
+    for claim in await _claims_of(admin, namespace, node):
         await admin.delete(RESOURCECLAIMS, claim["metadata"]["name"], namespace)
     for event in await admin.list(EVENTS, namespace, field_selector="regarding.kind=ResourceClaim"):
         if node in f"{event['regarding'].get('name')} {event.get('reportingInstance')}":

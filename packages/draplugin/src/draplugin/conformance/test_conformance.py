@@ -11,7 +11,7 @@ import pytest
 
 from draplugin.driver.model import ClaimRef
 from draplugin.driver.wire import HEALTH_SERVICES
-from draplugin.kube import NODES, RESOURCESLICES
+from draplugin.kube import NODES, RESOURCESLICES, ApiError, Object
 from draplugin.kube.resources import uid_of
 from draplugin.testing import FakeKubelet, PreparedDevice, PrepareFailed
 
@@ -34,11 +34,9 @@ async def test_a_deleted_slice_is_created_again(harness: Harness) -> None:
         for slice_ in before:
             await harness.admin.delete(RESOURCESLICES, slice_["metadata"]["name"])
 
+        # The driver can publish further pools and devices in the meantime.
         async def recreated() -> bool:
-            names = {
-                str(d["name"]) for s in await harness.slices() for d in s["spec"].get("devices", ())
-            }
-            return names == {str(d["name"]) for s in before for d in s["spec"].get("devices", ())}
+            return _contents(await harness.slices()) >= _contents(before)
 
         await eventually(recreated, "the deleted slices were not created again")
 
@@ -58,7 +56,7 @@ async def test_the_sockets_are_deleted_when_the_driver_stops(harness: Harness) -
 
 async def test_each_prepared_device_has_the_name_of_its_request(harness: Harness) -> None:
     async with harness.running() as driver:
-        device = (await harness.devices())[0]
+        device = await _first_device(harness)
         claim = await harness.create_claim(driver, device)
         prepared = (await _prepare(harness, driver, claim))[claim.uid]
         assert [(d.pool, d.device) for d in prepared] == [device]
@@ -67,7 +65,12 @@ async def test_each_prepared_device_has_the_name_of_its_request(harness: Harness
 
 async def test_a_device_of_a_subrequest_has_the_name_of_the_request(harness: Harness) -> None:
     async with harness.running() as driver:
-        claim = await harness.create_claim(driver, request="device/large")
+        try:
+            claim = await harness.create_claim(driver, request="device/large")
+        except ApiError as error:
+            if await harness.admin.dra_version() == "v1":
+                raise
+            pytest.skip(f"Kubernetes has subrequests by default only from 1.34 on: {error}")
         results = await _prepare(harness, driver, claim)
         names = [name for d in results[claim.uid] for name in d.requests]
         assert not [name for name in names if "/" in name], names
@@ -85,7 +88,7 @@ async def test_each_returned_cdi_id_exists_in_a_cdi_file(harness: Harness) -> No
 
 async def test_two_claims_have_different_cdi_ids(harness: Harness) -> None:
     async with harness.running() as driver:
-        devices = await harness.devices()
+        devices = await eventually(harness.devices, "the driver published no device")
         if len(devices) < 2:
             pytest.skip("the driver publishes one device only")
         claims = [await harness.create_claim(driver, device) for device in devices[:2]]
@@ -130,7 +133,7 @@ async def test_a_missing_claim_does_not_affect_other_claims_of_the_call(harness:
 
 async def test_a_device_is_not_prepared_for_two_claims_at_once(harness: Harness) -> None:
     async with harness.running() as driver:
-        device = (await harness.devices())[0]
+        device = await _first_device(harness)
         first, second = [await harness.create_claim(driver, device) for _ in range(2)]
         await harness.kubelet.prepare(driver, first)
         with pytest.raises(PrepareFailed):
@@ -213,6 +216,22 @@ async def test_a_health_stream_is_accepted(harness: Harness) -> None:
             pass  # The stream is open. A driver without health reports sends nothing.
         finally:
             await stream.aclose()
+
+
+def _contents(slices: list[Object]) -> set[tuple[str, ...]]:
+    """Return the name of each pool in the slices, and the pool and the name of each device."""
+    contents: set[tuple[str, ...]] = set()
+    for slice_ in slices:
+        pool = slice_["spec"]["pool"]["name"]
+        contents.add((pool,))
+        # Kubernetes 1.34 returns null for the devices of a slice that has only counters.
+        contents.update((pool, device["name"]) for device in slice_["spec"].get("devices") or ())
+    return contents
+
+
+async def _first_device(harness: Harness) -> tuple[str, str]:
+    # A driver can publish an empty pool before it has found its devices.
+    return (await eventually(harness.devices, "the driver published no device"))[0]
 
 
 async def _prepare(

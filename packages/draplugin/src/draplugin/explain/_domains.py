@@ -135,7 +135,7 @@ def _mistakes(root: Node, source: Source, issues: Sequence[Issue]) -> Iterator[_
     # The type of the result is an error without a position.
     if issues and (lookup := _lookup(root, {})):
         yield _Mistake(lookup)
-    for node, names in guards.with_names(root):
+    for node, names in guards._with_names(root):
         if _is_test(node) and (lookup := _lookup(node, names)):
             yield _Mistake(lookup)
         for child in children(node):
@@ -182,7 +182,7 @@ def _drivers(root: Node, others: Iterable[str]) -> set[str]:
     """Return the names that the selectors compare with `device.driver` for equality."""
     roots = filter(None, [root, *(_parsed(other)[0] for other in others)])
     drivers = set()
-    for node, names in (pair for tree in roots for pair in guards.with_names(tree)):
+    for node, names in (pair for tree in roots for pair in guards._with_names(tree)):
         match node:
             case Call("_==_", [read, Literal(str(name))] | [Literal(str(name)), read]):
                 if guards.path_of(read, names) == "device.driver":

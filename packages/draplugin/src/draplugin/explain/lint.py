@@ -432,7 +432,8 @@ def _check_selectors(
             continue
         field = f"{path}[{index}].cel.expression"
         for name in guards.unguarded(compiled.root):
-            if not _is_always_published(name):
+            # For a misspelt name, has() would only hide the mistake.
+            if not _is_always_published(name) and not _is_misspelt(name, published):
                 text = f"{name} is read without has(); a device that lacks it aborts the allocation"
                 yield Cause(field, "UnguardedRead", text)
         yield from _check_names(field, guards.names_read(compiled.root), published)
@@ -447,6 +448,11 @@ def _is_always_published(path: str) -> bool:
 
 # `attributes` or `capacity`, and a domain -> the names that devices have in it.
 _Names = Mapping[tuple[str, str], set[str]]
+
+
+def _is_misspelt(path: str, published: _Names) -> bool:
+    match = guards.LEAF.match(path)
+    return match is not None and any(_check_names("", [(match[1], match[2], match[3])], published))
 
 
 def _published_names(devices: _Devices) -> _Names:

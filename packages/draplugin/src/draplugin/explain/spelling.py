@@ -162,7 +162,7 @@ def compared(expression: str) -> list[tuple[str, Literal]]:
         root = compile_stored(expression).root
     except (CompileError, UnavailableError):
         return []
-    pairs = (pair for node, names in guards.with_names(root) for pair in _compared(node, names))
+    pairs = (pair for node, names in guards._with_names(root) for pair in _compared(node, names))
     return list({id(pair[1]): pair for pair in pairs}.values())
 
 

@@ -197,7 +197,7 @@ class Api:
 
         With `dry_run`, the server validates the object and sets defaults but does not store it.
         """
-        body = _as_dict(body)
+        body = _with_kind(resource, _as_dict(body))
         query = [("dryRun", "All")] if dry_run else []
         return await self._call("POST", resource, _namespace(body), query=query, body=body)
 
@@ -205,7 +205,7 @@ class Api:
         self, resource: Resource, body: Readable, *, subresource: str | None = None
     ) -> Object:
         """Replace an object. Raises Conflict if its resourceVersion is outdated."""
-        body = _as_dict(body)
+        body = _with_kind(resource, _as_dict(body))
         metadata = body["metadata"]
         return await self._call(
             "PUT", resource, _namespace(body), metadata["name"], subresource, body=body
@@ -483,6 +483,11 @@ def reference(obj: Readable) -> dict[str, str]:
     fields = {**obj, **obj["metadata"]}
     names = ("apiVersion", "kind", "namespace", "name", "uid")
     return {name: str(fields[name]) for name in names if fields.get(name)}
+
+
+def _with_kind(resource: Resource, body: Object) -> Object:
+    """Add the kind to an object of resource.k8s.io, because its conversion depends on the kind."""
+    return {"kind": resource.kind, **body} if _is_dra(resource) else body
 
 
 def _as_dict(body: Readable) -> Object:

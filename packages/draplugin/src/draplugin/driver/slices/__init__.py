@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING
 
 from draplugin._deprecated import old_names
 
-from .pools import DevicePool, PoolPublisher
+from ._pools import DevicePool, PoolPublisher
 from .publisher import Publication, SlicePublisher
 from .validate import Omission, cut_string, sanitize
 

@@ -1,0 +1,1 @@
+"""The rules of the conformance suite for drivers that change their hardware."""

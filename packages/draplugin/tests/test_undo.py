@@ -209,7 +209,7 @@ async def test_a_claim_that_was_deleted_while_the_node_was_off_is_undone(
     ],
     ids=["cut", "empty", "a list", "deep", "wrong entries", "a later format"],
 )
-async def test_an_unreadable_file_is_reported_and_kept_and_lets_its_pod_end(
+async def test_an_unreadable_file_blocks_claims_until_its_pod_ends_and_is_kept(
     boot, kubelet, file, damage, caplog
 ):
     async with boot():
@@ -217,8 +217,10 @@ async def test_an_unreadable_file_is_reported_and_kept_and_lets_its_pod_end(
     damaged = damage(file.read_text())
     file.write_text(damaged)
     async with boot():
-        with pytest.raises(PrepareFailed, match="reset the claim's devices by hand"):
-            await kubelet.prepare(DRIVER, ref())
+        for claim in (ref(), ref(2)):
+            with pytest.raises(PrepareFailed, match="reset that claim's devices by hand"):
+                await kubelet.prepare(DRIVER, claim)
         await kubelet.unprepare(DRIVER, ref())
+        await kubelet.prepare(DRIVER, ref(2))
     assert "cannot undo the changes of claim default/claim-1" in caplog.text
     assert file.with_name(f"{file.name}.unreadable").read_text() == damaged

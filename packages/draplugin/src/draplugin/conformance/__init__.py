@@ -1,10 +1,11 @@
-"""A conformance suite that checks any DRA driver against the kubelet's contract.
+"""A conformance suite that checks a DRA driver against the kubelet's contract.
 
     pytest --pyargs draplugin.conformance --driver mydriver:make
 
 `make` is an async context manager that takes a `draplugin.NodeEnvironment` and runs the driver with
 it. The API server is a real one, started from `KUBEBUILDER_ASSETS` or named by
 `--driver-kubeconfig`. The kubelet is `draplugin.testing.FakeKubelet`. Each rule is one test.
+The driver has to publish a pool for its own node; the suite does not see pools for several nodes.
 
 With `--driver-hardware mydriver:hardware`, the suite also checks that `unprepare` restores the
 hardware, even after a refusal, a kill or a reboot. `hardware` takes the `NodeEnvironment`, and
@@ -12,7 +13,3 @@ returns a value that describes the hardware's state, such as a dictionary. It is
 other threads, and while the driver is not running. `--driver-parameters JSON` sets the opaque
 parameters of all claims.
 """
-
-from .harness import Harness, start_harness
-
-__all__ = ["Harness", "start_harness"]

@@ -26,6 +26,17 @@ from draplugin.testing.kubelet import RegisteredPlugin
 
 from . import _claims
 
+__all__ = [
+    "CONSUMER",
+    "POLL",
+    "TIMEOUT",
+    "BlockableCredentials",
+    "DriverFactory",
+    "Harness",
+    "eventually",
+    "start_harness",
+]
+
 T = TypeVar("T")
 DriverFactory = Callable[[NodeEnvironment], contextlib.AbstractAsyncContextManager[object]]
 TIMEOUT = 20.0
@@ -120,7 +131,9 @@ class Harness:
                 else []
             )
 
-        return await eventually(complete, "the driver published no complete pool")
+        return await eventually(
+            complete, "the driver published no complete pool for only this node"
+        )
 
     async def devices(self) -> list[tuple[str, str]]:
         """Return the pool and the name of each published device."""

@@ -91,8 +91,7 @@ class UndoLog:
             try:
                 record = _read(path)
             except _UnreadableError as error:
-                message = f"{error}; reset the claim's devices by hand, and remove that file"
-                raise Refused(message, "CorruptFile") from error
+                raise _refusal(error) from error
             entries = record.entries if record else {}
             if key not in entries:
                 self._directory.mkdir(mode=0o750, parents=True, exist_ok=True)
@@ -104,18 +103,24 @@ class UndoLog:
         return self._directory / f"{uid}{_SUFFIX}"
 
 
-def claims_in_use(store: cdi.Store, log: UndoLog | None) -> list[PreparedClaim]:
-    """Return each claim that has a CDI file or readable entries in the log, with its devices."""
-    recorded = _recorded_claims(log) if log is not None else []
+def claims_in_use(store: cdi.Store, log: UndoLog | None, *, strict: bool) -> list[PreparedClaim]:
+    """Return each claim that has a CDI file or entries in the log, with its devices.
+
+    A claim whose entries cannot be read is left out. With `strict`, Refused is raised instead,
+    because any device may be the one that this claim has changed.
+    """
+    recorded = _recorded_claims(log, strict=strict) if log is not None else []
     return list({claim.ref: claim for claim in (*recorded, *store.prepared())}.values())
 
 
-def _recorded_claims(log: UndoLog) -> list[PreparedClaim]:
+def _recorded_claims(log: UndoLog, *, strict: bool) -> list[PreparedClaim]:
     claims = []
     for path in sorted(log._directory.glob(f"*{_SUFFIX}")):
         try:
             record = _read(path)
-        except _UnreadableError:
+        except _UnreadableError as error:
+            if strict:
+                raise _refusal(error) from error
             continue
         if record:
             claims.append(record.claim)
@@ -135,6 +140,11 @@ def delete_entries(log: UndoLog, uid: str) -> None:
     # If the file returned after a power failure, its entries would be undone a second time, and
     # perhaps under the next claim of the device.
     _files.sync_directory(path.parent)
+
+
+def _refusal(error: _UnreadableError) -> Refused:
+    message = f"{error}; reset that claim's devices by hand, and remove the file"
+    return Refused(message, "CorruptFile")
 
 
 def _encode(claim: Claim, entries: dict[str, Any]) -> bytes:

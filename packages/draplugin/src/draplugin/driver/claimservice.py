@@ -275,7 +275,8 @@ class ClaimService:
                     "delete that claim's pod",
                     "DeviceInUse",
                 )
-        return {other.ref: other.devices for other in claims_in_use(self._store, self._undo)}
+        others = claims_in_use(self._store, self._undo, strict=True)
+        return {other.ref: other.devices for other in others}
 
 
 async def _read(request: Awaitable[Object], text: str) -> Object | None:

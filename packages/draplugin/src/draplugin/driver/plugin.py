@@ -230,7 +230,9 @@ class Plugin:
     def _orphans(self) -> OrphanCollector:
         return OrphanCollector(
             self._api,
-            prepared=lambda: [claim.ref for claim in claims_in_use(self.store, self._undo)],
+            prepared=lambda: [
+                claim.ref for claim in claims_in_use(self.store, self._undo, strict=False)
+            ],
             busy=self._claims.queue.busy,
             unprepare=self._claims.unprepare_if,
         )

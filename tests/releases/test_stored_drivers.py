@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from draplugin import ClaimRef, Hook, NetDevice, NodeEnvironment, UndoLog, cdi
+from draplugin.driver.slices import _ownership as ownership
 
 DRIVER = "lamps.example.com"
 CLAIM = ClaimRef("games", "lamp", "claim-uid")
@@ -33,3 +34,14 @@ def test_a_cdi_file_has_its_hooks_groups_and_network_devices(root) -> None:
     assert device.hooks == (hook,)
     assert device.additional_gids == (20,)
     assert device.net_devices == (NetDevice("can0", "bus"),)
+
+
+@pytest.mark.parametrize(("name", "value"), [("asked", "asked"), ("answered", "0a1b2c3d4e5f-7")])
+def test_a_slice_has_its_owner_and_its_question_or_answer(root, name, value) -> None:
+    slice_ = json.loads((root / "slices.json").read_text())[name]
+    assert slice_["metadata"]["labels"] == {f"{DRIVER}/pool-owner": "usb"}
+    assert slice_["metadata"]["annotations"] == {f"{DRIVER}/in-use": value}
+    assert ownership.owner_of(slice_) == "usb"
+    assert ownership.is_asked(slice_) == (name == "asked")
+    slice_["metadata"]["resourceVersion"] = "1"
+    assert ownership.observe(None, slice_, 0, at_start=False).is_deletable == (name == "answered")

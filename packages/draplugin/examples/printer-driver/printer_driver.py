@@ -81,6 +81,9 @@ class Addresses:
         for allocation in claim.allocations:
             if allocation.device not in printers:
                 raise Refused(f"add the printer {allocation.device} to the ConfigMap printers")
+            # The plugin does not notice if an outdated pool offers the printer a second time.
+            if allocation.pool != allocation.device:
+                raise Refused(f"the pool {allocation.pool} is outdated; create the claim again")
             request = allocation.request.partition("/")[0].upper().replace("-", "_")
             env = {f"PRINTER_{request}": printers[allocation.device].address}
             prepared.append(Prepared(allocation.device, allocation.pool, env=env))

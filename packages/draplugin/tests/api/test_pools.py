@@ -184,6 +184,20 @@ async def test_a_named_owner_adopts_its_unmarked_pool_and_reports_that_of_anothe
     assert await slices_of(client, driver) == [adopted]
 
 
+async def test_a_named_owner_replaces_the_slice_of_a_go_controller_and_keeps_out_a_second_owner(
+    client, driver
+):
+    pool = {"name": "lobby", "generation": 7, "resourceSliceCount": 1}
+    spec = {"driver": driver, "allNodes": True, "pool": pool}
+    await client.create(RESOURCESLICES, {"metadata": {"generateName": "go-"}, "spec": spec})
+    async with PoolPublisher(client, driver, owner="first") as first:
+        await first.publish({"lobby": EVERYWHERE})
+    async with PoolPublisher(client, driver, owner="second") as second:
+        second.set_pools({"lobby": DevicePool([], all_nodes=True, prefix=f"other-{driver}")})
+        await until(lambda: "the owner first" in second.publications["lobby"].problem)
+    assert list(await by_name(client, driver)) == [f"lobby-{driver}"]
+
+
 async def test_the_pools_of_other_owners_are_not_even_asked_about(client, driver, node):
     scopes = {
         "usb": {"node": node, "owner": "usb"},

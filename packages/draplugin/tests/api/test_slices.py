@@ -227,16 +227,14 @@ async def test_two_instances_do_not_overwrite_each_other_without_a_pause(
 
 
 async def test_a_renamed_pool_replaces_the_old_one_and_two_pools_with_one_prefix_are_reported(
-    client, driver, node, monkeypatch
+    client, driver, node
 ):
-    hurry_cleanup(monkeypatch)
-    async with SlicePublisher(client, driver, node, "old") as old:
+    async with SlicePublisher(client, driver, node, "old") as old, asyncio.timeout(45):
         await old.publish([Device("a")])
-    async with SlicePublisher(client, driver, node, "new") as new:
-        await new.publish([Device("a")])
-        assert [it["spec"]["pool"]["name"] for it in await slices_of(client, driver)] == ["new"]
-        async with old:
+        async with SlicePublisher(client, driver, node, "new") as new:
+            await new.publish([Device("a")])
             await until(lambda: "its own prefix" in old.publication.problem)
+            assert [it["spec"]["pool"]["name"] for it in await slices_of(client, driver)] == ["new"]
 
 
 async def test_a_new_version_deletes_the_pools_that_it_does_not_publish(

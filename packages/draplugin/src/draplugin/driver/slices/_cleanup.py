@@ -20,6 +20,8 @@ from ._objects import pool_name_of
 from ._scope import Scope
 
 _log = logging.getLogger(__name__)
+# Seconds by which a timer may fire early. A simulated clock would never advance by that remainder.
+_TIMER_ERROR = 0.001
 
 
 class Cleanup(BackgroundTask):
@@ -34,6 +36,8 @@ class Cleanup(BackgroundTask):
         self._is_own = is_own
         self._is_enabled = False
         self._sightings: dict[str, ownership.Sighting] = {}
+        # The names of the deleted slices. Whoever creates such a slice again still needs it.
+        self._deleted: set[str] = set()
         self._spread = random.uniform(1.0, 1.5)  # noqa: S311 - spreading load, not a secret
         self._wake = asyncio.Event()
         scope.watch.subscribe(lambda _: self._wake.set())
@@ -52,7 +56,7 @@ class Cleanup(BackgroundTask):
         while True:
             self._wake.clear()
             due, slice_ = min(self._schedule(), key=lambda step: step[0], default=(None, {}))
-            if due is not None and due <= asyncio.get_running_loop().time():
+            if due is not None and due - asyncio.get_running_loop().time() < _TIMER_ERROR:
                 await self._act(slice_)
                 continue
             with contextlib.suppress(TimeoutError):
@@ -68,6 +72,7 @@ class Cleanup(BackgroundTask):
             if not self._is_own(pool_name_of(slice_))
             and ownership.owner_of(slice_) == self._scope.owner
             and not slice_["metadata"].get("deletionTimestamp")
+            and key_of(slice_) not in self._deleted
         }
         self._sightings = {
             uid: ownership.observe(self._sightings.get(uid), slice_, now, at_start=at_start)
@@ -90,7 +95,7 @@ class Cleanup(BackgroundTask):
         try:
             if ownership.is_unanswered(slice_, sighting):
                 await self._delete(slice_, sighting.version)
-            elif not await self._ask(slice_):
+            elif not await self._ask(slice_, sighting):
                 sighting = ownership.after_refusal(sighting)
         except (Conflict, NotFound):
             _log.debug("slice %s: changed by another client", key_of(slice_))
@@ -101,10 +106,11 @@ class Cleanup(BackgroundTask):
         now = asyncio.get_running_loop().time()
         self._sightings[uid_of(slice_)] = replace(sighting, waiting_since=now)
 
-    async def _ask(self, slice_: Object) -> bool:
+    async def _ask(self, slice_: Object, sighting: ownership.Sighting) -> bool:
         """Write the question, and return whether the server allowed that."""
+        question = ownership.with_question(slice_, keep_node=not sighting.is_deletable)
         try:
-            await self._scope.api.replace(RESOURCESLICES, ownership.with_question(slice_))
+            await self._scope.api.replace(RESOURCESLICES, question)
         except (Forbidden, Invalid) as error:
             _log.warning("cannot ask whether slice %s is in use: %s", key_of(slice_), error)
             return False
@@ -117,4 +123,5 @@ class Cleanup(BackgroundTask):
         if await self._scope.api.delete(
             RESOURCESLICES, name, uid=uid_of(slice_), resource_version=version
         ):
+            self._deleted.add(name)
             _log.info("slice %s: deleted, because no running process publishes it", name)

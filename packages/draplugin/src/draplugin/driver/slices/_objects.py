@@ -112,7 +112,7 @@ def own_device(device: Any) -> Device:
         raise ValueError(
             f"device {given.name}: a device cannot have its own selection of nodes or"
             " compatibility groups; select the nodes in a DevicePool, or write this slice with"
-            " Api.apply"
+            " Api.apply and the label DRIVER/pool-owner=manual"
         )
     return Device(
         given.name,

@@ -13,8 +13,11 @@ every idle driver would pay for it. So the new instance asks instead:
    repeated later, at growing intervals.
 3. If nobody answers, the slices are deleted, on the condition that they have not changed.
 
-The question also removes the owner reference to the Node. draplugin 0.3.0 and earlier ignore the
-annotation, but restore that reference, which counts as an answer.
+Silence proves nothing about a program that never answers, such as a Go controller. A slice is
+therefore deletable only if it existed at the publisher's start, or if it has had an answer.
+
+The question about a deletable slice also removes the owner reference to the Node. draplugin 0.3.0
+and earlier ignore the annotation, but restore that reference, which counts as an answer.
 """
 
 from __future__ import annotations
@@ -25,8 +28,8 @@ from dataclasses import dataclass, replace
 from draplugin.api.versions import Object
 from draplugin.kube.resources import resource_version_of
 
-# Seconds until the first question about a slice that existed at the start. The delay lets the other
-# publishers of this process start.
+# Seconds until the first question about a slice. The delay lets the other publishers of this
+# process start.
 FIRST_QUESTION = 5.0
 # The shortest and the longest interval between later questions, in seconds.
 QUESTION_INTERVAL = (30.0, 600.0)
@@ -42,6 +45,7 @@ class Sighting:
 
     `waiting_since` is the time of the last change or request. An inherited slice has not changed
     since the publisher's start. `is_refused` means that the server did not accept the question.
+    A deletable slice existed at the start or has had an answer.
     """
 
     version: str
@@ -49,6 +53,7 @@ class Sighting:
     waiting_since: float
     is_inherited: bool = False
     is_refused: bool = False
+    is_deletable: bool = False
 
 
 def owner_label(driver: str) -> str:
@@ -68,10 +73,14 @@ def with_owner(slice_: Object, owner: str) -> Object:
     return _with_metadata(slice_, labels={**labels, owner_label(slice_["spec"]["driver"]): owner})
 
 
-def with_question(slice_: Object) -> Object:
-    """Return a copy of the slice that asks whether a running process publishes it."""
-    others = [reference for reference in _references(slice_) if reference["kind"] != "Node"]
-    return _with_metadata(_with_use(slice_, _ASKED), ownerReferences=others)
+def with_question(slice_: Object, *, keep_node: bool = False) -> Object:
+    """Return a copy of the slice that asks whether a running process publishes it.
+
+    A slice that stays even without an answer needs `keep_node`, so that Kubernetes still deletes
+    it together with the Node.
+    """
+    references = [it for it in _references(slice_) if keep_node or it["kind"] != "Node"]
+    return _with_metadata(_with_use(slice_, _ASKED), ownerReferences=references)
 
 
 def with_answer(slice_: Object, references: list[Object]) -> Object:
@@ -81,19 +90,21 @@ def with_answer(slice_: Object, references: list[Object]) -> Object:
 
 
 def is_asked(slice_: Object) -> bool:
-    """Return whether the slice has a question that nobody has answered."""
-    has_node = any(reference["kind"] == "Node" for reference in _references(slice_))
-    return _use_of(slice_) == _ASKED and not has_node
+    """Return whether the slice's annotation is a question."""
+    return _use_of(slice_) == _ASKED
 
 
 def observe(earlier: Sighting | None, slice_: Object, now: float, *, at_start: bool) -> Sighting:
     """Return the sighting of a slice; each change of the slice starts the wait again."""
     version = resource_version_of(slice_)
+    has_answer = _use_of(slice_) not in ("", _ASKED)
     if earlier is None:
-        return Sighting(version, now, now, is_inherited=at_start)
+        is_deletable = at_start or has_answer
+        return Sighting(version, now, now, is_inherited=at_start, is_deletable=is_deletable)
     if earlier.version == version:
         return earlier
-    return Sighting(version, earlier.first_seen, now)
+    is_deletable = earlier.is_deletable or has_answer
+    return Sighting(version, earlier.first_seen, now, is_deletable=is_deletable)
 
 
 def after_refusal(sighting: Sighting) -> Sighting:
@@ -108,7 +119,8 @@ def after_refusal(sighting: Sighting) -> Sighting:
 
 def is_unanswered(slice_: Object, sighting: Sighting) -> bool:
     """Return whether the next step for this slice is its deletion, and not a question."""
-    return is_asked(slice_) or sighting.is_refused
+    has_node = any(reference["kind"] == "Node" for reference in _references(slice_))
+    return sighting.is_deletable and ((is_asked(slice_) and not has_node) or sighting.is_refused)
 
 
 def wait_before_next_step(slice_: Object, sighting: Sighting, spread: float = 1.0) -> float | None:
@@ -118,13 +130,15 @@ def wait_before_next_step(slice_: Object, sighting: Sighting, spread: float = 1.
     """
     if is_unanswered(slice_, sighting):
         return ANSWER_TIMEOUT
-    if sighting.is_inherited:
+    if is_asked(slice_) and not sighting.is_deletable:
+        return None
+    known_for = sighting.waiting_since - sighting.first_seen
+    if sighting.is_inherited or not known_for:
         return FIRST_QUESTION * spread
     if _use_of(slice_) == _process_id():
         # The pool's publisher is in this process, so the next process will have to ask.
         return None
     shortest, longest = QUESTION_INTERVAL
-    known_for = sighting.waiting_since - sighting.first_seen
     return min(max(known_for, shortest) * spread, longest)
 
 

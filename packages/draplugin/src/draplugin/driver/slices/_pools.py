@@ -63,9 +63,11 @@ class PoolPublisher(BackgroundTask):
     `owner`, a name that stays the same across restarts and upgrades, and each of its pools selects
     nodes. With both arguments, a process has its own pools beside another process on that node.
 
-    The owner's pools that no running process publishes are deleted after about a minute. The pools
-    of other owners are never changed. Nothing is written before `set_pools()` or `publish()` is
-    called, and `stop()` keeps the slices.
+    The owner's pools that no running process publishes are deleted about a minute after the start,
+    or up to 11 minutes after the end of a process that was still running. A slice with the label of
+    another owner is never changed. A named owner adopts the unlabelled slices of the pools that it
+    publishes. Nothing is written before `set_pools()` or `publish()` is called, and `stop()` keeps
+    the slices.
 
     Kubernetes deletes a pool for one node together with the Node. It deletes the other pools
     together with `deleted_with`, a cluster-scoped object such as `(DEVICECLASSES, "printer")`. A

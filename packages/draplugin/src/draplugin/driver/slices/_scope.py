@@ -5,15 +5,17 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+from collections.abc import Iterable
 
 from draplugin.api.versions import Object
 from draplugin.kube import NODES, RESOURCESLICES, Api, Reflector
 from draplugin.kube.api import selectors
 from draplugin.kube.errors import Forbidden
-from draplugin.kube.resources import Resource, uid_of
+from draplugin.kube.resources import Resource, key_of, uid_of
 
 from ..cdi import runtime_problem
-from ._ownership import owner_label
+from ._objects import pool_name_of
+from ._ownership import owner_label, owner_of
 
 _log = logging.getLogger(__name__)
 # Seconds to wait for the watch to deliver a write. A list costs as much as all pools together.
@@ -30,9 +32,9 @@ class Scope:
         self.api = api
         self.node = node
         self.owner = owner
-        self.fields = f"spec.driver={driver}" + (f",spec.nodeName={node}" if node else "")
+        self._fields = f"spec.driver={driver}" + (f",spec.nodeName={node}" if node else "")
         self._labels = f"{owner_label(driver)}={owner}" if owner else None
-        self.watch = Reflector(api, RESOURCESLICES, None, self._labels, self.fields)
+        self.watch = Reflector(api, RESOURCESLICES, None, self._labels, self._fields)
         self.writing = asyncio.Lock()
         #: Why a node's container runtime may ignore the devices of claims, by node.
         self.runtime_problems: dict[str, str] = {}
@@ -40,6 +42,48 @@ class Scope:
         self._uids: dict[tuple[Resource, str], str | None] = {}
         self._changed = asyncio.Event()
         self.watch.subscribe(lambda _: self._changed.set())
+        # The owner's slices at the start by name, except names that this publisher has used.
+        self._inherited: dict[str, tuple[str, ...]] = {}
+        self._has_started = False
+        self.watch.subscribe_to_lists(self._record_start)
+        self._unwatched: list[Object] = []
+        self._unwatched_at = float("-inf")
+
+    def _record_start(self) -> None:
+        if not self._has_started:
+            self._has_started = True
+            self._inherited = {
+                name: _identity(slice_)
+                for name, slice_ in self.watch.items.items()
+                if owner_of(slice_) == self.owner
+            }
+
+    def may_take_over(self, slice_: Object) -> bool:
+        """Return whether a pool that needs the name of this slice may delete the slice.
+
+        Only the instance that started later may do so, and only until it has used the name. Two
+        instances therefore cannot keep taking a name from each other. The UID is not compared,
+        because the other instance can be quicker to create its slice again.
+        """
+        return self._inherited.get(key_of(slice_)) == _identity(slice_)
+
+    def mark_used(self, slices: Iterable[Object]) -> None:
+        """Record that these slices are in a pool of this publisher."""
+        for slice_ in slices:
+            self._inherited.pop(key_of(slice_), None)
+
+    async def unwatched_slices(self, after: float) -> list[Object]:
+        """Return the slices that the watch misses because of their label.
+
+        They come from a list that was requested after this time of the event loop, so that all
+        pools that wait for `writing` share one list.
+        """
+        if self.owner and self._unwatched_at <= after:
+            now = asyncio.get_running_loop().time()
+            listed = await self.api.list(RESOURCESLICES, field_selector=self._fields)
+            self._unwatched = [slice_ for slice_ in listed if owner_of(slice_) != self.owner]
+            self._unwatched_at = now
+        return self._unwatched
 
     async def slices_since(self, version: str | None) -> tuple[list[Object], str]:
         """Return the slices in a state that includes this resource version, and such a version.
@@ -48,7 +92,7 @@ class Scope:
         """
         if version is not None and await self._watch_includes(version):
             return list(self.watch.items.values()), version
-        query = selectors(self._labels, self.fields)
+        query = selectors(self._labels, self._fields)
         listed, listed_version = await self.api.list_with_version(RESOURCESLICES, query=query)
         return listed, version or listed_version
 
@@ -88,3 +132,8 @@ class Scope:
         if problem and problem != self.runtime_problems.get(name):
             _log.warning("%s", problem)
         self.runtime_problems[name] = problem
+
+
+def _identity(slice_: Object) -> tuple[str, ...]:
+    spec = slice_["spec"]
+    return spec["driver"], spec.get("nodeName") or "", pool_name_of(slice_), owner_of(slice_)

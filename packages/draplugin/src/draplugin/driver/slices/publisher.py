@@ -158,13 +158,14 @@ class _PoolWriter(BackgroundTask):
 
     async def _attempt(self) -> bool:
         """Publish once and return whether that succeeded."""
+        started = asyncio.get_running_loop().time()
         try:
             async with self._scope.writing:
                 await self._answer()
                 revision = self._revision
                 if not revision:
                     return True
-                publication = await self._sync()
+                publication = await self._sync(started)
         except ApiError as error:
             self._failed(error)
             return False
@@ -202,15 +203,20 @@ class _PoolWriter(BackgroundTask):
             stored = await self._api.replace(RESOURCESLICES, body)
             self._written_version = resource_version_of(stored)
 
-    async def _sync(self) -> Publication:
-        """Plan and write until the server's slices match the desired devices."""
+    async def _sync(self, since: float) -> Publication:
+        """Plan and write until the server's slices match the desired devices.
+
+        `since` is the time after which the slices of other owners must have been read.
+        """
         for _ in range(MAX_PASSES):
             pool = self.pool
             desired, omissions = self._valid_devices()
             counters = self._counters
             is_published = self._is_published()
             chunks = None if desired is None else split(desired, self._max_devices)
-            current = self._of_pool(await self._current())
+            visible = await self._current()
+            current = self._of_pool(visible)
+            self._scope.mark_used(current)
             owner = await self._owner() if chunks is not None else None
             if pool != self.pool:
                 continue
@@ -222,6 +228,12 @@ class _PoolWriter(BackgroundTask):
                 last_writes=dict(self._last_writes),
                 counters=counters,
             )
+            # An interrupted adoption can leave unlabelled slices even if none has to be created.
+            if writes.creates or not self._published_revision:
+                visible = [*visible, *await self._scope.unwatched_slices(since)]
+            if chunks is not None and await self._adopt(visible):
+                since = asyncio.get_running_loop().time()
+                continue
             if not writes:
                 names = {key_of(slice_) for slice_ in current}
                 fields = (
@@ -250,7 +262,9 @@ class _PoolWriter(BackgroundTask):
         self._wake.set()
 
     def _of_pool(self, slices: Iterable[Object]) -> list[Object]:
-        return [slice_ for slice_ in slices if pool_name_of(slice_) == self.pool.name]
+        """Return the slices that belong to this pool and to this owner."""
+        own = (self.pool.name, self._scope.owner)
+        return [slice_ for slice_ in slices if (pool_name_of(slice_), owner_of(slice_)) == own]
 
     def _valid_devices(self) -> tuple[tuple[Device, ...] | None, tuple[Omission, ...]]:
         if self._desired is None:
@@ -269,39 +283,52 @@ class _PoolWriter(BackgroundTask):
             try:
                 await self._put(body, self._api.create(RESOURCESLICES, body))
             except AlreadyExists:
-                await self._check_ownership(key_of(body))
+                await self._free_name(key_of(body))
 
-    async def _check_ownership(self, name: str) -> None:
-        """Raise Conflict if the slice belongs to another driver, node, pool or owner."""
+    async def _free_name(self, name: str) -> None:
+        """Delete or adopt the slice with a name that the pool needs, or raise Conflict."""
         try:
             slice_ = await self._api.get(RESOURCESLICES, name)
         except NotFound:
+            return
+        pool = pool_name_of(slice_)
+        if pool != self.pool.name and self._scope.may_take_over(slice_):
+            with contextlib.suppress(Conflict):
+                await self._api.delete(RESOURCESLICES, name, uid=uid_of(slice_))
+                _log.info("slice %s: taken over from pool %s", name, pool)
             return
         driver = slice_["spec"].get("driver")
         node = slice_["spec"].get("nodeName") or ""
         if (driver, node) != (self.pool.driver, self.pool.node):
             place = f"on node {node}" if node else "for several nodes"
             raise Conflict(f"slice {name} belongs to driver {driver} {place}")
-        if (pool := pool_name_of(slice_)) != self.pool.name:
+        if pool != self.pool.name:
             raise Conflict(
-                f"slice {name} belongs to pool {pool}; unless that pool is about to be deleted,"
+                f"slice {name} belongs to pool {pool}; delete the slice if that pool is gone, or"
                 " give each pool its own prefix, which is not another one followed by a number"
             )
-        owner = owner_of(slice_)
-        if self._scope.owner and not owner:
-            await self._adopt()
-        elif self._scope.owner not in ("", owner):
-            raise Conflict(
-                f"slice {name} belongs to the owner {owner}; give the pool another name, or delete"
-                " the slice if that owner is gone"
-            )
+        await self._adopt([slice_])
 
-    async def _adopt(self) -> None:
-        """Give the pool's slices that have no named owner to this owner, so that it sees them."""
-        listed = await self._api.list(RESOURCESLICES, field_selector=self._scope.fields)
-        for slice_ in self._of_pool(listed):
-            if not owner_of(slice_):
-                await self._replace_metadata(with_owner(slice_, self._scope.owner))
+    async def _adopt(self, slices: Iterable[Object]) -> bool:
+        """Label the pool's slices that lack this owner's label, and return whether any did.
+
+        Raises Conflict if one has the label of another owner: the scheduler cannot use a pool that
+        two owners write.
+        """
+        foreign = [
+            slice_
+            for slice_ in slices
+            if pool_name_of(slice_) == self.pool.name and owner_of(slice_) != self._scope.owner
+        ]
+        for slice_ in filter(owner_of, foreign):
+            raise Conflict(
+                f"slice {key_of(slice_)} of pool {self.pool.name} belongs to the owner"
+                f" {owner_of(slice_)}; give the pool another name, or delete the slice if that"
+                " owner is gone"
+            )
+        for slice_ in foreign:
+            await self._replace_metadata(with_owner(slice_, self._scope.owner))
+        return bool(foreign)
 
     async def _put(self, body: Object, request: Awaitable[Object]) -> None:
         name = key_of(body)
@@ -380,8 +407,12 @@ class SlicePublisher(_PoolWriter):
     `pool` is the name of the pool, by default the node's name, and `prefix` is the name of its
     first slice. A driver that never taints a device can raise `max_devices`, the size of a slice,
     to 128. Nothing is published before `set_devices()` or `publish()` is called. `stop()` keeps the
-    slices. The driver's other pools on this node are deleted after about a minute, unless a running
-    process publishes them or they have a named owner.
+    slices.
+
+    The driver's other slices that are on this node at the start are deleted after about a minute,
+    unless a running draplugin process publishes them or they have the label `DRIVER/pool-owner`.
+    If their process ends later, the deletion takes up to 11 minutes. A slice that another kind of
+    program creates after the start stays.
 
     For several pools, use `PoolPublisher`. A SlicePublisher for each pool works too, in any order.
     Each then needs a `pool` and a `prefix` that are unique in the cluster.

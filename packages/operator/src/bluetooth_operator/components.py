@@ -127,6 +127,7 @@ class Components:
             allocated=self._clients.allocations.claims(),
             refused_devices=self._kubelet.refused_devices(),
             awaiting_rumble=self._kubelet.awaiting_rumble(),
+            awaiting_hidraw=self._kubelet.awaiting_hidraw(),
             batteries=self.batteries.charge,
             bond_key=self._keyring.current,
             failures=self.dispatcher.runner.failures(),

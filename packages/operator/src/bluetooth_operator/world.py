@@ -14,7 +14,7 @@ from typing import Any, TypeVar, cast
 
 from bluezclient import Adapter, Address, Battery, Prompt, SeenDevice, State
 from draplugin import Taint
-from uinputrelay import NodeState, Observed, PeripheralState
+from uinputrelay import HidrawState, NodeState, Observed, PeripheralState
 
 from .claims.prepared import PreparedController
 from .kinds.adapter import NO_PRIVACY
@@ -320,6 +320,8 @@ class World:
     # The controllers for which a claim with rumble is being prepared. A controller can stay listed
     # until that claim is unprepared.
     awaiting_rumble: frozenset[Address] = frozenset()
+    # The controllers for which a claim with a hidraw device is being prepared.
+    awaiting_hidraw: frozenset[Address] = frozenset()
     # The paths of the CDI files that cannot be parsed, so that their devices are unknown.
     corrupt_files: tuple[str, ...] = ()
     # The paths of the CDI files that liken's Go operator has written, by device name.
@@ -476,6 +478,11 @@ class World:
         """
         nodes = self.relay_state(address).nodes
         return tuple(node for node in nodes if node.path is not None and not node.replaced)
+
+    def hidraw(self, address: Address) -> HidrawState | None:
+        """Return a controller's filtered hidraw device, or None if the relay has none for it."""
+        state = self.relay_state(address).hidraw
+        return state if state is not None and state.path else None
 
     def relay_state(self, address: Address) -> PeripheralState:
         """Return the virtual input devices, error and idle state that the relay lists for a device.

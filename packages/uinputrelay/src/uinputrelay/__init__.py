@@ -8,6 +8,7 @@ if TYPE_CHECKING:
     from .checks import InvalidValueError
     from .client import Client, SupersededError
     from .engine import Engine
+    from .hidraw._filter import has_hidraw
     from .lights import Lights
     from .mirrors._spec import can_rumble
     from .mirrors._split import main_part
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
         DesiredNode,
         DesiredPeripheral,
         DesiredState,
+        HidrawState,
         NodeState,
         Observed,
         PeripheralState,
@@ -30,12 +32,13 @@ else:
         "checks": ("InvalidValueError",),
         "client": ("Client", "SupersededError"),
         "engine": ("Engine",),
+        "hidraw._filter": ("has_hidraw",),
         "lights": ("Lights",),
         "mirrors._spec": ("can_rumble",),
         "mirrors._split": ("main_part",),
         "model": (
             *("Axis", "DesiredNode", "DesiredPeripheral", "DesiredState", "NodeState", "Observed"),
-            *("PeripheralState", "ReservedNumber", "largest"),
+            *("HidrawState", "PeripheralState", "ReservedNumber", "largest"),
         ),
         "snapshot": ("AbsInfo", "Snapshot"),
     }
@@ -61,6 +64,7 @@ __all__ = [
     "DesiredPeripheral",
     "DesiredState",
     "Engine",
+    "HidrawState",
     "InvalidValueError",
     "Lights",
     "NodeState",
@@ -71,6 +75,7 @@ __all__ = [
     "SupersededError",
     "__version__",
     "can_rumble",
+    "has_hidraw",
     "largest",
     "main_part",
 ]

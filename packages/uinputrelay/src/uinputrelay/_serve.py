@@ -13,6 +13,8 @@ from .engine import Engine
 from .handover import _privileges
 from .handover._store import HANDOFF, DescriptorStore
 from .health import Health
+from .hidraw._kernellog import open_log_early
+from .inputs._addresses import listen_early
 from .inputs._discovery import udev_context
 from .mirrors import _openablenodes
 from .mirrors._udevrule import UdevRule
@@ -40,6 +42,11 @@ def serve(options: argparse.Namespace) -> int:
         store.take_over(handoff)
     listener = _listen(store, Path(options.socket), options.owner)
     store.socket(HANDOFF, lambda: listen(Path(handoff), kind=socket.SOCK_SEQPACKET)).close()
+    listen_early(store)
+    open_log_early(store)
+    # This has to come before the engine, which starts a thread for each inherited mirror with
+    # rumble. Such a thread would keep the capabilities.
+    _privileges.drop()
     record = Path(f"{options.socket}.devices")
     engine = Engine(
         phys_prefix=options.phys_prefix, hid_record=record, store=store, udev_rule=udev_rule
@@ -53,7 +60,6 @@ def serve(options: argparse.Namespace) -> int:
     daemon = Daemon(
         engine, options.socket, owner=options.owner, on_alive=report_alive, listener=listener
     )
-    _privileges.drop()
     asyncio.run(_serve_until_stopped(daemon, store.channel))
     return 0
 

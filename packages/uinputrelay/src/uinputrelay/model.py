@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
@@ -86,6 +86,9 @@ class DesiredPeripheral:
     * ``lights`` are set at each connection, and restored when they are no longer desired.
     * After ``idle_timeout`` seconds without use by a person, ``PeripheralState.idle`` is set. For
       that all input nodes are read, even if no event is forwarded. 0 turns idle detection off.
+    * With ``hidraw``, a DualSense or DualShock 4 gets a filtered hidraw device.
+    * With ``cable``, a USB device that claims the address feeds the listed nodes that it equals,
+      except nodes that can type.
     """
 
     address: str
@@ -99,6 +102,8 @@ class DesiredPeripheral:
     lights: Lights = field(default_factory=Lights, kw_only=True)
     wake_press: bool = field(default=True, kw_only=True)
     idle_timeout: int = field(default=0, kw_only=True)
+    hidraw: bool = field(default=False, kw_only=True)
+    cable: bool = field(default=False, kw_only=True)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "axes", MappingProxyType(dict(sorted(self.axes.items()))))
@@ -137,8 +142,8 @@ class ReservedNumber(NamedTuple):
 class DesiredState:
     """The whole desired state. The relay removes all mirrors that it does not contain.
 
-    ``reserved`` lists the reserved numbers of event nodes, and ``reserved_joysticks`` the reserved
-    numbers of joystick nodes (/dev/input/jsN).
+    ``reserved`` lists the reserved numbers of event nodes and of filtered hidraw devices, and
+    ``reserved_joysticks`` the reserved numbers of joystick nodes (/dev/input/jsN).
     """
 
     peripherals: tuple[DesiredPeripheral, ...] = ()
@@ -223,12 +228,29 @@ class NodeState:
 
 
 @dataclass(frozen=True)
+class HidrawState:
+    """The observed state of a filtered hidraw device.
+
+    ``path`` is empty if the device does not exist; ``error`` says why. ``device`` identifies the
+    virtual device itself, and ``reserved`` means that its number is reserved, as in ``NodeState``.
+    """
+
+    path: str = ""
+    major: int = 0
+    minor: int = 0
+    device: str = ""
+    reserved: bool = False
+    error: str = ""
+
+
+@dataclass(frozen=True)
 class PeripheralState:
     """The observed state of a desired device. Its desired nodes come first, in their order.
 
     ``error`` says why an input node of the device has no mirror yet. ``idle`` means that nobody has
     used it for its ``idle_timeout``. ``on_usb`` means that a USB device of the host claims to have
-    its address, as a gamepad on a cable does; the events of that USB device are not forwarded.
+    its address, as a gamepad on a cable does. ``on_cable`` means that this USB device feeds the
+    mirrors. ``hidraw`` is None unless a filtered hidraw device exists or has failed.
     """
 
     address: str
@@ -236,6 +258,8 @@ class PeripheralState:
     error: str = ""
     idle: bool = field(default=False, kw_only=True)
     on_usb: bool = field(default=False, kw_only=True)
+    on_cable: bool = field(default=False, kw_only=True)
+    hidraw: HidrawState | None = field(default=None, kw_only=True)
 
 
 @with_old_names
@@ -261,7 +285,12 @@ class Observed:
                     "address": peripheral.address,
                     "nodes": [_node_state_members(node) for node in peripheral.nodes],
                     "error": peripheral.error,
-                    **_present(idle=peripheral.idle, on_usb=peripheral.on_usb),
+                    **_present(
+                        idle=peripheral.idle,
+                        on_usb=peripheral.on_usb,
+                        on_cable=peripheral.on_cable,
+                        hidraw=peripheral.hidraw and asdict(peripheral.hidraw),
+                    ),
                 }
                 for peripheral in self.peripherals
             ],
@@ -315,6 +344,8 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
             rumble=peripheral.rumble,
             lights=_present(**vars(peripheral.lights)),
             idle_timeout=peripheral.idle_timeout,
+            hidraw=peripheral.hidraw,
+            cable=peripheral.cable,
         ),
         **({} if peripheral.wake_press else {"wake_press": False}),
     }
@@ -341,6 +372,8 @@ def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
         lights=_read_lights(members.get("lights", {}), f"{where}.lights"),
         wake_press=checks.boolean(members.get("wake_press", True), f"{where}.wake_press"),
         idle_timeout=_read_counter(members, "idle_timeout", where),
+        hidraw=_read_flag(members, "hidraw", where),
+        cable=_read_flag(members, "cable", where),
     )
 
 
@@ -427,6 +460,20 @@ def _read_peripheral_state(value: object, where: str) -> PeripheralState:
         checks.text(members.get("error", ""), f"{where}.error", MAX_TEXT),
         idle=_read_flag(members, "idle", where),
         on_usb=_read_flag(members, "on_usb", where),
+        on_cable=_read_flag(members, "on_cable", where),
+        hidraw=_read_hidraw(members["hidraw"], f"{where}.hidraw") if "hidraw" in members else None,
+    )
+
+
+def _read_hidraw(value: object, where: str) -> HidrawState:
+    members = checks.members(value, where)
+    return HidrawState(
+        path=_read_optional_text(members, "path", where) or "",
+        major=_read_optional_number(members, "major", where) or 0,
+        minor=_read_optional_number(members, "minor", where) or 0,
+        device=checks.text(members.get("device", ""), f"{where}.device", 64),
+        reserved=_read_flag(members, "reserved", where),
+        error=_read_optional_text(members, "error", where) or "",
     )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -41,7 +42,8 @@ class Snapshot:
     ``props`` are the INPUT_PROP_* numbers. ``types`` maps each event type of the node to its codes
     (EV_REP and EV_PWR have none), ``absinfo`` maps the codes of EV_ABS. KEY_UNKNOWN is only
     included if the device itself declares it. ``rests`` maps axes to their rest positions; it is
-    empty until the relay has found them. Snapshots are equal if all fields are.
+    empty until the relay has found them. ``features`` maps numbers to the HID feature reports that
+    the relay has copied for a filtered hidraw device. Snapshots are equal if all fields are.
     """
 
     name: str
@@ -53,6 +55,7 @@ class Snapshot:
     types: Mapping[int, tuple[int, ...]] = field(default_factory=dict)
     absinfo: Mapping[int, AbsInfo] = field(default_factory=dict)
     rests: Mapping[int, int] = field(default_factory=dict)
+    features: Mapping[int, bytes] = field(default_factory=dict, kw_only=True)
 
     def __post_init__(self) -> None:
         types = {key: tuple(sorted(set(self.types[key]))) for key in sorted(self.types)}
@@ -61,6 +64,7 @@ class Snapshot:
         object.__setattr__(self, "types", MappingProxyType(types))
         object.__setattr__(self, "absinfo", MappingProxyType(axes))
         object.__setattr__(self, "rests", MappingProxyType(dict(sorted(self.rests.items()))))
+        object.__setattr__(self, "features", MappingProxyType(dict(sorted(self.features.items()))))
         _check(self)
 
     def __eq__(self, other: object) -> bool:
@@ -81,6 +85,7 @@ class Snapshot:
         """
         members = self.to_mapping()
         members.pop("rests", None)
+        members.pop("features", None)
         members["abs"] = {
             code: [axis.minimum, axis.maximum, axis.resolution]
             for code, axis in self.absinfo.items()
@@ -141,6 +146,11 @@ class Snapshot:
                 if self.rests
                 else {}
             ),
+            **(
+                {"features": {str(number): data.hex() for number, data in self.features.items()}}
+                if self.features
+                else {}
+            ),
         }
 
     @classmethod
@@ -166,6 +176,7 @@ class Snapshot:
             types=_read_types(members.get("types", {}), f"{where}.types"),
             absinfo=_read_absinfo(members.get("abs", {}), f"{where}.abs"),
             rests=_read_rests(members.get("rests", {}), f"{where}.rests"),
+            features=_read_features(members.get("features", {}), f"{where}.features"),
         )
 
     def to_json(self) -> str:
@@ -245,6 +256,15 @@ def _read_rests(value: object, where: str) -> dict[int, int]:
         read_axis_code(key, where): checks.integer(position, f"{where}.{key}", *checks.INT32)
         for key, position in checks.members(value, where).items()
     }
+
+
+def _read_features(value: object, where: str) -> dict[int, bytes]:
+    features = {}
+    for key, text in checks.members(value, where).items():
+        if not re.fullmatch("([0-9a-f]{2})+", checks.text(text, f"{where}.{key}", 128)):
+            raise InvalidValueError(f"{where}.{key}: expected pairs of hexadecimal digits")
+        features[checks.number_key(key, where, 0, 255)] = bytes.fromhex(str(text))
+    return features
 
 
 def _capabilities(snapshot: Snapshot) -> dict[str, object]:

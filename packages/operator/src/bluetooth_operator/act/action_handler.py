@@ -227,9 +227,11 @@ class ActionHandler:
         claimed = action.claimed
         mirrors = action.mirrors
         folders = claimed.folder, claimed.numbered_folder
-        given = delivery(mirrors, claimed.parameters, action.input_kind, *folders)
+        given = delivery(
+            mirrors, claimed.parameters, action.input_kind, *folders, hidraw=action.hidraw
+        )
         annotations = {
-            **record(claimed.address, claimed.parameters, mirrors, claimed.nodes),
+            **record(claimed.address, claimed.parameters, mirrors, claimed.nodes, action.hidraw),
             **discovery_record(given, mirrors, claimed.folder, claimed.joysticks),
             **place_record(claimed.place, claimed.numbered_folder),
         }

@@ -12,10 +12,10 @@ from dataclasses import dataclass, field, replace
 
 import inputid
 from draplugin import DeviceNode
-from uinputrelay import NodeState, main_part
+from uinputrelay import HidrawState, NodeState, main_part
 
 from .input_classes import node_classes
-from .parameters import JOYDEV, NAMES, RUMBLE, UDEV, Parameters
+from .parameters import HIDRAW, JOYDEV, NAMES, RUMBLE, UDEV, Parameters
 
 # Everybody may read and write the nodes, because a container's user need not be in the host's group
 # `input`.
@@ -36,12 +36,16 @@ class Delivery:
 
 
 def delivery(
-    mirrors: Sequence[NodeState], parameters: Parameters, kind: str, *folders: str
+    mirrors: Sequence[NodeState],
+    parameters: Parameters,
+    kind: str,
+    *folders: str,
+    hidraw: HidrawState | None = None,
 ) -> Delivery:
     """Return the device nodes and udev entries that a claim gets for one controller.
 
     `kind` is the input kind of the controller. `folders` are the names of its folders in
-    /dev/input/by-request.
+    /dev/input/by-request. `hidraw` is its filtered hidraw device, if it has one.
     """
     nodes: list[DeviceNode] = []
     entries: dict[str, str] = {}
@@ -63,6 +67,9 @@ def delivery(
             # CDI has no symbolic links, so this is a second node with the same number.
             paths = (f"{BY_REQUEST}/{folder}/{name}{suffix}" for folder in folders if folder)
             nodes += (replace(node, path=path) for path in paths)
+    if hidraw is not None and HIDRAW in parameters.discovery:
+        # hidapi finds the device in sysfs, so the node needs the same name as on the host.
+        nodes.append(_node(hidraw.path, hidraw.major, hidraw.minor))
     return Delivery(tuple(nodes), entries, not parameters.host_users)
 
 

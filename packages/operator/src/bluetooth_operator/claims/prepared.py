@@ -12,7 +12,7 @@ virtual device.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping, Set
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 from dataclasses import astuple, dataclass, replace
 from functools import lru_cache
@@ -20,13 +20,13 @@ from functools import lru_cache
 from bluezclient import Address, AddressError
 from draplugin import ClaimRef, Prepared, PreparedClaim
 from draplugin.parameters import ParameterError, decode
-from uinputrelay import NodeState
+from uinputrelay import HidrawState, NodeState
 from uinputrelay.lights import PLAYERS
 
 from .. import names
 from ..kinds.formats import FORMAT, format_problem
 from .device_files_and_udev import JOYSTICK_PATH, Delivery
-from .parameters import Parameters
+from .parameters import HIDRAW, Parameters
 from .user_namespace import BY_NUMBER
 
 ADDRESS = "address"
@@ -53,7 +53,8 @@ class DeliveredNode:
 
     major: int
     minor: int
-    # The fingerprint of the mirror's snapshot, which identifies its capabilities.
+    # The fingerprint of the mirror's snapshot, which identifies its capabilities. It is "hidraw"
+    # for a filtered hidraw device.
     fingerprint: str
     # The identity of the virtual device itself; empty in a record of format 1.
     device: str = ""
@@ -76,10 +77,10 @@ class PreparedController:
     claim: ClaimRef
     address: Address
     parameters: Parameters
-    # Every event node that the claim has received since it was prepared. A running container may
-    # still use any of them.
+    # Every event node and hidraw device that the claim has received since it was prepared. A
+    # running container may still use any of them.
     nodes: tuple[DeliveredNode, ...]
-    # The device numbers of the event nodes that the claim's next container gets.
+    # The device numbers of those `nodes` that the claim's next container gets.
     numbers: frozenset[tuple[int, int]] = frozenset()
     # Why the record cannot be read; empty if it can.
     problem: str = ""
@@ -102,10 +103,11 @@ class PreparedController:
         first_of_request = (shown - 1 - self.place) % PLAYERS + 1 if shown else 1
         return first_of_request + self.place
 
-    def moved(self, mirrors: Iterable[NodeState]) -> bool:
+    def moved(self, mirrors: Iterable[NodeState], hidraw: HidrawState | None = None) -> bool:
         """Return whether a container may have a device file that no longer leads to the controller.
 
-        `mirrors` are the controller's current virtual input devices.
+        `mirrors` are the controller's current virtual input devices, and `hidraw` is its current
+        filtered hidraw device.
 
         A mirror that the relay had to create again counts as a different mirror, even if it has the
         same number. The result then stays true until the claim is unprepared. It is also true if
@@ -114,22 +116,23 @@ class PreparedController:
         If `mirrors` is empty, the relay has probably not reported them yet. The record alone then
         decides: after the mirrors have changed, it lists more nodes than the next container gets.
         """
-        present = {delivered(mirror) for mirror in mirrors}
+        present = set(_given(self.parameters, mirrors, hidraw))
         is_gone = any(not node.is_among(present) for node in self.nodes)
         return bool(self.problem) or (is_gone if present else len(self.nodes) > len(self.numbers))
 
-    def outdated(self, mirrors: Iterable[NodeState]) -> bool:
+    def outdated(self, mirrors: Sequence[NodeState], hidraw: HidrawState | None = None) -> bool:
         """Return whether the claim's CDI file lists old device files, and has to be rewritten.
 
         `mirrors` are the controller's current virtual input devices, which the claim's next
         container has to get. The result is false if `mirrors` is empty, if mirrors were only added,
         or if the record cannot be read.
         """
-        present = {delivered(mirror) for mirror in mirrors}
+        present = set(_given(self.parameters, mirrors, hidraw))
         if self.problem or not present:
             return False
         numbers = {(node.major, node.minor) for node in present}
-        return self.moved(mirrors) and (numbers != self.numbers or not present.issubset(self.nodes))
+        is_moved = self.moved(mirrors, hidraw)
+        return is_moved and (numbers != self.numbers or not present.issubset(self.nodes))
 
 
 def delivered(mirror: NodeState) -> DeliveredNode:
@@ -142,19 +145,30 @@ def delivered(mirror: NodeState) -> DeliveredNode:
     return DeliveredNode(mirror.major or 0, mirror.minor or 0, fingerprint, mirror.device)
 
 
+def _given(
+    parameters: Parameters, mirrors: Iterable[NodeState], hidraw: HidrawState | None
+) -> Iterator[DeliveredNode]:
+    """Yield the record of each event node and hidraw device that a claim gets of a controller."""
+    yield from map(delivered, mirrors)
+    if hidraw is not None and HIDRAW in parameters.discovery:
+        yield DeliveredNode(hidraw.major, hidraw.minor, HIDRAW, hidraw.device)
+
+
 def record(
     address: Address,
     parameters: Parameters,
     mirrors: Iterable[NodeState],
     earlier: Iterable[DeliveredNode] = (),
+    hidraw: HidrawState | None = None,
 ) -> dict[str, str]:
     """Return the annotations that record a prepared controller in the claim's CDI file.
 
     They contain its address, the claim's parameters, and the device files that the claim has
     received. `mirrors` are the controller's current virtual input devices, and `earlier` are the
-    device files that the claim received before the mirrors changed.
+    device files that the claim received before the mirrors changed. `hidraw` is the controller's
+    filtered hidraw device, if it has one.
     """
-    nodes = dict.fromkeys((*earlier, *(delivered(mirror) for mirror in mirrors)))
+    nodes = dict.fromkeys((*earlier, *_given(parameters, mirrors, hidraw)))
     return {
         _FORMAT: FORMAT,
         ADDRESS: address.colons,

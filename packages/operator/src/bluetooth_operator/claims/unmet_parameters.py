@@ -13,7 +13,8 @@ from uinputrelay import NodeState, can_rumble
 from uinputrelay.lights import shown_by
 
 from .device_files_and_udev import joysticks
-from .parameters import JOYDEV, RUMBLE, Lights, Parameters
+from .hidraw import gets_hidraw
+from .parameters import HIDRAW, JOYDEV, RUMBLE, Lights, Parameters
 
 
 def unmet(
@@ -24,13 +25,18 @@ def unmet(
     *,
     admin_access: bool = False,
 ) -> Iterator[str]:
-    """Yield a message for each request for joydev, rumble or lights that a controller cannot meet.
+    """Yield a message for each of a claim's requests that a controller cannot meet.
 
-    Other parameters are not checked. A message includes the remedy if there is one. `kind` is the
-    input kind of the controller, such as "gamepad".
+    Only joydev, hidraw, rumble and lights are checked. A message includes the remedy if there is
+    one. `kind` is the input kind of the controller, such as "gamepad".
     """
     if JOYDEV in asked.discovery:
         yield from _joydev(address, joysticks(mirrors, kind))
+    if HIDRAW in asked.discovery and not gets_hidraw(asked, mirrors):
+        yield (
+            f"Controller {address} has no hidraw device, because it is not a DualSense or a"
+            " DualShock 4."
+        )
     if admin_access:
         if asked.feedback or asked.lights != Lights():
             yield (

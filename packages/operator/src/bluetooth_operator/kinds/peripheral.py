@@ -27,6 +27,8 @@ class PeripheralSpec:
     idle_timeout_seconds: int | None = renamed("idleTimeoutSeconds", None)
     # If this is empty, the operator determines the kind of the device.
     input_kind: str = renamed("inputKind", "")
+    # Whether pods get the device's input while it is on a USB cable of its node.
+    use_cable: bool = renamed("useCable", False)
 
 
 @dataclass(frozen=True, slots=True)

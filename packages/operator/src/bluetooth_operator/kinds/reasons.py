@@ -53,6 +53,7 @@ class Reason(StrEnum):
     NOT_AN_INPUT_DEVICE = "NotAnInputDevice"
     INPUT_NODE_MISSING = "InputNodeMissing"
     ON_USB_CABLE = "OnUsbCable"
+    CONNECTED_BY_CABLE = "ConnectedByCable"
     NO_EVENTS = "NoEvents"
     RELAY_UNAVAILABLE = "RelayUnavailable"
     RELAY_ERROR = "RelayError"

@@ -17,7 +17,7 @@ from prometheus_client.registry import Collector
 from ..kinds.conditions import seconds
 from ..kinds.peripheral import LastBattery
 from ..plan.controllers.battery import battery, last_battery
-from ..plan.controllers.controller import Controller, controllers, is_connected
+from ..plan.controllers.controller import Controller, controllers, is_reachable
 from ..plan.radios.node_problem import node_problem
 from ..world import World
 
@@ -217,7 +217,7 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
         "bluetooth_peripheral_connected",
         "1 if the controller is connected",
         PERIPHERAL,
-        _per_controller(is_connected),
+        _per_controller(is_reachable),
     ),
     (
         "bluetooth_peripheral_flapping",

@@ -35,7 +35,7 @@ from .claims.tolerations import has_expired
 from .controllers.battery import battery, last_battery, recorded_battery
 from .controllers.blocking import awaits_restart
 from .controllers.connected_condition import connected_condition
-from .controllers.controller import Controller, controllers, is_connected, last_connected_at
+from .controllers.controller import Controller, controllers, is_reachable, last_connected_at
 from .controllers.descriptions import classes_of, input_kind_of
 from .controllers.devices_delaying_restart import devices_in_use
 from .controllers.le_repairs import has_failed
@@ -194,7 +194,7 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         device_name=(device.name if device else None) or known.device_name,
         adapter=controller.adapter.dashes,
         node=world.node,
-        connected=is_connected(world, controller),
+        connected=is_reachable(world, controller),
         bonded=bool(controller.bonded),
         battery=battery(world, device),
         last_battery=last_battery(world, controller),
@@ -304,7 +304,7 @@ def _radio_fault(world: World, controller: Controller) -> tuple[Reason, str] | N
 
 def _when_claimable(world: World, controller: Controller) -> str:
     """Return the message for a Ready device, which says when a pod can claim it."""
-    if is_connected(world, controller) or not world.taints_supported:
+    if is_reachable(world, controller) or not world.taints_supported:
         return "A pod can claim the device."
     if has_expired(world, controller.address.dashes):
         return "A pod can claim the device when it is connected. A claim's toleration has run out."

@@ -56,6 +56,11 @@ class EventLoop:
         self._handlers[fd] = handler
         self._epoll.register(fd, select.EPOLLIN)
 
+    def unwatch(self, fd: int) -> None:
+        """Stop calling the handler of ``fd``."""
+        del self._handlers[fd]
+        self._epoll.unregister(fd)
+
     def set_looking(self, is_looking: bool) -> None:
         """Enable or disable the periodic calls of ``on_look``. A running timer is not restarted."""
         self._look_due = min(self._look_due, self._clock() + LOOK) if is_looking else NEVER
@@ -79,7 +84,8 @@ class EventLoop:
         """
         until_due = min(self._reconcile_due, self._look_due) - self._clock()
         for fd, _ in self._epoll.poll(max(0, min(timeout, until_due)), len(self._handlers)):
-            self._handlers[fd]()
+            if fd in self._handlers:  # an earlier handler can have removed it
+                self._handlers[fd]()
         now = self._clock()
         if self._look_due <= now:
             self._look_due = now + LOOK

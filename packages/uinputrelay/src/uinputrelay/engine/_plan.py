@@ -185,10 +185,14 @@ def with_rests(stored: Snapshot, own: Snapshot) -> Snapshot:
     """Return the client's snapshot ``stored``, with the rest positions of the relay's ``own``.
 
     The client's snapshot contains what the device first reported. The rest positions that the relay
-    has found since then take precedence, because the client may not have stored them yet.
+    has found since then take precedence, because the client may not have stored them yet. The same
+    applies to the feature reports that the relay has copied.
     """
     rests = own.rests or stored.rests
-    return stored if rests == stored.rests else replace(stored, rests=rests)
+    features = own.features or stored.features
+    if (rests, features) == (stored.rests, stored.features):
+        return stored
+    return replace(stored, rests=rests, features=features)
 
 
 def _free_index(nodes: Mapping[MirrorId, Node], new: MirrorId, index: int) -> int:

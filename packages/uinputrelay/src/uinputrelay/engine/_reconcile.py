@@ -37,8 +37,10 @@ from ..mirrors._udevrule import UdevRule
 from ..mirrors._uinput import UINPUT, Mirror
 from ..model import DesiredPeripheral, DesiredState, MirrorId, NodeState, Observed, PeripheralState
 from ..snapshot import Snapshot
+from ._cables import Cables
 from ._eventloop import IMMEDIATELY, RETRY, EventLoop
 from ._factory import MirrorFactory
+from ._hidraw import HidrawDevices
 from ._idle import IdleDevices
 from ._kept import KeptInputs, KeptMirrors, keep_desired, restore_desired
 from ._node import MirroredNode
@@ -121,6 +123,11 @@ class Engine:
         self._leds = Leds(self._store, self._loop.schedule, clock)
         for fd in self._discovery.fds:
             self._loop.watch(fd, self._handle_udev_events)
+        self._cables = Cables(self._nodes, hides=udev_rule is not None)
+        # This comes before the mirrors, which would discard these entries of the store.
+        self._hidraw = HidrawDevices(
+            phys_prefix, self._nodes, self._store, self._loop, self._call_soon
+        )
         self._continue(kept_mirrors)
 
     def _continue(self, kept_mirrors: KeptMirrors) -> None:
@@ -153,7 +160,8 @@ class Engine:
         keep_desired(self._store, desired)
         if self._udev_rule is not None:
             self._udev_rule.set_shared(
-                peripheral.address for peripheral in desired.peripherals if not peripheral.exclusive
+                (item.address for item in desired.peripherals if not item.exclusive),
+                (item.address for item in desired.peripherals if item.exclusive and item.cable),
             )
         # A new thread could forward an event before the wake press that has to precede it.
         with self._resuming(may_resume=False):
@@ -212,6 +220,7 @@ class Engine:
 
         A mirror continues to exist if another process, such as the relay's parent, has it open.
         """
+        self._hidraw.close()
         for node in sorted(self._nodes.values(), key=lambda node: node.part_of is not None):
             # Second mirrors are closed last, because their main nodes release keys on them.
             node.close()
@@ -342,10 +351,12 @@ class Engine:
         self._detach_absent(present)
         logged = self._errors
         self._errors = {}
+        wired = self._cables.choose(self._desired.peripherals, input_nodes, self._found)
         known = {mirror_id: node.facts() for mirror_id, node in self._nodes.items()}
         attached = attached_inputs(self._desired, known, self._kept_inputs.attached())
         found = {
-            peripheral.address: self._find(peripheral, input_nodes, attached)
+            peripheral.address: wired.get(peripheral.address)
+            or self._find(peripheral, input_nodes, attached)
             for peripheral in self._desired.peripherals
         }
         options = {"mirror_unlisted": self._mirror_unlisted, "offers_rumble": IS_INSTALLED}
@@ -355,6 +366,9 @@ class Engine:
             self._loop.schedule(delay)
         complete = self._set_nodes(planned)
         self._read_inputs(planned)
+        self._cables.recover(self._desired.peripherals, found)
+        # This comes before the lights, because the reset of a gamepad repeats the present ones.
+        complete &= self._hidraw.update(self._desired)
         self._set_lights()
         self._retry_failed(logged, complete=complete)
         # A node that this pass has attached was matched with its new snapshot already.
@@ -387,6 +401,10 @@ class Engine:
             Found(input_node, found and as_listed(found), self._snapshots.age(input_node))
             for input_node, found in snapshots
         ]
+
+    def _found(self, peripheral: DesiredPeripheral, input_node: InputNode) -> Found:
+        snapshot = self._snapshot(peripheral, input_node)
+        return Found(input_node, snapshot, self._snapshots.age(input_node))
 
     def _snapshot(self, peripheral: DesiredPeripheral, input_node: InputNode) -> Snapshot | None:
         """Return the snapshot of an input node, or None while it cannot be read."""
@@ -485,6 +503,8 @@ class Engine:
             self._errors.get(peripheral.address, ""),
             idle=bool(self._idle.among([peripheral])),
             on_usb=peripheral.address in self._on_usb,
+            on_cable=self._cables.is_used(peripheral.address),
+            hidraw=self._hidraw.state(peripheral.address),
         )
 
     def _node_state(self, node: MirroredNode) -> NodeState:

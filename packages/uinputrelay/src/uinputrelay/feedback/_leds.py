@@ -34,6 +34,16 @@ def folder_of(node: InputNode) -> Path:
     return Path(node.sysfs_path).parent.parent.parent / "leds"
 
 
+def repaint(folder: Path) -> None:
+    """Make the driver send the state of its LEDs again, after a program has set other lights.
+
+    Raises OSError.
+    """
+    for pattern in ("*:rgb:indicator/multi_intensity", "*/brightness"):
+        for file in sorted(folder.glob(pattern)):
+            file.write_text(restoring(pattern, file.read_text().strip()))
+
+
 class Leds:
     """Sets the LEDs of devices through sysfs, and restores their original values afterwards.
 

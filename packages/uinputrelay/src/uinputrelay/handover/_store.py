@@ -136,6 +136,15 @@ class DescriptorStore:
         self.keep(name, created.fileno())
         return created
 
+    def open_early(self, name: str, open_descriptor: Callable[[], int]) -> None:
+        """Open and store a descriptor, unless it is inherited. It then counts as inherited.
+
+        This is for descriptors that need privileges, which the relay drops before it uses them.
+        """
+        if name not in self.inherited:
+            self.inherited[name] = Kept(open_descriptor())
+            self.keep(name, self.inherited[name].fd)
+
     def take_over(self, path: str) -> None:
         """Inherit all descriptors from the relay that listens on ``path``, and end that relay.
 

@@ -40,6 +40,7 @@ _KERNEL_GROUP = 1
 _RECEIVE_BUFFER = 8 << 20  # bytes
 _SO_RCVBUFFORCE = 33  # include/uapi/asm-generic/socket.h
 _MAX_EVENT = 8192  # bytes; the kernel's limit for the properties is 2048
+_SOCKET = "HID events"  # its name in the descriptor store
 _SYSFS = Path("/sys")
 _BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
 
@@ -77,7 +78,7 @@ class HidDevices:
         sysfs: Path = _SYSFS,
         store: DescriptorStore | None = None,
     ) -> None:
-        self._socket = (store or DescriptorStore()).socket("HID events", _listen)
+        self._socket = (store or DescriptorStore()).socket(_SOCKET, _listen)
         self._sysfs = sysfs
         self._record = record
         self._added = _read(record) if record is not None else {}
@@ -159,6 +160,11 @@ def read_event(event: bytes) -> dict[str, str]:
     """Return the properties of a message of the kernel: ``add@/devices/...``, then KEY=VALUE."""
     _, *properties = event.decode("utf-8", "replace").split("\0")
     return dict(text.split("=", 1) for text in properties if "=" in text)
+
+
+def listen_early(store: DescriptorStore) -> None:
+    """Open the socket of ``HidDevices`` while the process may still enlarge its buffer."""
+    store.open_early(_SOCKET, lambda: _listen().detach())
 
 
 def _listen() -> socket.socket:

@@ -10,14 +10,24 @@ from __future__ import annotations
 
 import logging
 import os
+import re
 import stat
 from pathlib import Path
+
+from ..hidraw._device import NUMBERS as HIDRAW_MINORS
 
 _log = logging.getLogger(__name__)
 
 MAJOR = 13
 # The minors of joydev, of evdev, and the dynamic minors of both (drivers/input/input.c).
 MINORS = (*range(16), *range(64, 96), *range(256, 1024))
+_DRIVERS = Path("/proc/devices")
+
+
+def _hidraw_numbers() -> list[tuple[int, int]]:
+    """Return the numbers that filtered hidraw devices can get. The kernel chooses their major."""
+    majors = re.findall(r"^ *(\d+) hidraw$", _DRIVERS.read_text(), re.MULTILINE)
+    return [(int(major), minor) for major in majors for minor in HIDRAW_MINORS]
 
 
 def create(folder: Path) -> None:
@@ -28,9 +38,9 @@ def create(folder: Path) -> None:
         folder.chmod(0o700)
         present = {path.name for path in folder.iterdir()}
         os.umask(0)
-        for minor in MINORS:
-            if (name := f"{MAJOR}:{minor}") not in present:
-                os.mknod(folder / name, stat.S_IFCHR | 0o666, os.makedev(MAJOR, minor))
+        for major, minor in (*((MAJOR, minor) for minor in MINORS), *_hidraw_numbers()):
+            if (name := f"{major}:{minor}") not in present:
+                os.mknod(folder / name, stat.S_IFCHR | 0o666, os.makedev(major, minor))
     except OSError as error:
         _log.warning("containers in a user namespace cannot open the mirrors: %s", error)
     finally:

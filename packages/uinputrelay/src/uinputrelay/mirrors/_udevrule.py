@@ -15,7 +15,7 @@ import hashlib
 import logging
 import time
 from collections.abc import Iterable
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 import pyudev
@@ -29,6 +29,7 @@ PROPERTY = "UINPUTRELAY_RULE"
 TIMEOUT = 10.0  # s, for udevd to use a new rule
 PROBE_TIMEOUT = 1.0  # s, for udevd to handle one probe
 INTERVAL = 0.02  # s
+_ANY_UUID = "00000000-0000-0000-0000-000000000000"
 _CONTROL = Path("/run/udev/control")
 
 # 0005 is BUS_BLUETOOTH (linux/input.h). The tags are added by 70-power-switch.rules,
@@ -40,6 +41,8 @@ _RULE = """\
 ACTION=="remove", GOTO="uinputrelay_end"
 SUBSYSTEM!="input|hidraw", GOTO="uinputrelay_end"
 ATTRS{phys}=="PREFIX/*", GOTO="uinputrelay_hide"
+ATTRS{uevent}=="*HID_PHYS=PREFIX/*", GOTO="uinputrelay_hide"
+ENV{SYNTH_ARG_UINPUTRELAY}=="hide", GOTO="uinputrelay_hide"
 SHARED
 SUBSYSTEMS=="hid", KERNELS=="0005:*", GOTO="uinputrelay_hide"
 GOTO="uinputrelay_end"
@@ -51,6 +54,8 @@ OWNER:="root", GROUP:="root", MODE:="0600"
 LABEL="uinputrelay_end"
 """
 _SHARED = 'KERNELS=="0005:*", ATTRS{uevent}=="*HID_UNIQ=ADDRESS*", GOTO="uinputrelay_end"'
+# 0003 is BUS_USB. hid-playstation writes the address in lower case, and hid-nintendo in upper case.
+_WIRED = 'ATTRS{id/bustype}=="0003", ATTRS{uniq}=="LOWER|UPPER", GOTO="uinputrelay_hide"'
 
 
 def digest(prefix: str) -> str:
@@ -58,18 +63,35 @@ def digest(prefix: str) -> str:
     return hashlib.sha256(f"{_RULE}{_SHARED}{prefix}".encode()).hexdigest()[:16]
 
 
-def rule(prefix: str, shared: Iterable[str] = ()) -> str:
+def rule(prefix: str, shared: Iterable[str] = (), wired: Iterable[str] = ()) -> str:
     """Return the text of the rule.
 
     It applies to the mirrors, whose phys starts with ``prefix``, and to all Bluetooth HID devices
-    except those with the addresses ``shared``, which the host uses too.
+    except those with the addresses ``shared``, which the host uses too. It also applies to the
+    input nodes of USB devices that claim one of the addresses ``wired``.
     """
-    exceptions = (_SHARED.replace("ADDRESS", address.lower()) for address in sorted(shared))
+    exceptions = [_SHARED.replace("ADDRESS", address.lower()) for address in sorted(shared)]
+    exceptions += (
+        _WIRED.replace("LOWER", address.lower()).replace("UPPER", address)
+        for address in sorted(wired)
+    )
     return (
         _RULE.replace("SHARED\n", "".join(f"{line}\n" for line in exceptions))
         .replace("PREFIX", prefix)
         .replace("DIGEST", digest(prefix))
     )
+
+
+def hide_now(hid: Path) -> None:
+    """Make udevd apply the rule to the input and hidraw nodes of the HID device with this path.
+
+    The hidraw node of a USB device appears before its driver knows the address, so the rule cannot
+    recognise it. The kernel passes the argument on (Documentation/ABI/testing/sysfs-uevent).
+    """
+    for pattern in ("hidraw/*/uevent", "input/*/*/uevent"):
+        for file in hid.glob(pattern):
+            with suppress(OSError):  # the device was unplugged
+                file.write_text(f"change {_ANY_UUID} UINPUTRELAY=hide")
 
 
 class UdevRule:
@@ -106,12 +128,13 @@ class UdevRule:
                 error,
             )
 
-    def set_shared(self, addresses: Iterable[str]) -> None:
+    def set_shared(self, addresses: Iterable[str], wired: Iterable[str] = ()) -> None:
         """Rewrite the rule so that it does not hide the devices with these addresses from the host.
 
-        The change applies to devices that connect afterwards.
+        It hides the USB devices that claim one of the addresses ``wired``. The change applies to
+        devices that connect afterwards.
         """
-        text = rule(self._prefix, addresses)
+        text = rule(self._prefix, addresses, wired)
         if not self._control.exists() or text == self._read():
             return
         temporary = self._path.with_suffix(".new")  # udevd ignores this suffix

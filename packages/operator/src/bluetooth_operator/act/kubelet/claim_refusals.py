@@ -6,6 +6,7 @@ from bluezclient import Address, AddressError
 from draplugin import Allocation, Claim, Refused
 
 from ... import names
+from ...claims.hidraw import conflict, gets_hidraw
 from ...claims.input_classes import input_classes
 from ...claims.parameters import Parameters
 from ...claims.players_and_admin_access import parameters_of
@@ -44,6 +45,11 @@ def refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
             Reason.NO_INPUT_NODE,
         )
     _refuse_silent(world, address, parameters)
+    if gets_hidraw(parameters, mirrors):
+        kind = input_kind_of(world, address)
+        if why := conflict(parameters, mirrors, kind, admin_access=bool(allocation.admin_access)):
+            message = f"discovery: controller {address} cannot get hidraw, because {why}."
+            raise Refused(message, "InvalidParameters")
     if not world.taints_supported:
         _refuse_untolerated(world, allocation)
 

@@ -20,6 +20,7 @@ from draplugin.parameters import parameters_for
 from ... import names
 from ...claims.by_request_folders import folder_of, numbered_folder_of
 from ...claims.device_files_and_udev import delivery, joysticks
+from ...claims.hidraw import gets_hidraw
 from ...claims.parameters import PAIRED, RUMBLE, Parameters
 from ...claims.players_and_admin_access import in_order, parameters_of, place_of
 from ...claims.prepared import discovery_record, place_record, record
@@ -35,6 +36,7 @@ from .media_bus import media_bus
 from .udev_file_mounts import deliver
 
 REPLACEMENT_TIMEOUT = 5.0  # seconds; the relay replaces a mirror in less than a second
+HIDRAW_TIMEOUT = 20.0  # seconds; for a hidraw device the relay briefly creates 32 other devices
 REPLACEMENT_INTERVAL = 0.05  # seconds
 RECORD_TIMEOUT = 60.0  # seconds; a claim that has no record by then has failed
 
@@ -53,15 +55,17 @@ class _Preparation(NamedTuple):
     since: float
     # Whether the claim requests rumble, for each of its controllers.
     rumble: Mapping[Address, bool]
+    # The controllers of which the claim gets a hidraw device.
+    hidraw: frozenset[Address] = frozenset()
 
 
 class ControllerHandler:
     """Handles the kubelet's calls to prepare and unprepare claims on controllers and media buses.
 
     A media bus gives a pod the D-Bus socket of bluetoothd. `observe` returns everything that the
-    operator has observed. `changed` is called when the result of `refused_devices` or
-    `awaiting_rumble` may have changed. `cdi` is the folder of the CDI files, and `warn` creates an
-    event about a claim, with a reason and a note.
+    operator has observed. `changed` is called when the result of `refused_devices`,
+    `awaiting_rumble` or `awaiting_hidraw` may have changed. `cdi` is the folder of the CDI files,
+    and `warn` creates an event about a claim, with a reason and a note.
     """
 
     def __init__(
@@ -99,6 +103,10 @@ class ControllerHandler:
         """
         wants_rumble = (item for begun in self._begun.values() for item in begun.rumble.items())
         return frozenset(address for address, rumble in wants_rumble if rumble)
+
+    def awaiting_hidraw(self) -> frozenset[Address]:
+        """Return the controllers for which a claim with a hidraw device is or was just prepared."""
+        return frozenset[Address]().union(*(begun.hidraw for begun in self._begun.values()))
 
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
         """Return the device nodes, mounts and environment that the containers of a claim get.
@@ -160,23 +168,40 @@ class ControllerHandler:
             address: RUMBLE in parameters_of(claim, allocation).feedback
             for address, allocation in controllers.items()
         }
-        self._begun[claim.uid] = _Preparation(world.now, wants_rumble)
-        if any(wants_rumble.values()):
+        wants_hidraw = frozenset(
+            address
+            for address, allocation in controllers.items()
+            if gets_hidraw(parameters_of(claim, allocation), world.mirrors(address))
+        )
+        self._begun[claim.uid] = _Preparation(world.now, wants_rumble, wants_hidraw)
+        if any(wants_rumble.values()):  # which a claim with a hidraw device always does
             self._changed()
-        return await self._until(
+        world = await self._until(
             world,
             lambda world: (
                 not any(_changes_rumble(world, *requested) for requested in wants_rumble.items())
             ),
             "The relay has not replaced the device files for rumble yet.",
         )
+        return await self._until(
+            world,
+            lambda world: all(_has_own_hidraw(world, claim, address) for address in wants_hidraw),
+            "The relay has created no hidraw device. If it is older than the operator, update it.",
+            HIDRAW_TIMEOUT,
+        )
 
-    async def _until(self, world: World, is_done: Callable[[World], bool], refusal: str) -> World:
+    async def _until(
+        self,
+        world: World,
+        is_done: Callable[[World], bool],
+        refusal: str,
+        timeout: float = REPLACEMENT_TIMEOUT,
+    ) -> World:
         """Poll the operator's observed state until it satisfies `is_done`, and return that state.
 
-        Raises Refused with the message `refusal` after `REPLACEMENT_TIMEOUT` seconds.
+        Raises Refused with the message `refusal` after `timeout` seconds.
         """
-        end = world.now + REPLACEMENT_TIMEOUT
+        end = world.now + timeout
         while not is_done(world):
             if world.now > end:
                 raise Refused(refusal, Reason.RELAY_ERROR)
@@ -219,6 +244,19 @@ def _changes_rumble(world: World, address: Address, rumble: bool) -> bool:
     return any(mirror.can_rumble and mirror.rumble != rumble for mirror in mirrors)
 
 
+def _has_own_hidraw(world: World, claim: Claim, address: Address) -> bool:
+    """Return whether a controller has a hidraw device that no other claim has had.
+
+    Raises Refused if the relay cannot create that device.
+    """
+    state = world.relay_state(address).hidraw
+    if state is not None and state.error:
+        message = f"Controller {address} has no hidraw device: {state.error}."
+        raise Refused(message, Reason.RELAY_ERROR)
+    is_repeated = any(claimed.claim.uid == claim.uid for claimed in world.claims_on(address))
+    return state is not None and (is_repeated or not state.reserved)
+
+
 def _controllers(claim: Claim) -> list[Allocation]:
     return [
         allocation
@@ -245,7 +283,9 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
     mirrors = world.mirrors(address)
     folder = folder_of(claim, allocation)
     numbered = numbered_folder_of(claim, allocation)
-    given = delivery(mirrors, parameters, input_kind_of(world, address), folder, numbered)
+    kind = input_kind_of(world, address)
+    hidraw = world.hidraw(address)
+    given = delivery(mirrors, parameters, kind, folder, numbered, hidraw=hidraw)
     place = place_of(claim, allocation) if parameters.puts_connected_first else None
     device = Prepared(
         device=allocation.device,
@@ -253,7 +293,7 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
         requests=(allocation.request,),
         env=sdl_order(claim, _gamepads(world, claim)) if parameters.order else {},
         annotations={
-            **record(address, parameters, mirrors),
+            **record(address, parameters, mirrors, hidraw=hidraw),
             **discovery_record(given, mirrors, folder),
             **place_record(place, numbered),
         },

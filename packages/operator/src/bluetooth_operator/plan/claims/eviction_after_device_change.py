@@ -12,9 +12,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bluezclient import Address
-from uinputrelay import NodeState
 
-from ...claims.prepared import PreparedController
+from ...claims.parameters import HIDRAW
+from ...claims.prepared import PreparedController, delivered
 from ...world import World
 from ..actions import UpdateClaimNodes
 from ..controllers.descriptions import input_kind_of
@@ -28,10 +28,11 @@ def claims_to_update(world: World) -> Iterator[UpdateClaimNodes]:
     """
     for claimed in world.prepared:
         mirrors = world.mirrors(claimed.address)
-        if claimed.outdated(mirrors):
-            why = _why_moved([claimed], mirrors)
+        hidraw = world.hidraw(claimed.address)
+        if claimed.outdated(mirrors, hidraw):
+            why = _why_moved(world, claimed.address, [claimed])
             kind = input_kind_of(world, claimed.address)
-            yield UpdateClaimNodes(claimed, mirrors, why, kind, world.taints_supported)
+            yield UpdateClaimNodes(claimed, mirrors, why, kind, world.taints_supported, hidraw)
 
 
 def reason_to_evict(world: World, address: Address) -> str:
@@ -53,7 +54,8 @@ def reason_to_evict(world: World, address: Address) -> str:
             f"{world.corrupt_files[0]} on node {world.node} cannot be read. If its claim has this"
             f" device, {end}. No other claim is prepared until that pod is gone."
         )
-    moved = [claimed for claimed in prepared_claims if claimed.moved(mirrors)]
+    hidraw = world.hidraw(address)
+    moved = [claimed for claimed in prepared_claims if claimed.moved(mirrors, hidraw)]
     if not moved:
         return ""
     claims = ", ".join(sorted(str(prepared.claim) for prepared in moved))
@@ -61,21 +63,25 @@ def reason_to_evict(world: World, address: Address) -> str:
         why = f"The record of a claim cannot be read: {problem}."
         fate = "are evicted"
     else:
-        why = _why_moved(moved, mirrors)
+        why = _why_moved(world, address, moved)
         fate = "have the old device files and are evicted"
     if not world.taints_supported:
         return f"{why} Delete the pods with these claims: {claims}."
     return f"{why} Pods with these claims {fate}: {claims}."
 
 
-def _why_moved(moved: Sequence[PreparedController], mirrors: Sequence[NodeState]) -> str:
+def _why_moved(world: World, address: Address, moved: Sequence[PreparedController]) -> str:
     """Return a sentence that says why the device files that these claims got are no longer valid.
 
-    Either the relay has created the same virtual input devices again, or the controller's own input
-    nodes have changed.
+    Either only their hidraw device is gone, or the relay has created the same virtual input devices
+    again, or the controller's own input nodes have changed.
     """
-    present = {mirror.snapshot.fingerprint for mirror in mirrors}
-    delivered = {node.fingerprint for claimed in moved for node in claimed.nodes}
-    if delivered <= present:
+    mirrors = world.mirrors(address)
+    nodes = [node for claimed in moved for node in claimed.nodes if node.fingerprint != HIDRAW]
+    present = set(map(delivered, mirrors))
+    hidraw = world.relay_state(address).hidraw
+    if hidraw and hidraw.error and all(node.is_among(present) for node in nodes):
+        return f"The hidraw device is gone: {hidraw.error}."
+    if {node.fingerprint for node in nodes} <= {node.fingerprint for node in present}:
         return "The relay had to create the device files again."
     return "The device has other input nodes now, as after a firmware update or a remapped key."

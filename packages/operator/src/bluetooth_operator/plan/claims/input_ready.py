@@ -13,7 +13,7 @@ from uinputrelay.model import MAX_PERIPHERALS
 from ...kinds.conditions import Condition, condition
 from ...kinds.reasons import Reason
 from ...world import World
-from ..controllers.connected_condition import usb_cable_message
+from ..controllers.cable import usb_cable_message
 from ..controllers.controller import Controller, is_connected
 from ..controllers.descriptions import description_of
 from ..controllers.missing_input_node import lacks_input_node
@@ -43,7 +43,8 @@ def input_ready(world: World, controller: Controller) -> Condition:
         return condition("InputReady", False, Reason.RELAY_UNAVAILABLE, message)
     if lacks_input_node(world, controller.address):
         if world.relay_state(controller.address).on_usb:
-            return condition("InputReady", False, Reason.ON_USB_CABLE, usb_cable_message(world))
+            message = usb_cable_message(world, controller)
+            return condition("InputReady", False, Reason.ON_USB_CABLE, message)
         message = (
             "The device is connected, but has no input node. The operator ends the connection; if"
             ' it stays off then, press a button. If this lasts, run "dmesg" on node'

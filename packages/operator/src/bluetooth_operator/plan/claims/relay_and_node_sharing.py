@@ -14,7 +14,9 @@ from uinputrelay.model import MAX_NODES
 
 from ...claims import combined_parameters
 from ...claims.inputs_filter import event_types
+from ...claims.parameters import HIDRAW
 from ...world import World
+from ..controllers.cable import may_use_cable
 from ..controllers.controller import Controller, controllers
 from ..controllers.descriptions import description_of, input_kind_of
 from ..controllers.idle_timeout_and_disconnect import idle_timeout
@@ -66,6 +68,9 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         lights=combined_parameters.lights(parameters),
         wake_press=gets_wake_press(description_of(controller), parameters),
         idle_timeout=idle_timeout(world, controller),
+        hidraw=any(HIDRAW in asked.discovery for asked in parameters)
+        or controller.address in world.awaiting_hidraw,
+        cable=may_use_cable(world, controller),
     )
 
 

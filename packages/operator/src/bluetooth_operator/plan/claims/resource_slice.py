@@ -14,14 +14,14 @@ from collections.abc import Iterable, Sequence
 
 from bluezclient import Address, DeviceDescription, classify
 from draplugin import AttributeValue, Device, Taint, cut_string
-from uinputrelay import Snapshot, can_rumble
+from uinputrelay import Snapshot, can_rumble, has_hidraw
 from uinputrelay.lights import shown_by
 
 from ... import names
 from ...kinds.alias import as_typed
 from ...kinds.metadata import parse_address
 from ...world import World
-from ..controllers.controller import Controller, controllers, is_connected
+from ..controllers.controller import Controller, controllers, is_reachable
 from ..controllers.descriptions import classes_of, description_of, input_kind_of
 from ..controllers.snapshots import snapshots_of
 from .taints import taints_of
@@ -97,7 +97,7 @@ def _controller(world: World, controller: Controller) -> Device:
     alias = as_typed(peripheral.spec.alias) if peripheral else ""
     attributes: dict[str, AttributeValue] = {
         "address": controller.address.colons,
-        "connected": is_connected(world, controller),
+        "connected": is_reachable(world, controller),
         **_description_attributes(description_of(controller), alias),
         **dict.fromkeys(classes_of(world, controller), True),
         **_feedback_attributes(snapshots_of(world, controller)),
@@ -112,7 +112,11 @@ def _controller(world: World, controller: Controller) -> Device:
 
 
 def _feedback_attributes(snapshots: Sequence[Snapshot]) -> dict[str, AttributeValue]:
-    known = {"rumble": any(map(can_rumble, snapshots)), "lights": any(map(shown_by, snapshots))}
+    known = {
+        "rumble": any(map(can_rumble, snapshots)),
+        "lights": any(map(shown_by, snapshots)),
+        "hidraw": any(map(has_hidraw, snapshots)),
+    }
     return {name: True for name, is_offered in known.items() if is_offered}
 
 

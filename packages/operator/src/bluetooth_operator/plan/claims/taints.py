@@ -8,7 +8,7 @@ from draplugin import Taint
 
 from ... import names
 from ...world import World
-from ..controllers.controller import Controller, is_connected
+from ..controllers.controller import Controller, is_reachable
 from ..controllers.trust import is_untrusted
 from ..controllers.unpairing import is_being_unpaired
 from .eviction_after_device_change import reason_to_evict
@@ -20,7 +20,7 @@ def taints_of(world: World, controller: Controller) -> Iterator[Taint]:
     """Yield the taints that say whether a controller is off, unusable, or has to leave its pod."""
     mirrors = world.mirrors(controller.address)
     has_input = bool(mirrors) and not sends_nothing(mirrors)
-    is_off = not is_connected(world, controller)
+    is_off = not is_reachable(world, controller)
     if is_off:
         yield DISCONNECTED
     # A pod may tolerate the taint `disconnected` forever, so that taint alone does not end its

@@ -11,7 +11,7 @@ from functools import partial
 
 from ...kinds.conditions import seconds
 from ...world import World
-from ..controllers.controller import Controller, controllers, is_connected, last_connected_at
+from ..controllers.controller import Controller, controllers, is_reachable, last_connected_at
 
 
 def connected_first(world: World) -> list[Controller]:
@@ -45,7 +45,7 @@ def _rank(world: World, controller: Controller) -> tuple[bool, bool, float]:
     peripheral = world.objects.peripherals.get(controller.address)
     is_shared = peripheral is not None and peripheral.spec.shared_with_node
     last = seconds(last_connected_at(world, controller)) or 0
-    return is_shared, not is_connected(world, controller), -last
+    return is_shared, not is_reachable(world, controller), -last
 
 
 def _first_paired_at(world: World, controller: Controller) -> float:

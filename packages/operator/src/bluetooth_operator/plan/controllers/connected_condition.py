@@ -8,7 +8,8 @@ from ...kinds.conditions import Condition, condition, seconds
 from ...kinds.reasons import Reason as OwnReason
 from ...world import World
 from .battery import last_battery
-from .controller import Controller
+from .cable import usb_cable_message
+from .controller import Controller, is_on_cable
 from .idle_timeout_and_disconnect import is_paused, last_switch_off
 
 _MESSAGES = {
@@ -81,9 +82,12 @@ def last_disconnection(world: World, controller: Controller) -> tuple[Reason, fl
 def connected_condition(world: World, controller: Controller) -> Condition:
     """Return the condition Connected of a controller's Peripheral.
 
-    The reason is a `bluezclient.Reason`, or OnUsbCable. The status is Unknown while bluetoothd is
-    unavailable, unless the controller is known to be asleep.
+    The reason is a `bluezclient.Reason`, OnUsbCable or ConnectedByCable. The status is Unknown
+    while bluetoothd is unavailable, unless the controller is on its cable or known to be asleep.
     """
+    if is_on_cable(world, controller):
+        message = f"The device is connected through a USB cable of node {world.node}."
+        return condition("Connected", True, OwnReason.CONNECTED_BY_CABLE, message)
     # Keep the reason Asleep even if bluetoothd starts late after a reboot, because the wake press
     # depends on it.
     if not world.bluez.available and last_disconnection(world, controller)[0] is not Reason.ASLEEP:
@@ -97,7 +101,8 @@ def connected_condition(world: World, controller: Controller) -> Condition:
         message = f"{_MESSAGES[Reason.CONNECTED]}{flapping}"
         return condition("Connected", True, Reason.CONNECTED, message)
     if world.relay_state(controller.address).on_usb:
-        return condition("Connected", False, OwnReason.ON_USB_CABLE, usb_cable_message(world))
+        message = usb_cable_message(world, controller)
+        return condition("Connected", False, OwnReason.ON_USB_CABLE, message)
     reason, _ = last_disconnection(world, controller)
     radio = world.radios().get(controller.adapter)
     if reason in _RADIO_PROBLEMS and radio is not None and radio.powered:
@@ -107,14 +112,6 @@ def connected_condition(world: World, controller: Controller) -> Condition:
     cause = _switched_off(world, controller) or _empty_battery(world, controller, reason)
     message = cause or _MESSAGES[reason]
     return condition("Connected", False, reason, f"{message}{flapping}")
-
-
-def usb_cable_message(world: World) -> str:
-    """Return the message that tells a user to unplug a device from the node's USB port, and why."""
-    return (
-        f"The device is on a USB cable of node {world.node}, and pods get no input over USB. Unplug"
-        " it, or plug it into a charger instead. Then press a button."
-    )
 
 
 def _empty_battery(world: World, controller: Controller, reason: Reason) -> str:

@@ -12,6 +12,7 @@ from bluezclient import Address, Device
 
 from ...kinds.bond_secret import StoredBond
 from ...kinds.conditions import rfc3339
+from ...kinds.reasons import Reason
 from ...world import World, derived
 from ..keys.own_and_foreign_bonds import owned_bonds
 
@@ -72,6 +73,16 @@ def is_connected(world: World, controller: Controller) -> bool:
     return controller.adapter in world.radios() and device is not None and device.connected
 
 
+def is_on_cable(world: World, controller: Controller) -> bool:
+    """Return whether the controller's input reaches its pods through a USB cable."""
+    return world.relay_state(controller.address).on_cable
+
+
+def is_reachable(world: World, controller: Controller) -> bool:
+    """Return whether the controller is connected, either by radio or by a cable that it may use."""
+    return is_connected(world, controller) or is_on_cable(world, controller)
+
+
 def last_connected_at(world: World, controller: Controller) -> str:
     """Return when a disconnected controller was last connected, as an RFC 3339 time.
 
@@ -80,9 +91,12 @@ def last_connected_at(world: World, controller: Controller) -> str:
     restarts.
     """
     peripheral = world.objects.peripherals.get(controller.address)
-    if peripheral is None or is_connected(world, controller):
+    if peripheral is None or is_reachable(world, controller):
         return ""
     if not peripheral.status.connected:
         return peripheral.status.last_connected_at
+    reasons = {known.reason for known in peripheral.status.conditions}
     link = world.bluez.links.get((controller.adapter, controller.address))
-    return rfc3339(link.ended if link and link.ended else world.now)
+    if link is None or Reason.CONNECTED_BY_CABLE in reasons:
+        return rfc3339(world.now)
+    return rfc3339(link.ended or world.now)

@@ -16,7 +16,7 @@ from ...claims.input_kind import ANNOUNCED_GAMEPADS
 from ...kinds.conditions import seconds
 from ...world import SwitchedOff, World
 from ..actions import SwitchOff
-from .controller import Controller, controllers, is_connected
+from .controller import Controller, controllers, is_connected, is_on_cable
 from .descriptions import description_of
 from .snapshots import snapshots_of
 
@@ -70,13 +70,13 @@ def idle_timeout(world: World, controller: Controller) -> int:
     """Return after how many seconds without use a controller is disconnected, or 0 for never.
 
     The Peripheral's `spec.idleTimeoutSeconds` takes precedence over the default, which applies only
-    to gamepads. The result is 0 if the controller is not connected, is shared with the node, or has
-    no valid Peripheral.
+    to gamepads. The result is 0 if the controller is not connected, is on its cable, is shared with
+    the node, or has no valid Peripheral.
     """
     peripheral = world.objects.peripherals.get(controller.address)
     if peripheral is None or peripheral.problem or peripheral.spec.shared_with_node:
         return 0
-    if not is_connected(world, controller):
+    if not is_connected(world, controller) or is_on_cable(world, controller):
         return 0
     if peripheral.spec.idle_timeout_seconds is not None:
         return peripheral.spec.idle_timeout_seconds

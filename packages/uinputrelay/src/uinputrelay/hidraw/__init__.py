@@ -1,0 +1,1 @@
+"""A filtered hidraw device for Sony's gamepads, which stays while the gamepad sleeps."""

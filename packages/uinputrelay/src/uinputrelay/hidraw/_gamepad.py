@@ -1,0 +1,53 @@
+"""Use the kernel's own hidraw device of a connected gamepad, which only the relay opens."""
+
+from __future__ import annotations
+
+import errno
+import fcntl
+import os
+from contextlib import suppress
+from pathlib import Path
+
+from ..inputs._addresses import HidDevice
+from ..inputs._cable import is_on_usb
+from ._filter import Model, output_report
+
+_HIDIOCGFEATURE = 0xC0004807  # include/uapi/linux/hidraw.h, without the size in bits 16 to 29
+
+
+class Gamepad:
+    """The open hidraw device of a real gamepad. Every method raises OSError."""
+
+    def __init__(self, model: Model, hid: HidDevice) -> None:
+        self._model = model
+        self._on_usb = is_on_usb(hid)
+        node = next(Path(hid.sysfs_path).glob("hidraw/hidraw*"), None)
+        if node is None:
+            raise FileNotFoundError(errno.ENODEV, f"{hid.name} has no hidraw device")
+        self.fd = os.open(f"/dev/{node.name}", os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
+        # If the gamepad had disconnected before the call above, this could be any other device.
+        if not node.exists():
+            self.close()
+            raise FileNotFoundError(errno.ENODEV, f"{hid.name} has disconnected")
+
+    def set_effects(self, effects: bytes) -> None:
+        """Set the motors, the triggers and the lights."""
+        os.write(self.fd, output_report(self._model, effects, on_usb=self._on_usb))
+
+    def features(self) -> dict[int, bytes]:
+        """Return the feature reports that programs may read, as far as the gamepad answers.
+
+        Each request can take five seconds.
+        """
+        copies = {}
+        for number, default in self._model.features.items():
+            report = bytearray([number]).ljust(len(default), b"\0")
+            with suppress(OSError):
+                size = fcntl.ioctl(self.fd, _HIDIOCGFEATURE | len(report) << 16, report)
+                if size == len(report) and report[0] == number:
+                    copies[number] = bytes(report)
+        return copies
+
+    def close(self) -> None:
+        """Close the device."""
+        os.close(self.fd)

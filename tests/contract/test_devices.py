@@ -270,6 +270,7 @@ async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact
         "touchpad": True,
         "rumble": True,
         "lights": True,
+        "hidraw": True,
         "inputKind": "gamepad",
     }
     of_remote = {

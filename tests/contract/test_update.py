@@ -41,6 +41,7 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
+FILTERED = Path("/sys/class/hidraw/hidraw32")
 
 
 def encrypting(node: Node, product: Path, folder: Path) -> Path:
@@ -188,6 +189,28 @@ async def test_a_mirror_that_rumbles_stays_when_the_product_is_updated_and_rolle
             await turn_on(gamepad)
             await gamepad.press()
         assert await with_force_feedback() == [mirror]
+
+
+async def test_a_rollback_under_a_pod_with_hidraw_evicts_it_and_harms_no_other_claim(
+    gamepad: Scenario,
+    remote: Scenario,
+    node_in_guest: Node,
+    earlier: tuple[Path, Path],
+    updated: tuple[Path, Path],
+) -> None:
+    if "hidraw" in earlier[1].read_text() or "useCable" in earlier[1].read_text():
+        pytest.skip("needs a release without hidraw: ./dev nox -s update-test -- 8b932600")
+    await asyncio.to_thread(install, node_in_guest, *updated)
+    for scenario in (gamepad, remote):
+        await turn_on(scenario)
+    await gamepad.start_pod({"discovery": ["hidraw"], "feedback": ["rumble"]})
+    await remote.start_pod()
+    assert await asyncio.to_thread(FILTERED.exists)
+    async with same_descriptors(remote):
+        await asyncio.to_thread(install, node_in_guest, *earlier)
+        await gamepad.wait_until_gone("the pod is evicted", PODS, "player", gamepad.namespace)
+        await turn_on(remote)
+    assert not await asyncio.to_thread(FILTERED.exists)
 
 
 async def test_a_rollback_to_a_relay_without_rumble_ends_the_mirror_and_evicts_its_pod(

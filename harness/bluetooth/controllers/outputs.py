@@ -19,6 +19,8 @@ class Shown:
     # The player LEDs that are lit, numbered from 1.
     leds: tuple[int, ...] = ()
     color: str = ""
+    # The mode of a DualSense's right adaptive trigger; 5 is off.
+    trigger: int = 5
 
 
 def _percent(strong: int, weak: int, full: int) -> tuple[int, int]:
@@ -34,6 +36,7 @@ def _dualsense(shown: Shown, report: bytes) -> Shown:
         _percent(report[6], report[5], 0xFF) if report[3] & 0x02 else shown.motors,
         _lit(report[46], 5) if report[4] & 0x10 else shown.leds,
         f"#{report[47:50].hex()}" if report[4] & 0x04 else shown.color,
+        report[13] if report[3] & 0x04 else shown.trigger,
     )
 
 

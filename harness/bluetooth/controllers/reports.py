@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
 from harness.bluetooth.controllers.layout import (
     BUTTON,
@@ -122,6 +123,18 @@ _DUALSHOCK = (
     *(*[_SENSOR] * 6, Field(40), _BATTERY, Field(16), Field(8, 1), Field(8), _TOUCH, Field(29 * 8)),
 )
 DUALSHOCK = (Report(0x11, _DUALSHOCK),)
+
+
+def turning_and_touched(report: Report) -> bytes:
+    """Return the report of a Sony gamepad that tilts forward with a finger on its touchpad."""
+    changes = {report.fields.index(_SENSOR): _SENSOR.values[0]}
+    changes[report.fields.index(_TOUCH)] = _TOUCH.values[0]
+    fields = (
+        replace(field, rest=changes.get(index, field.rest))
+        for index, field in enumerate(report.fields)
+    )
+    return replace(report, fields=tuple(fields)).at_rest()
+
 
 # -- Nintendo Switch: struct joycon_input_report of drivers/hid/hid-nintendo.c
 

@@ -76,8 +76,8 @@ REFUSED: dict[str, tuple[Any, str]] = {
     ),
     "another kind": ({"kind": "Gamepad"}, "accepted: ControllerParameters"),
     "an unknown way to discover": (
-        {"discovery": ["hidraw"]},
-        "discovery has the unknown word 'hidraw'; accepted: joydev, names, udev",
+        {"discovery": ["usb"]},
+        "discovery has the unknown word 'usb'; accepted: hidraw, joydev, names, udev",
     ),
     "unknown feedback": ({"feedback": ["leds"]}, "unknown word 'leds'; accepted: rumble"),
     "a fifth player": ({"lights": {"player": 5}}, "lights: player must be a whole number from 1"),

@@ -39,6 +39,7 @@ def test_a_connected_pad_has_attributes_from_bluetoothd_and_its_input_nodes(buil
                 "input": True,
                 "joystick": True,
                 "lights": True,
+                "hidraw": True,
                 "inputKind": "gamepad",
             },
         ),
@@ -102,6 +103,7 @@ def test_a_pad_stays_listed_by_its_stored_bond_when_its_radio_is_unplugged(build
         "input": True,
         "joystick": True,
         "lights": True,
+        "hidraw": True,
         "inputKind": "gamepad",
     }
     assert pad.taints == (DISCONNECTED, NO_NODE)

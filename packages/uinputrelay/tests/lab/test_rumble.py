@@ -25,7 +25,7 @@ from harness.waiting import wait_until
 
 from .devices import ADDRESS, BTN_SOUTH, OTHER, TIMEOUT, desired, key
 from .game import FULL, HALF, Game, Pad
-from .relayprocess import all_connected, has_applied, until
+from .relayprocess import all_connected, has_applied, process_status, until
 
 SELECT = select_by_address
 pytestmark = pytest.mark.lab
@@ -291,6 +291,17 @@ def test_the_motors_stop_without_the_relay(relay, pad, remote_game, number):
         os.kill(pid, signal.SIGKILL)
     remote_game.play(remote_game.upload(0, FULL))
     pad.wait_for_motors(0, 100)
+
+
+def test_no_thread_of_a_relay_that_takes_a_rumbling_mirror_over_has_capabilities(
+    start_relay, relay, pad, remote_game
+):
+    successor = start_relay()
+    wait_until(lambda: not relay.has_child, "the handover")
+    remote_game.play(remote_game.upload(FULL))
+    pad.wait_for_motors(100)
+    threads = Path(f"/proc/{successor.pid}/task").iterdir()
+    assert {process_status(int(thread.name))["CapPrm"] for thread in threads} == {16 * "0"}
 
 
 def test_the_command_mirrors_a_gamepad_with_rumble(pad, start_game):

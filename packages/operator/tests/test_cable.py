@@ -1,0 +1,73 @@
+"""A paired gamepad on a USB cable of its node."""
+
+import pytest
+from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
+from bluetooth_operator.plan.claims.resource_slice import devices
+from bluetooth_operator.plan.controllers.connected_condition import connected_condition
+from bluetooth_operator.plan.controllers.controller import controllers
+from uinputrelay import Observed, PeripheralState
+
+from .conftest import PAD, PAD_NODE, REMOTE_NODE
+
+ALLOWED = {"useCable": True}
+COMMAND = (
+    """kubectl patch peripheral a0-ab-51-33-b7-12 --type=merge -p '{"spec":{"useCable":true}}'"""
+)
+
+
+def plugged_in(build, spec, *, on_cable=False, connected=False, node=PAD_NODE):
+    state = PeripheralState(PAD.colons, (build.mirror(node),), on_usb=True, on_cable=on_cable)
+    peripherals = [] if spec is None else [build.peripheral_object(**spec)]
+    return build.world(
+        device=build.pad(connected=connected),
+        cluster=build.cluster(peripherals=peripherals, bonds=[build.stored()]),
+        relay=Observed((state,)),
+    )
+
+
+@pytest.mark.parametrize(
+    ("spec", "is_used"),
+    [
+        (ALLOWED, True),
+        ({}, False),
+        (None, False),
+        ({"useCable": "yes"}, False),
+        ({**ALLOWED, "trusted": False}, False),
+        ({**ALLOWED, "deleting": True}, False),
+    ],
+    ids=["allowed", "by default", "no Peripheral", "invalid", "blocked", "being unpaired"],
+)
+def test_the_relay_uses_the_cable_only_of_a_trusted_gamepad_that_allows_it(build, spec, is_used):
+    assert desired_state(plugged_in(build, spec)).peripherals[0].cable == is_used
+
+
+def test_a_gamepad_that_plays_on_its_cable_is_connected_and_has_no_taint(build):
+    world = plugged_in(build, ALLOWED, on_cable=True)
+    condition = connected_condition(world, controllers(world)[0])
+    assert (condition.holds, condition.reason) == (True, "ConnectedByCable")
+    assert (devices(world)[0].attributes["connected"], devices(world)[0].taints) == (True, ())
+
+
+@pytest.mark.parametrize(("on_cable", "timeout"), [(True, 0), (False, 60)])
+def test_a_gamepad_on_its_cable_is_not_disconnected_for_being_idle(build, on_cable, timeout):
+    spec = {**ALLOWED, "idleTimeoutSeconds": 60}
+    world = plugged_in(build, spec, on_cable=on_cable, connected=True)
+    assert desired_state(world).peripherals[0].idle_timeout == timeout
+
+
+@pytest.mark.parametrize(
+    ("spec", "node", "end"),
+    [
+        ({}, PAD_NODE, f"To play over the cable, run: {COMMAND}"),
+        ({}, REMOTE_NODE, "Then press a button."),
+        ({"trusted": False}, PAD_NODE, "Then press a button."),
+        (ALLOWED, PAD_NODE, "unplug the cable and plug it in again."),
+    ],
+    ids=["a gamepad", "a device that types", "blocked", "allowed but without input nodes"],
+)
+def test_a_cable_that_delivers_nothing_is_explained_and_does_not_count(build, spec, node, end):
+    world = plugged_in(build, spec, node=node)
+    condition = connected_condition(world, controllers(world)[0])
+    assert (condition.holds, condition.reason) == (False, "OnUsbCable")
+    assert condition.message.endswith(end)
+    assert devices(world)[0].taints[0].key == "bluetooth.liken.sh/disconnected"

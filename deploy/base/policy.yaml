@@ -128,9 +128,10 @@ spec:
         parameters of bluetooth.liken.sh: fuzz and flat must be whole numbers from 0 to 2147483647
     - expression: >-
         variables.parameters.all(p, !has(p.discovery) || type(p.discovery) == list &&
-        p.discovery.all(w, w in ['joydev', 'names', 'udev']))
+        p.discovery.all(w, w in ['hidraw', 'joydev', 'names', 'udev']))
       message: >-
-        parameters of bluetooth.liken.sh: discovery must be a list; accepted: joydev, names, udev
+        parameters of bluetooth.liken.sh: discovery must be a list; accepted: hidraw, joydev, names,
+        udev
     - expression: >-
         variables.parameters.all(p, !has(p.feedback) || type(p.feedback) == list &&
         p.feedback.all(w, w in ['rumble']))

@@ -146,6 +146,15 @@ spec:
                     its login prompt and its power management. The default is false: only pods receive
                     them. Set it to true for a keyboard or mouse with which you also use the node. The
                     node's programs find the device when it next connects.
+                useCable:
+                  type: boolean
+                  default: false
+                  description: >-
+                    Whether pods get the input of this gamepad while it is on a USB cable of its node.
+                    The default is false, because any USB device can claim the address of the gamepad,
+                    and no key proves it. Set it to true only if you trust everybody who can reach the
+                    USB ports of the node. It never applies to input nodes that can type, or to a
+                    blocked device.
                 idleTimeoutSeconds:
                   type: integer
                   format: int32
@@ -155,8 +164,8 @@ spec:
                     After this many seconds without use by a person, the operator disconnects the
                     device, and most gamepads switch off. 0 means never. If it is not set, gamepads
                     get the default of the installation, which is never. A device that is shared
-                    with the node is not disconnected. A pod whose claim does not tolerate the
-                    disconnection is evicted.
+                    with the node or connected by cable is not disconnected. A pod whose claim does
+                    not tolerate the disconnection is evicted.
                   x-kubernetes-validations:
                     - rule: self == 0 || self >= 10
                       message: idleTimeoutSeconds must be 0 for never, or at least 10
@@ -195,7 +204,7 @@ spec:
                   description: The node that this Adapter was last connected to.
                 connected:
                   type: boolean
-                  description: Whether the device is connected.
+                  description: Whether the device is connected, by radio or, with spec.useCable, by cable.
                 bonded:
                   type: boolean
                   description: >-
@@ -344,9 +353,10 @@ spec:
                     Ready is True if a pod can use the device, or if it is paired and has no input,
                     like a sensor. Connected is True while the device is
                     connected; the reason Asleep is normal, while LinkLost indicates a problem with
-                    the radio connection. Bonded is True if bluetoothd has the keys of the device, and
-                    BondStored if the Secret has them. InputReady is True if there are input nodes for
-                    a pod.
+                    the radio connection. On a USB cable of the node, the reason is ConnectedByCable
+                    if pods get the input, and OnUsbCable if they do not. Bonded is True if bluetoothd
+                    has the keys of the device, and BondStored if the Secret has them. InputReady is
+                    True if there are input nodes for a pod.
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -20,7 +20,10 @@ pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 RADIO, PAD, OLD = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12", "bluetooth-system"
 KEYS = ("secrets", "--field-selector=type=bluetooth.liken.sh/bond")
 KEYRING = Keyring("k1", {"k1": bytes(32)})
-SPECS = {"Adapter": {"alias": "Nintendo", "privacy": "device"}, "Peripheral": {"trusted": False}}
+SPECS = {
+    "Adapter": {"alias": "Nintendo", "privacy": "device"},
+    "Peripheral": {"trusted": False, "useCable": True},
+}
 
 
 def secret(digit, keyring=NO_KEYS, **facts):

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from bluetooth_operator.plan.controllers.cable import usb_cable_message
+from bluetooth_operator.plan.controllers.controller import controllers
 
 from harness.cluster.client import DRY_RUN, ApiClient, check_error
 from harness.cluster.controlplane import ControlPlane
+from tools.compatibility import samples
 
 pytestmark = pytest.mark.api
 
@@ -188,6 +192,7 @@ def test_missing_fields_get_their_defaults(client: ApiClient) -> None:
     assert created_spec(PERIPHERALS, custom_resource("Peripheral", PAD)) == {
         "sharedWithNode": False,
         "trusted": True,
+        "useCable": False,
     }
     assert created_spec(REQUESTS, request()) == {
         "adapter": RADIO,
@@ -195,6 +200,21 @@ def test_missing_fields_get_their_defaults(client: ApiClient) -> None:
         "device": "",
         "ttlSecondsAfterFinished": 86400,
     }
+
+
+def test_the_command_in_the_message_about_a_cable_allows_the_cable(
+    client: ApiClient, deployed: ControlPlane
+) -> None:
+    world = samples.world()
+    (controller,) = controllers(world)
+    command = usb_cable_message(world, controller).partition("run: kubectl ")[2]
+    path = f"{PERIPHERALS}/{controller.address.dashes}"
+    client.create(PERIPHERALS, custom_resource("Peripheral", controller.address.dashes))
+    try:
+        deployed.kubectl(*shlex.split(command))
+        assert client.call("GET", path).body["spec"]["useCable"] is True
+    finally:
+        client.delete(path)
 
 
 @pytest.fixture

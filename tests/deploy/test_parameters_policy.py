@@ -43,7 +43,7 @@ MT_SLOT = (
 UNKNOWN_AXIS = "axes has an unknown axis; accepted: ABS_X, ABS_Y, ABS_Z, ABS_RX"
 AXIS = "an axis must have fuzz, flat or both, and no other field"
 AMOUNT = "fuzz and flat must be whole numbers from 0 to 2147483647"
-DISCOVERY = "discovery must be a list; accepted: joydev, names, udev"
+DISCOVERY = "discovery must be a list; accepted: hidraw, joydev, names, udev"
 FEEDBACK = "feedback must be a list; accepted: rumble"
 LIGHTS = "lights must be an object with player, color, both or neither"
 PLAYER = "lights.player must be a whole number from 1 to 4"
@@ -111,7 +111,8 @@ CASES: dict[str, tuple[Object, str | None]] = {
     ),
     "no default of the class": ({"discovery": [], "feedback": [], "lights": {}}, None),
     "a player written with a point": ({"lights": {"player": 2.0}}, None),
-    "an unknown way to discover": ({"discovery": ["udev", "hidraw"]}, DISCOVERY),
+    "the hidraw device": ({"discovery": ["udev", "hidraw"], "feedback": ["rumble"]}, None),
+    "an unknown way to discover": ({"discovery": ["udev", "hidapi"]}, DISCOVERY),
     "a way to discover without its list": ({"discovery": "udev"}, DISCOVERY),
     "ways to discover that are null": ({"discovery": None}, DISCOVERY),
     "unknown feedback": ({"feedback": ["Rumble"]}, FEEDBACK),

@@ -141,6 +141,7 @@ ROWS = [
     ("block,unpair", "DELETE", PAD, None, None),
     ("block,unpair", "DELETE", OTHER, None, RADIO),
     ("block,unpair", "PATCH", PAD, {"spec": {"sharedWithNode": True}}, FIELD),
+    ("block,unpair", "PATCH", PAD, {"spec": {"useCable": True}}, FIELD),
     ("block,unpair", "PATCH", PAD, {"metadata": {"annotations": {"a": "b"}}}, FIELD),
     ("block,unpair", "PATCH", PAD, {"metadata": {"labels": {"a": "b"}}}, FIELD),
     ("block,unpair", "PATCH", PAD, {"metadata": {"finalizers": ["a.io/b"]}}, FIELD),

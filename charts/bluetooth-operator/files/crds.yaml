@@ -676,8 +676,9 @@ spec:
                 description: After this many seconds without use by a person, the
                   operator disconnects the device, and most gamepads switch off. 0
                   means never. If it is not set, gamepads get the default of the installation,
-                  which is never. A device that is shared with the node is not disconnected.
-                  A pod whose claim does not tolerate the disconnection is evicted.
+                  which is never. A device that is shared with the node or connected
+                  by cable is not disconnected. A pod whose claim does not tolerate
+                  the disconnection is evicted.
                 format: int32
                 maximum: 86400
                 minimum: 0
@@ -712,6 +713,15 @@ spec:
                   Set it to false to block the device without unpairing it. Unblocking
                   a Bluetooth LE input device disconnects all devices of its node,
                   so it waits until no claimed one is connected.
+                type: boolean
+              useCable:
+                default: false
+                description: Whether pods get the input of this gamepad while it is
+                  on a USB cable of its node. The default is false, because any USB
+                  device can claim the address of the gamepad, and no key proves it.
+                  Set it to true only if you trust everybody who can reach the USB
+                  ports of the node. It never applies to input nodes that can type,
+                  or to a blocked device.
                 type: boolean
             type: object
           status:
@@ -784,9 +794,11 @@ spec:
                 description: Ready is True if a pod can use the device, or if it is
                   paired and has no input, like a sensor. Connected is True while
                   the device is connected; the reason Asleep is normal, while LinkLost
-                  indicates a problem with the radio connection. Bonded is True if
-                  bluetoothd has the keys of the device, and BondStored if the Secret
-                  has them. InputReady is True if there are input nodes for a pod.
+                  indicates a problem with the radio connection. On a USB cable of
+                  the node, the reason is ConnectedByCable if pods get the input,
+                  and OnUsbCable if they do not. Bonded is True if bluetoothd has
+                  the keys of the device, and BondStored if the Secret has them. InputReady
+                  is True if there are input nodes for a pod.
                 items:
                   description: One aspect of the state of the object.
                   properties:
@@ -837,7 +849,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               connected:
-                description: Whether the device is connected.
+                description: Whether the device is connected, by radio or, with spec.useCable,
+                  by cable.
                 type: boolean
               deviceName:
                 description: The name that the device reports.

@@ -88,7 +88,7 @@ subjects:
     name: bluetooth-web
     namespace: bluetooth-web
 ---
-# RBAC cannot name fields, and a patch of a Peripheral could set sharedWithNode.
+# RBAC cannot name fields, and a patch of a Peripheral could set sharedWithNode or useCable.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

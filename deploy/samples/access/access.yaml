@@ -37,6 +37,7 @@ subjects:
 ---
 # For `kubectl bluetooth` and `draplugin explain`. These kinds have no namespace, so this applies to the whole cluster.
 # Only reading: whoever can patch a Peripheral can set sharedWithNode, and then type into the node's console.
+# They can also set useCable, and then send input to another user's pod from a USB device.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

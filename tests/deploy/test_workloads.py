@@ -10,7 +10,9 @@ from pathlib import Path
 
 import pytest
 import yaml
+from bluetooth_operator.claims.parameters import Parameters
 from draplugin.explain.lint import Context, lint
+from draplugin.parameters import combine
 
 from harness.cluster import standin
 from harness.cluster.client import DRY_RUN
@@ -39,7 +41,7 @@ KEYS = {"input": True, "key": True}
 DEVICES = {
     "drawer": GAMEPAD,
     "hand": GAMEPAD,
-    "friend": GAMEPAD,
+    "friend": {**GAMEPAD, "hidraw": True},
     "elite": {**GAMEPAD, **KEYS, "keyboard": True, "icon": "input-gaming"},
     "mouse": {**KEYS, "mouse": True, "icon": "input-mouse", "inputKind": "mouse"},
     "headphones": {**KEYS, "audioSink": True, "inputKind": "other"},
@@ -208,6 +210,35 @@ def sample(path):
 def with_claim(name, field="resourceClaimTemplateName"):
     container = {"name": "main", "image": "x", "resources": {"claims": [{"name": "own"}]}}
     return {"containers": [container], "resourceClaims": [{"name": "own", field: name}]}
+
+
+def test_use_hidraw_overrides_a_narrow_class_until_a_use_without_it(home):
+    narrow = {"inputs": ["joystick"], "axes": {"ABS_X": {"flat": 8}}, "feedback": []}
+    spec = {"config": [{"opaque": {"driver": DRIVER, "parameters": narrow}}]}
+    head = {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceClass"}
+    home.apply(head | {"metadata": {"name": "narrow"}, "spec": spec}, workload())
+    use = partial(home.plugin, "use", "deployment/game", "--class=narrow")
+    try:
+        home.publish(on="hand")
+        assert "None of the selected controllers" in use("--hidraw", "-o=yaml")
+        assert "selects none" in use("--hidraw", "--preset=kiosk", status=2)
+        home.publish(on="friend")
+        said = use("--hidraw")
+        assert "SDL orders the players" in said
+        assert "axes of the DeviceClass does not apply" in said
+        assert "None of the selected controllers" not in said
+        (claim,) = home.items("resourceclaims")
+        config = claim["status"]["allocation"]["devices"]["config"]
+        assert [block["source"] for block in config] == ["FromClass", "FromClaim"]
+        given = combine(Parameters, [block["opaque"]["parameters"] for block in config])
+        assert given.inputs >= {"joystick", "accelerometer", "touchpad"}
+        assert ("hidraw" in given.discovery, given.feedback, given.axes) == (True, {"rumble"}, {})
+        assert "Nothing has to be changed." in use("--hidraw")
+        assert "Without --hidraw it loses" in use("--dry-run")
+        home.plugin("use", "deployment/game", "--undo")
+        assert home.items("resourceclaimtemplates") == []
+    finally:
+        home.kubectl("delete", "deviceclass", "narrow")
 
 
 @pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])

@@ -23,11 +23,11 @@ exit status:
   0    done
   1    kubectl or the API server reported an error
   2    the arguments are wrong
-  3    nothing was paired, unpaired, saved or changed, the program of use does not run,
-       or doctor or test has found a problem
+  3    nothing was paired, unpaired, disconnected, saved or changed, the program of use
+       does not run, or doctor or test has found a problem
   130  Ctrl-C
 """
-DISCOVERY = ("udev", "names", "joydev")
+DISCOVERY = ("udev", "names", "joydev", "hidraw")
 # The options of kubectl that --help lists, each with its help text.
 SHOWN = {
     "--namespace": "the namespace of the request, the claim, the workload or the keys",
@@ -52,7 +52,11 @@ HIDDEN = (
 FORMATS = ("json", "yaml", "name")
 # argparse accepts an abbreviation of an option. These options were added after release 0.3.0, and
 # must not make an abbreviation ambiguous: `claim --play 2` still means `--player 2`.
-_LATER_OPTIONS = {"claim": ("--players", "--preset"), "use": ("--remove-mounts",)}
+_LATER_OPTIONS = {
+    "claim": ("--players", "--preset"),
+    "use": ("--remove-mounts", "--hidraw"),
+    "test": ("--hidraw",),
+}
 # The shortest time for which `pair --for` lets a radio listen, in seconds.
 SHORTEST = 15
 # The longest time for which `pair --for` lets a radio listen, in seconds.
@@ -184,6 +188,8 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     add("--container", default="", metavar="NAME", help=text)
     _add_class_option(command)
     _add_wake_press_option(command)
+    text = "also give it the motion sensors, touchpad and triggers of a DualSense or DualShock 4"
+    add("--hidraw", action="store_true", help=text)
     add("--page-only", action="store_true", help="only let the web page restart it")
     add("--undo", action="store_true", help="take the controllers away again")
     add("--dry-run", action="store_true", help="only print the plan")
@@ -232,6 +238,8 @@ def _add_test_options(command: argparse.ArgumentParser) -> None:
     add("device", metavar="DEVICE", help="its address or name")
     add("--image", default="", help="the operator's image, if you may not list its pods")
     _add_class_option(command)
+    text = "also try the motion sensors and the touchpad of a DualSense or DualShock 4"
+    add("--hidraw", action="store_true", help=text)
     text = "how long to wait for the pod; the default is 120"
     add(
         "--timeout",
@@ -359,7 +367,10 @@ def _add_parameter_options(command: argparse.ArgumentParser) -> None:
         action="extend",
         default=[],
         metavar=",".join(DISCOVERY),
-        help="let programs find the device with udev, by the name of the request, or as jsN",
+        help=(
+            "let programs find the device with udev, by the name of the request, as jsN, or as"
+            " hidrawN, which implies --rumble and all inputs of a gamepad"
+        ),
     )
     command.add_argument("--rumble", action="store_true", help="let the pod move the motors")
     command.add_argument(
@@ -481,7 +492,7 @@ def run(options: argparse.Namespace) -> int:
             from .test_command.command import try_device
 
             arguments = (options.device, options.image, options.device_class, options.timeout)
-            return try_device(kubectl, terminal, *arguments)
+            return try_device(kubectl, terminal, *arguments, hidraw=options.hidraw)
         case "list" | "watch" | "unpair" | "block" | "unblock" | "disconnect" | "rename" | "claim":
             return _run_for_devices(options, kubectl, terminal)
         case "invite" | "logins" | "revoke":
@@ -500,6 +511,10 @@ def run(options: argparse.Namespace) -> int:
 
 
 def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
+    if options.command == "claim" and "hidraw" in options.discovery:
+        from .devices.hidraw_parameters import WARNINGS
+
+        terminal.say("\n".join(WARNINGS))
     match options.command:
         case "list":
             from .devices.listing import list_peripherals

@@ -11,7 +11,7 @@ import argparse
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 
-from .__main__ import parser
+from .__main__ import DISCOVERY, parser
 from .kubectl import Kubectl, KubectlError
 from .shared.objects import ADAPTERS, PERIPHERALS
 
@@ -69,6 +69,11 @@ def _values(
     """
     if action.choices:
         yield from (choice for choice in map(str, action.choices) if choice.startswith(last))
+        return
+    if action.dest == "discovery":
+        *earlier, start = last.split(",")
+        fitting = (word for word in DISCOVERY if word.startswith(start) and word not in earlier)
+        yield from (",".join((*earlier, word)) for word in fitting)
         return
     selected = list(_kubectl_options(options, words))
     if action.dest == "kubectl":

@@ -78,6 +78,8 @@ COMPLETIONS: dict[str, tuple[list[str], list[str]]] = {
     "commands": (["pa"], ["pair\tPair a device, and print a claim for it"]),
     "options": (["claim", "--t"], ["--template\tprint a ResourceClaimTemplate"]),
     "formats": (["list", "-o", "js"], ["json"]),
+    "discovery": (["claim", "--discovery", "h"], ["hidraw"]),
+    "a list": (["claim", "--discovery", "udev,names,"], ["udev,names,joydev", "udev,names,hidraw"]),
     "numbers": (["pair", "--for", ""], []),
     "an unknown command": (["fly", ""], []),
     "devices": (["unpair", "a0"], ["get peripherals.bluetooth.liken.sh a0"]),

@@ -178,7 +178,7 @@ def test_the_options_of_claim_become_its_parameters() -> None:
     }
 
 
-@pytest.mark.parametrize("option", ["--discovery=hidraw", "--player=5", "--color=red"])
+@pytest.mark.parametrize("option", ["--discovery=hidapi", "--player=5", "--color=red"])
 def test_invalid_parameters_are_refused_before_the_cluster_is_asked(option: str) -> None:
     with pytest.raises(SystemExit) as caught:
         __main__.main(["claim", "pad", option])

@@ -33,7 +33,7 @@ def set_blocked(kubectl: Kubectl, terminal: Terminal, device: str, is_blocked: b
     terminal.say(f"{known.label} ({known.address}) is {'' if is_blocked else 'un'}blocked.")
     if is_blocked and known.users:
         terminal.say(f"{', '.join(known.users)} keeps running, and gets no input from it.")
-    elif not is_blocked:
+    elif not is_blocked and not known.is_connected_by_cable:
         terminal.say(known.advice or "Press a button to connect it.")
     return OK
 

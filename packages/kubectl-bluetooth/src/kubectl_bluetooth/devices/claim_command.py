@@ -13,6 +13,7 @@ from ..shared.objects import GROUP, NO_NAME, Peripheral
 from ..terminal import Terminal
 from ..terminal.output import to_yaml, write
 from . import speakers
+from .hidraw_parameters import fitted
 from .lookup import find
 
 API_VERSION = "resource.k8s.io/v1"
@@ -40,10 +41,11 @@ def claim(
     the device's radio, which lets a sound server use bluetoothd, and has no parameters.
 
     `more` contains further parameters of the claim. Empty parameters are left out. That includes
-    the input classes until the device has connected once.
+    the input classes until the device has connected once. If `more` asks for the hidraw device,
+    the other parameters are changed to fit it.
     """
     given = {"inputs": list(peripheral.inputs), **(more or {})}
-    parameters = {key: value for key, value in given.items() if value or value is False}
+    parameters = fitted({key: value for key, value in given.items() if value or value is False})
     config = {"requests": [_REQUEST], "opaque": {"driver": GROUP, "parameters": parameters}}
     exactly = speakers.request(peripheral) if is_speaker else _exactly(peripheral)
     devices: Object = {"requests": [{"name": _REQUEST, "exactly": exactly}]}

@@ -55,11 +55,19 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
         if not terminal.plain_table(table.cells):
             terminal.result(table)
         for line in problems(peripherals):
-            terminal.say(f"\n{line}")
+            _say_problem(terminal, line)
         _say_what_programs_lack(kubectl, terminal)
     else:
         terminal.say('No device is paired. To pair one, run "kubectl bluetooth pair".')
     return OK
+
+
+def _say_problem(terminal: Terminal, line: str) -> None:
+    """Print a problem. A command at its end gets a line of its own, so that it can be copied."""
+    text, _, arguments = line.partition(" run: kubectl ")
+    terminal.say(f"\n{text} run:" if arguments else f"\n{text}")
+    if arguments:
+        terminal.say(f"    kubectl {arguments}")
 
 
 def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal) -> None:

@@ -76,7 +76,8 @@ def steps(known: Peripheral, current: Peripheral) -> Iterator[str]:
     condition. `known` is the earlier version, and `current` is the later version.
     """
     if known.connected.status == "True" != current.connected.status:
-        yield "The device is disconnected."
+        on_cable = "Pods get no more input over its cable. To switch it off, unplug it."
+        yield on_cable if known.is_connected_by_cable else "The device is disconnected."
     if released := set(known.claims) - set(current.claims):
         yield f"Released claims: {', '.join(sorted(released))}."
     if known.bonded and not current.bonded:

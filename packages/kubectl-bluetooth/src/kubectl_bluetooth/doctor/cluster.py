@@ -16,7 +16,8 @@ from ..kubectl import Kubectl, KubectlError, Object
 from ..migrate import go_operator
 from ..shared import authorization
 from ..shared.finding import Finding
-from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition
+from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition, Peripheral
+from ..shared.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
 from ..shared.text import readable
 
 # These commands need a copy of the operator's repository.
@@ -319,7 +320,13 @@ def _conditions(kind: str, item: Object, served: Collection[str] | None) -> Iter
         # The status may be out of date, because it stays unchanged when the operator stops.
         yield Finding("not visible here", f"{kind} {name}: No operator runs on its node {node}.")
     elif not wrong:
-        yield Finding("ok", f"{kind} {name} is ready.")
+        yield Finding("ok", f"{kind} {name} is ready.{_about_cable(item)}")
+
+
+def _about_cable(item: Object) -> str:
+    """Return a space and the operator's message if a device is on a USB cable, or else ""."""
+    connected = Peripheral.parse(item).connected
+    return f" {connected.message}" if connected.reason in (CONNECTED_BY_CABLE, ON_USB_CABLE) else ""
 
 
 _JSON = "--output=json"

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Self
 
 from .battery import Charge
-from .reasons import words_for
+from .reasons import CONNECTED_BY_CABLE, words_for
 from .text import readable
 from .workloads import workload_of
 
@@ -109,6 +109,8 @@ class Peripheral:
     player: int | None = None
     # The name that the device reports.
     own_name: str = ""
+    # Whether `spec.useCable` lets pods get the input of the device over a USB cable.
+    may_use_cable: bool = False
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -145,7 +147,13 @@ class Peripheral:
             readable(status.get("inputKind", "")),
             status.get("player"),
             readable(reported or ""),
+            spec.get("useCable", False),
         )
+
+    @property
+    def is_connected_by_cable(self) -> bool:
+        """Whether pods get the input of the device over a USB cable of its node."""
+        return self.connected.status == "True" and self.connected.reason == CONNECTED_BY_CABLE
 
     @property
     def is_gamepad(self) -> bool:

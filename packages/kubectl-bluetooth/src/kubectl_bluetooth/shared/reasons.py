@@ -17,9 +17,14 @@ class Words(NamedTuple):
     is_normal: bool = False
 
 
+# The reasons of the condition Connected for a device on a USB cable of its node. Pods get its input
+# only with the first.
+CONNECTED_BY_CABLE = "ConnectedByCable"
+ON_USB_CABLE = "OnUsbCable"
 _DISCONNECTED = Words("disconnected", is_normal=True)
 _WORDS = {
     "Connected": Words(is_normal=True),
+    CONNECTED_BY_CABLE: Words(is_normal=True),
     "Asleep": Words(is_normal=True),
     # The device may have been switched off, or may be waiting for a key press.
     "DisconnectedByDevice": _DISCONNECTED,
@@ -28,7 +33,7 @@ _WORDS = {
         _DISCONNECTED,
     ),
     "NotAnInputDevice": Words("paired", is_normal=True),
-    "OnUsbCable": Words("on a cable"),
+    ON_USB_CABLE: Words("on a cable"),
     "AuthenticationFailed": Words("key refused"),
     "KeyMissing": Words("key refused"),
     "NotTrusted": Words("blocked", "It cannot connect until it is unblocked."),

@@ -13,14 +13,17 @@ from contextlib import suppress
 
 from .. import __version__
 from ..devices.claim_command import NO_INPUT, is_missing
+from ..devices.hidraw_parameters import HIDRAW, WHICH_DEVICES
 from ..devices.lookup import find
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
-from ..shared.diagnosis.cluster import Workload
+from ..read_cluster import OUR_SLICES
+from ..shared.diagnosis.cluster import Cluster, Workload, key_of
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..shared.text import readable
 from ..terminal import Terminal
 from . import pod
+from .sensors import Sensors
 from .steps_and_report import DeviceTest
 
 _TICK = 0.1  # seconds
@@ -28,13 +31,21 @@ _SHARE = 'Please paste this into an issue of the kind "Controller report", even 
 
 
 def try_device(
-    kubectl: Kubectl, terminal: Terminal, text: str, image: str, device_class: str, seconds: int
+    kubectl: Kubectl,
+    terminal: Terminal,
+    text: str,
+    image: str,
+    device_class: str,
+    seconds: int,
+    *,
+    hidraw: bool = False,
 ) -> int:
     """Let the user test a controller in a temporary pod, and print a report.
 
     `text` is the address or the name of the device. `image` is the pod's image; if it is empty, the
     operator's image is used. `seconds` limits the wait for the pod's start. Once the pod has
-    started, the report is printed even if the test ends early. Returns the exit status.
+    started, the report is printed even if the test ends early. With `hidraw`, the motion sensors
+    and the touchpad are tested through the hidraw device too. Returns the exit status.
     """
     if not terminal.interactive:
         raise Problem("The test asks questions, so it needs a terminal. With ssh, add -t.")
@@ -43,14 +54,19 @@ def try_device(
     if problem := obstacle(device):
         refusal = (f"{device.label} cannot be tested. {problem}", *_how_to_stop(kubectl, device))
         raise Problem("\n".join(refusal), UNFINISHED)
+    if hidraw and _lacks_hidraw(kubectl, device):
+        message = f"{device.label} does not have the attribute hidraw. {WHICH_DEVICES}"
+        raise Problem(f"{message} To test its buttons, leave out --hidraw.", UNFINISHED)
     if is_missing(kubectl, device_class):
         advice = 'Name another with --class, or run "kubectl bluetooth doctor".'
         raise Problem(f"There is no DeviceClass {device_class}. {advice}", UNFINISHED)
     image = image or pod.operator_image(kubectl, device.node)
     device_test = DeviceTest(
-        {"plugin": __version__}, is_connected=device.connected.status == "True"
+        {"plugin": __version__},
+        is_connected=device.connected.status == "True",
+        sensors=Sensors() if hidraw else None,
     )
-    with pod.created(kubectl, device, image, device_class) as name:
+    with pod.created(kubectl, device, image, device_class, hidraw) as name:
         terminal.say(f"Starting the pod {name}. Its log has each key, so type no password.")
         pod.wait_for_start(kubectl, name, seconds)
         try:
@@ -70,6 +86,21 @@ def obstacle(device: Peripheral) -> str:
     if device.users:
         return f"It is in use by {', '.join(device.users)}. Stop that first."
     return device.advice or device.ready.message if device.ready.status == "False" else ""
+
+
+def _lacks_hidraw(kubectl: Kubectl, device: Peripheral) -> bool:
+    """Return whether the ResourceSlices show that a device lacks the attribute hidraw.
+
+    The result is False if the user may not read them. The pod then reports a missing device.
+    """
+    try:
+        cluster = Cluster(slices={key_of(item): item for item in kubectl.items(*OUR_SLICES)})
+    except KubectlError as error:
+        if error.reason != "Forbidden":
+            raise
+        return False
+    listed = (controller for controller in cluster.controllers if controller.name == device.name)
+    return not any(controller.attributes.get(HIDRAW) for controller in listed)
 
 
 def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
@@ -108,7 +139,9 @@ def _run_steps(
     errors = list[str]()
     for event in kubectl.watch(PERIPHERALS, device.name, tick=_TICK):
         if event and event.object:
-            device_test.is_connected = Peripheral.parse(event.object).connected.status == "True"
+            current = Peripheral.parse(event.object)
+            device_test.is_connected = current.connected.status == "True"
+            device_test.is_connected_by_cable = current.is_connected_by_cable
         while not lines.empty():
             if not (line := lines.get()):
                 raise Problem(f"The pod's log has ended. {''.join(errors[-1:])}", UNFINISHED)

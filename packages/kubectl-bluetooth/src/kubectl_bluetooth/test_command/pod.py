@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from importlib.resources import files
 
 from ..devices.claim_command import claim
+from ..devices.hidraw_parameters import HIDRAW
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import UNFINISHED, Problem
 from ..shared.objects import Condition, Peripheral
@@ -49,11 +50,11 @@ def operator_image(kubectl: Kubectl, node: str) -> str:
     return str(images.pop())
 
 
-def manifest(name: str, image: str) -> Object:
+def manifest(name: str, image: str, hidraw: bool = False) -> Object:
     """Return the manifest of the pod that logs a controller's input for `kubectl bluetooth test`.
 
     The pod runs probe.py, and gets the controller from the ResourceClaim that is also called
-    `name`.
+    `name`. With `hidraw`, it also reads the hidraw device.
 
     The pod meets the Pod Security Standard `restricted`.
     """
@@ -63,6 +64,7 @@ def manifest(name: str, image: str) -> Object:
         "image": image,
         "imagePullPolicy": "IfNotPresent",
         "command": ["python3", "-uc", (files(__package__) / "probe.py").read_text()],
+        "args": ["--hidraw"] if hidraw else [],
         "resources": {"claims": [{"name": "controller"}], **amounts},
         "securityContext": {
             "runAsNonRoot": True,
@@ -87,15 +89,18 @@ def manifest(name: str, image: str) -> Object:
 
 
 @contextmanager
-def created(kubectl: Kubectl, device: Peripheral, image: str, device_class: str) -> Iterator[str]:
+def created(
+    kubectl: Kubectl, device: Peripheral, image: str, device_class: str, hidraw: bool = False
+) -> Iterator[str]:
     """Create the test's claim and pod, yield their common name, and delete both afterwards."""
     name = f"bluetooth-test-{secrets.token_hex(3)}"
     inputs = [kind for kind in device.inputs if kind != "accelerometer"]
-    wanted = claim(device, name, more={"inputs": inputs, "feedback": ["rumble"]})
+    more = {"inputs": inputs, "feedback": ["rumble"], "discovery": [HIDRAW] if hidraw else []}
+    wanted = claim(device, name, more=more)
     wanted["spec"]["devices"]["requests"][0]["exactly"]["deviceClassName"] = device_class
     try:
         kubectl.create(wanted)
-        kubectl.create(manifest(name, image))
+        kubectl.create(manifest(name, image, hidraw))
         yield name
     except BaseException:
         with suppress(KubectlError):  # the original error is more useful

@@ -15,6 +15,7 @@ import signal
 import struct
 import sys
 import time
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
@@ -34,6 +35,19 @@ KEY_UNKNOWN = 240
 EVIOCGNAME = 0x81004506
 EVIOCGABS = 0x80184540
 EVIOCSFF = 0x40304580
+# From linux/hidraw.h, for the feature report with the calibration of the motion sensors.
+CALIBRATION = b"\x05".ljust(41, b"\0")
+HIDIOCGFEATURE = 0xC0004807 | len(CALIBRATION) << 16
+# The input reports on Bluetooth, from drivers/hid/hid-playstation.c. For each report number: the
+# offsets of the gyroscope, which the accelerometer follows, and of the first finger.
+DUALSENSE = 0x31
+DUALSHOCK = 0x11
+OFFSETS = {DUALSENSE: (17, 34), DUALSHOCK: (15, 37)}
+DUALSHOCK_TOUCH_SAMPLES = 35  # the offset of their number
+REPORT_SIZE = 78
+NO_FINGER = 0x80
+STEPS_PER_DEGREE_PER_SECOND = 16
+STEPS_PER_G = 8192
 INTERVAL = 0.1  # seconds of input that one line of output covers
 
 
@@ -127,10 +141,58 @@ def events(nodes: dict[int, Any]) -> list[tuple[int, int, int]]:
     return [event[2:] for event in EVENT.iter_unpack(data)]
 
 
+def sensors(report: bytes) -> dict[str, object]:
+    """Return the motion and the finger in an input report of the hidraw device, or else nothing.
+
+    The gyroscope is in degrees per second, and the accelerometer in g. Both are uncalibrated, and
+    rounded so that the noise of a resting gamepad does not fill the log.
+    """
+    if len(report) != REPORT_SIZE or report[0] not in OFFSETS:
+        return {}
+    motion, finger = OFFSETS[report[0]]
+    steps = struct.unpack_from("<6h", report, motion)
+    position = int.from_bytes(report[finger + 1 : finger + 4], "little")
+    has_sample = report[0] == DUALSENSE or report[DUALSHOCK_TOUCH_SAMPLES] > 0
+    is_touched = has_sample and not report[finger] & NO_FINGER
+    return {
+        "gyroscope": [10 * round(step / STEPS_PER_DEGREE_PER_SECOND / 10) for step in steps[:3]],
+        "accelerometer": [round(10 * step / STEPS_PER_G) / 10 for step in steps[3:]],
+        "touchpad": [position & 0xFFF, position >> 12] if is_touched else [],
+    }
+
+
+def has_calibration(fd: int) -> bool:
+    """Return whether the hidraw device answers the request for the calibration, as games need."""
+    try:
+        size: int = fcntl.ioctl(fd, HIDIOCGFEATURE, bytearray(CALIBRATION))
+    except OSError:
+        return False
+    return size == len(CALIBRATION)
+
+
+def hidraw_states(folder: Path) -> Iterator[dict[str, object]]:
+    """Yield the latest sensor values of the hidraw device in a folder, or an error, forever."""
+    problem = "the pod has no hidraw device"
+    for path in folder.glob("hidraw*"):
+        try:
+            fd = os.open(path, os.O_RDWR | os.O_NONBLOCK)
+            state: dict[str, object] = {"calibration": has_calibration(fd)}
+            while True:
+                with suppress(BlockingIOError):
+                    while report := os.read(fd, REPORT_SIZE):
+                        state = state | sensors(report)
+                yield state
+        except OSError as error:
+            problem = str(error)
+    while True:
+        yield {"error": problem}
+
+
 def main() -> None:
     """Print the controller's hardware, and then its input as lines of JSON, until the pod ends.
 
-    The controller rumbles at the first button press, because the user is then holding it.
+    The controller rumbles at the first button press, because the user is then holding it. With the
+    argument --hidraw, the lines also contain the sensors of the hidraw device.
     """
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     nodes = open_nodes()
@@ -139,6 +201,7 @@ def main() -> None:
     print(json.dumps({"hardware": hardware(nodes)}))
     has_rumbled = False
     last = None
+    hidraw = hidraw_states(Path("/dev"))
     while True:
         read = events(nodes)
         # KEY_UNKNOWN is the wake press, which the relay sends after the controller has slept.
@@ -148,6 +211,8 @@ def main() -> None:
             if kind == EV_KEY and code != KEY_UNKNOWN and value < 2
         ]
         state = {"axes": positions(nodes), "pointer": any(event[0] == EV_REL for event in read)}
+        if "--hidraw" in sys.argv:
+            state["hidraw"] = next(hidraw)
         if keys or state != last:
             print(json.dumps({"keys": keys, **state}))
         last = state

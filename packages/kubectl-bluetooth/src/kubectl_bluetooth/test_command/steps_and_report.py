@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from ..kubectl import Object
 from ..shared.text import readable
+from .sensors import Sensors
 
 PROMPTS = {
     "input": "Press each button and move the sticks. Then press Enter on this computer.",
@@ -14,6 +15,12 @@ PROMPTS = {
     "sleep": "Switch the controller off, or let it fall asleep. Press s to skip this.",
     "wake": "Switch it on, and press a button until this text changes. Press n if nothing happens.",
 }
+# With --hidraw, this step comes before the step "sleep".
+_HIDRAW_PROMPT = (
+    "Tilt the controller to the left and to the right, and slide a finger over its touchpad. Then"
+    " press Enter on this computer."
+)
+_UNPLUG_PROMPT = "Unplug the cable, and switch the controller off. Press s to skip this."
 # An axis counts as moved beyond this percentage of its range. Noise is smaller.
 _MOVED = 25
 # The report hides addresses, because some devices include their address in their name.
@@ -37,11 +44,22 @@ class DeviceTest:
     rest: dict[str, int] = field(default_factory=dict)
     # The axes that have moved, and "pointer" if a pointer has.
     moved: set[str] = field(default_factory=set)
+    # None unless the test has the further step "hidraw".
+    sensors: Sensors | None = None
+    is_connected_by_cable: bool = False
+
+    @property
+    def prompts(self) -> dict[str, str]:
+        """The steps of the test in their order, each with its instruction for the user."""
+        steps = list(PROMPTS.items())
+        if self.sensors:
+            steps.insert(list(PROMPTS).index("sleep"), ("hidraw", _HIDRAW_PROMPT))
+        return dict(steps) | ({"sleep": _UNPLUG_PROMPT} if self.is_connected_by_cable else {})
 
     @property
     def step(self) -> str:
-        """The current step of the test: "input", "rumble", "sleep" or "wake"; empty at the end."""
-        return next((step for step in PROMPTS if step not in self.results), "")
+        """The current step of the test, such as "input"; empty at the end."""
+        return next((step for step in self.prompts if step not in self.results), "")
 
     @property
     def has_passed(self) -> bool:
@@ -65,6 +83,10 @@ class DeviceTest:
             name for name, position in self.axes.items() if abs(position - self.rest[name]) > _MOVED
         }
         self.moved |= {"pointer"} if line.get("pointer") else set()
+        if self.sensors and "hidraw" in line:
+            self.sensors.read(line["hidraw"])
+        if self.is_connected_by_cable and line.get("keys"):
+            self.facts["cable"] = "used"
 
     def answer(self, key: str) -> None:
         """Finish the current step if a key that the user has pressed in the terminal answers it.
@@ -76,7 +98,10 @@ class DeviceTest:
             case "input", "\n" | "\r" if self.buttons:
                 self.results["input"] = "passed"
             case "input", "\n" | "\r":
-                self.results = dict.fromkeys(PROMPTS, "skipped") | {"input": "failed: no button"}
+                self.results = dict.fromkeys(self.prompts, "skipped")
+                self.results["input"] = "failed: no button"
+            case "hidraw", "\n" | "\r" if self.sensors:
+                self.results["hidraw"] = self.sensors.verdict
             case "rumble", "y":
                 self.results["rumble"] = "passed"
             case "rumble" | "wake", "n":
@@ -94,9 +119,9 @@ class DeviceTest:
             for name, position in self.axes.items()
         ]
         state = "It is connected." if self.is_connected else "It is not connected."
-        return "\n".join(
-            [PROMPTS.get(self.step, ""), state, f"Buttons: {names or 'none yet'}", *bars]
-        )
+        state = "It is connected by cable." if self.is_connected_by_cable else state
+        lines = [self.prompts.get(self.step, ""), state, f"Buttons: {names or 'none yet'}", *bars]
+        return "\n".join(lines + (self.sensors.screen() if self.sensors else []))
 
     def report(self) -> str:
         """Return the hardware and the results of the test as a text to paste into an issue.
@@ -109,7 +134,7 @@ class DeviceTest:
             **self.facts,
             "buttons": " ".join([*named, *[f"{keys} keys"] * bool(keys)]) or "none",
             "moved": " ".join(sorted(self.moved)) or "none",
-            **{step: self.results.get(step, "not reached") for step in PROMPTS},
+            **{step: self.results.get(step, "not reached") for step in self.prompts},
         }
         lines = (f"{name + ':':12}{readable(value) or 'unknown'}" for name, value in rows.items())
         return re.sub(_ADDRESS, "ADDRESS", "\n".join(lines))

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ..devices.claim_command import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, request_name
+from ..devices.hidraw_parameters import HIDRAW, fitted
 from ..kubectl import Object
 from ..shared.diagnosis.cluster import MAX_NAME, Cluster, Workload, digest
 from ..shared.diagnosis.selector_mismatch import ATTRIBUTES, GAMEPAD, REMOTE
@@ -46,6 +47,8 @@ class Requirements:
     wake_press: bool = True
     # Whether several gamepads are numbered in the order in which they were first paired.
     by_pairing: bool = False
+    # Whether the requests with the preset "game" also ask for the hidraw device.
+    hidraw: bool = False
 
 
 def knows_order_paired(cluster: Cluster) -> bool:
@@ -105,7 +108,7 @@ def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
         taken.add(name)
         is_for_game = known.is_gamepad and requirements.preset in ("", "game")
         preset = "game" if is_for_game else "reader" if requirements.preset == "reader" else "kiosk"
-        parameters = _parameters(preset, player)
+        parameters = _parameters(requirements, preset, player)
         if "keyboard" in known.inputs and not known.input_kind:
             # An operator of release 0.3.0 reports no inputKind. The device can then be a keyboard
             # with axes, which needs all its events.
@@ -119,19 +122,22 @@ def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
     ):
         preset = "reader" if requirements.preset == "reader" else "game"
         order = "paired" if requirements.by_pairing and requirements.players > 1 else "connected"
-        yield _gamepads(requirements), _parameters(preset, player) | {"order": order}
+        yield _gamepads(requirements), _parameters(requirements, preset, player) | {"order": order}
     elif not requirements.named and requirements.preset == "reader":
         yield _one(requirements, "controller"), PRESETS["reader"]
 
 
-def _parameters(preset: str, earlier_players: int) -> Object:
+def _parameters(requirements: Requirements, preset: str, earlier_players: int) -> Object:
     """Return the claim parameters of a preset, which is "game", "kiosk" or "reader".
 
     For "game" they include the player number that the gamepad's lights show. It is one more than
     `earlier_players`, and starts again at 1 after 4.
     """
     numbered = {"lights": {"player": earlier_players % _LIGHTS + 1}, "order": "connected"}
-    return PRESETS[preset] | (numbered if preset == "game" else {})
+    parameters = PRESETS[preset] | (numbered if preset == "game" else {})
+    if preset == "game" and requirements.hidraw:
+        return fitted(parameters | {"discovery": [*parameters["discovery"], HIDRAW]})
+    return parameters
 
 
 def _selector(known: Peripheral, by_name: bool) -> str:

@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from ..devices import claim_command
+from ..devices.hidraw_parameters import fitted
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK
 from ..read_cluster import OUR_SLICES
@@ -51,7 +52,7 @@ def print_claim(
     devices = devices_for(requirements)
     given = {key: value for key, value in more.items() if value or value is False}
     for block in devices["config"]:
-        block["opaque"]["parameters"] |= given
+        block["opaque"]["parameters"] = fitted(block["opaque"]["parameters"] | given)
     name = options.name or devices["requests"][0]["name"]
     manifest = claim_command.with_devices(devices, name, options.template, kubectl.namespace)
     if options.output in ("", "yaml"):

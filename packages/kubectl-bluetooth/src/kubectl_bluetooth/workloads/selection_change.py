@@ -21,9 +21,11 @@ def comparison(
 ) -> Iterator[str]:
     """Yield lines for the user that say which controllers a workload gets before and after `use`.
 
-    If possible, they include a command that keeps both selections. Nothing is yielded if both
-    selections describe the same controllers.
+    If possible, they include a command that keeps both selections. If both selections describe the
+    same controllers, only the loss of the hidraw device is reported.
     """
+    if before.hidraw and not after.hidraw:
+        yield "Until now it gets the hidraw device. Without --hidraw it loses that device."
     if str(before) == str(after):
         return
     yield f"Until now it gets: {before}. Afterwards it gets: {after}."

@@ -40,7 +40,14 @@ from ..shared.text import readable
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
-from . import mount_removal, restart_permission, rollout, selection_change, workload_patch
+from . import (
+    hidraw_option,
+    mount_removal,
+    restart_permission,
+    rollout,
+    selection_change,
+    workload_patch,
+)
 from .container_choice import container_of
 from .mount_removal import still_privileged
 from .presets_and_template import Requirements, knows_order_paired, template
@@ -68,6 +75,7 @@ class Options:
     wake_press: bool = True
     page_only: bool = False
     remove_mounts: bool = False
+    hidraw: bool = False
 
 
 @dataclass(frozen=True)
@@ -101,7 +109,9 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     terminal.wait()
     item, devices = workload_and_devices(kubectl, options.workload, options.devices)
     options = replace(options, devices=devices)
-    has_selection = options.devices or options.players or options.preset or options.output
+    has_selection = any(
+        (options.devices, options.players, options.preset, options.output, options.hidraw)
+    )
     if options.undo and has_selection:
         raise Problem("--undo takes all controllers away, so it needs only the workload.", USAGE)
     if options.page_only and has_selection:
@@ -116,6 +126,8 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     program = replace(program_of(cluster, workload), item=item)
     goal = _goal(kubectl, cluster, program, item, options)
     if options.output:
+        for note in hidraw_option.notes(cluster, goal.template):
+            terminal.say(note)
         _print_yaml(kubectl, terminal, goal)
         return OK
     return _give(kubectl, terminal, cluster, program, goal, options)
@@ -148,8 +160,11 @@ def _goal(
         host_users=spec.get("hostUsers") is not False,
         wake_press=options.wake_press,
         by_pairing=knows_order_paired(now),
+        hidraw=options.hidraw,
     )
     wanted = template(program.workload, requirements)
+    if options.hidraw:
+        hidraw_option.refuse_without_effect(wanted, options.preset)
     container = container_of(item, options.container, program.stated_container)
     wanted["metadata"]["annotations"] = _marks(program, wanted, container["name"], options)
     with_udev = mount_collisions.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
@@ -304,6 +319,7 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
     if before := now.templates.get(f"{program.workload.namespace}/{template_of(item)}"):
         selections = Selection.of(before), Selection.of(goal.template)
         yield from selection_change.comparison(now, program, *selections)
+    yield from hidraw_option.notes(now, goal.template)
     containers = item["spec"]["template"]["spec"]["containers"]
     if others := ", ".join(
         container["name"] for container in containers if container["name"] != chosen

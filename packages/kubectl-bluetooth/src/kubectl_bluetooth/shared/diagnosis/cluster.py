@@ -389,7 +389,7 @@ def _device_of(known: Peripheral) -> Object:
     """
     name = as_attribute(known.alias or known.own_name)
     values = {
-        **dict.fromkeys(("icon", "rumble", "lights")),
+        **dict.fromkeys(("icon", "rumble", "lights", "hidraw")),
         **dict.fromkeys(known.inputs, True),
         "address": known.address,
         **({"name": name} if name else {}),

@@ -31,6 +31,7 @@ class Selection:
     is_reader: bool = False
     device_class: str = DEVICE_CLASS
     wake_press: bool = True
+    hidraw: bool = False
 
     @classmethod
     def of(cls, template: Object) -> Selection:
@@ -62,7 +63,8 @@ class Selection:
         wake_press = all(
             block.get("wakePress", True) for block in blocks if "feedback" not in block
         )
-        return cls(tuple(named), players, any_other, is_reader, device_class, wake_press)
+        hidraw = any("hidraw" in block.get("discovery", ()) for block in blocks)
+        return cls(tuple(named), players, any_other, is_reader, device_class, wake_press, hidraw)
 
     def __str__(self) -> str:
         gamepads = {0: "", 1: "any one gamepad"}.get(self.players, f"up to {self.players} gamepads")
@@ -84,6 +86,8 @@ class Selection:
             words += ["--class", self.device_class]
         if not self.wake_press:
             words.append("--no-wake-press")
+        if self.hidraw:
+            words.append("--hidraw")
         words += more
         if any(text.startswith("-") for text in self.named):
             words.append("--")

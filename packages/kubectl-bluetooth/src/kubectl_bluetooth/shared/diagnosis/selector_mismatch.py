@@ -28,7 +28,9 @@ REMOTE = f'{_KIND} in ["keyboard", "remote"] || ({_KIND} == "" && {_EARLIER_REMO
 
 _CLASSES = ("joystick", "key", "keyboard", "mouse", "touchpad", "accelerometer")
 # The attributes of a hypothetical controller that is not paired yet. None stands for any value.
-_OF_ANY_DEVICE = dict.fromkeys((*_CLASSES, "input", "connected", "icon", "rumble", "lights"))
+_OF_ANY_DEVICE = dict.fromkeys(
+    (*_CLASSES, "input", "connected", "icon", "rumble", "lights", "hidraw")
+)
 _KINDS = ("gamepad", "keyboard", "remote", "mouse")
 _COMPARISON = r"""\.{}\s*==\s*("(?:\\.|[^"\\])*"|'[^'\\]*')"""
 _MOST_LISTED = 8

@@ -14,9 +14,10 @@ from datetime import datetime
 from draplugin.kube import Object
 from kubectl_bluetooth.shared.battery import ago
 from kubectl_bluetooth.shared.objects import Adapter, Peripheral, Request, SeenDevice, name_of
+from kubectl_bluetooth.shared.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
 from kubectl_bluetooth.shared.text import folded
 
-from .words import problem_of_controller, problem_of_radio, state_of_pairing
+from .words import problem_of_controller, problem_of_radio, problem_on_cable, state_of_pairing
 
 # The picture for each input class. It is used if the input kind that the operator reports is
 # missing or has no picture. The first class in this table that a device has decides.
@@ -101,6 +102,7 @@ class Controller:
     can_switch_off: bool = False
     # Whether another device goes by this device's alias.
     is_name_taken: bool = False
+    is_connected_by_cable: bool = False
 
     @classmethod
     def all_of(cls, items: Iterable[Object], now: float) -> list[Controller]:
@@ -131,20 +133,27 @@ class Controller:
             address=known.address,
             picture=_picture(known),
             state=known.state,
-            look="connected" if known.state == "connected" else look,
+            look="connected" if known.shown.reason in ("Connected", CONNECTED_BY_CABLE) else look,
             battery=known.charge.percentage if known.charge else None,
             charge=known.charge.text(now) if known.charge else "",
             is_low=known.charge is not None and known.charge.is_low,
             radio=name_of(known.radio),
             users=workloads if known.pods else known.claims,
-            problem=problem_of_controller(known.shown.reason) if known.advice else "",
+            problem=_problem(known) if known.advice else "",
             last_seen="" if is_on or not seen else ago(now - _seconds(seen)) or "just now",
             pods=known.pods,
             own_name=known.own_name,
             player=known.player,
             is_free=bool(known.inputs) and not (known.claims or known.advice or known.is_deleted),
             can_switch_off=known.state == "connected" and not known.is_shared,
+            is_connected_by_cable=known.is_connected_by_cable,
         )
+
+
+def _problem(known: Peripheral) -> str:
+    if known.shown.reason == ON_USB_CABLE:
+        return problem_on_cable(is_gamepad=known.is_gamepad, may_use_cable=known.may_use_cable)
+    return problem_of_controller(known.shown.reason)
 
 
 def _picture(known: Peripheral) -> str:

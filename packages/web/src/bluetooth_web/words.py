@@ -81,6 +81,16 @@ def problem_of_controller(reason: str) -> str:
     return _OF_CONTROLLERS.get(reason) or problem_of_radio(reason)
 
 
+def problem_on_cable(*, is_gamepad: bool, may_use_cable: bool) -> str:
+    """Return what the page says about a controller whose USB cable delivers no input."""
+    unplug = _OF_CONTROLLERS["OnUsbCable"]
+    if not is_gamepad:
+        return unplug
+    if may_use_cable:
+        return "Its buttons do not work over its USB cable yet. Unplug it, and plug it in again."
+    return f"{unplug} To play over the cable, ask the administrator to allow that."
+
+
 def state_of_pairing(reason: str) -> str:
     """Return the sentence that tells a user why a pairing waits or has failed.
 

@@ -47,6 +47,40 @@ async def test_switch_off_names_the_present_connection_and_spares_the_nodes_keyb
     assert (await api.get(PERIPHERALS, PAD))["metadata"].get("annotations") == annotations
 
 
+def on_cable(is_used, kind="gamepad", **spec):
+    item = pad(is_used, **spec)
+    reason = "ConnectedByCable" if is_used else "OnUsbCable"
+    item["status"]["conditions"][1] |= {"reason": reason, "message": "For the administrator."}
+    item["status"]["inputKind"] = kind
+    return item
+
+
+async def test_a_pad_that_is_connected_by_cable_has_to_be_unplugged(closed, api):
+    api.put(PERIPHERALS, on_cable(True, useCable=True))
+    browser = await closed.open(allowed=frozenset())
+    own = (await browser.call("GET", f"/controllers/{PAD}")).page
+    question = (await browser.call("GET", f"/controllers/{PAD}/switch-off")).page
+    assert 'class="state connected">Connected by cable<' in own
+    for html in (own, question):
+        assert "To switch it off, unplug it first." in html
+        assert f'/controllers/{PAD}/switch-off">' not in html
+    await browser.post(f"/controllers/{PAD}/switch-off")
+    assert "annotations" not in (await api.get(PERIPHERALS, PAD))["metadata"]
+
+
+@pytest.mark.parametrize(
+    ("item", "end"),
+    [
+        (on_cable(False), "ask the administrator to allow that."),
+        (on_cable(False, useCable=True), "Unplug it, and plug it in again."),
+        (on_cable(False, "keyboard"), "Then press a button."),
+        (on_cable(False, "keyboard", useCable=True), "Then press a button."),
+    ],
+)
+def test_the_advice_for_a_cable_without_input_depends_on_the_setting(item, end):
+    assert Controller.of(item).problem.endswith(end)
+
+
 async def test_the_manifest_and_its_icons_need_no_login(browser):
     manifest = await (await browser.start("GET", "/static/manifest.json", session=None)).json()
     for icon in manifest["icons"]:

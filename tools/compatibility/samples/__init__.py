@@ -10,6 +10,7 @@ from . import (
     drivers,
     fleet,
     gamepad,
+    hidraw_and_cable,
     identity,
     installer,
     keys,
@@ -25,5 +26,5 @@ def write(folder: Path) -> None:
     """Write all samples to a folder."""
     gamepad.write(folder)  # first, because it writes the key file
     others = (backup, claim_options, drivers, fleet, identity, installer, keys, logins, workloads)
-    for module in others:
+    for module in (*others, hidraw_and_cable):
         module.write(folder)

@@ -81,6 +81,10 @@ CASES = {
         _with_mounts(_workload("Deployment", "program", _ROLLING)),
         Options("deployment/program", players=2, force=True, remove_mounts=True),
     ),
+    "use-hidraw": Case(
+        _workload("Deployment", "emulator", _ROLLING),
+        Options("deployment/emulator", players=2, container="program", force=True, hidraw=True),
+    ),
 }
 
 

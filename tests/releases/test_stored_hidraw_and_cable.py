@@ -1,0 +1,76 @@
+"""A claim keeps its hidraw device, and a Peripheral its cable. Both exist from 0.4.0 on."""
+
+from __future__ import annotations
+
+import shutil
+
+import pytest
+from bluetooth_operator import names
+from bluetooth_operator.claims.prepared import prepared_controllers
+from bluetooth_operator.kinds.bond_secret import parse_secret
+from bluetooth_operator.kinds.peripheral import Peripheral
+from draplugin import cdi
+from kubectl_bluetooth.keys.restore_plan import Restore
+from kubectl_bluetooth.keys.stored import Objects
+from kubectl_bluetooth.shared import objects
+from kubectl_bluetooth.shared.diagnosis.selection import Selection
+from uinputrelay import ReservedNumber, protocol
+
+from tools.compatibility.samples.hidraw_and_cable import HIDRAW, MIRROR, OBSERVED
+from tools.compatibility.values import PAD
+
+from .conftest import HERE, Samples
+
+RECORDED = sorted(path.parts[-3] for path in HERE.glob("*/data/cdi-hidraw"))
+
+
+@pytest.fixture(params=[*RECORDED, "today"])
+def samples(request, tmp_path) -> Samples:
+    if request.param == "today":
+        return request.getfixturevalue("written_today")
+    shutil.copytree(HERE / request.param / "data", tmp_path, dirs_exist_ok=True)
+    return Samples(tmp_path)
+
+
+def test_a_claim_keeps_its_device_and_is_evicted_only_if_that_is_gone(samples) -> None:
+    (claim,) = cdi.Store(samples.folder / "cdi-hidraw", names.CDI_KIND).claims()
+    (claimed,) = prepared_controllers([claim])
+    assert [node.path for node in claim.devices[0].device_nodes][-1] == "/dev/hidraw32"
+    assert (claimed.parameters.discovery, claimed.numbers) == ({"hidraw"}, {(13, 73), (241, 32)})
+    assert [claimed.moved([MIRROR], state) for state in (HIDRAW, None)] == [False, True]
+
+
+def test_the_messages_of_the_relay_have_the_device_and_the_cable(samples) -> None:
+    desired = protocol.read_request((samples.folder / "request-hidraw.json").read_bytes())
+    assert [(pad.hidraw, pad.cable) for pad in desired.peripherals] == [(True, True)]
+    assert ReservedNumber(241, 32, PAD.colons, "hidraw") in desired.reserved
+    observed = protocol.read_response((samples.folder / "response-hidraw.json").read_bytes())
+    assert observed == OBSERVED
+
+
+def test_a_secret_has_the_feature_reports(samples) -> None:
+    (snapshot,) = parse_secret(samples.json("secret-features")).snapshots
+    assert snapshot.features == {5: b"\x05\xab\xcd"}
+
+
+def test_the_operator_and_the_plugin_read_the_cable_of_a_peripheral(samples) -> None:
+    item = samples.json("peripheral-cable")
+    shown = objects.Peripheral.parse(item)
+    assert Peripheral.parse(item).spec.use_cable
+    assert (shown.may_use_cable, shown.is_connected_by_cable) == (True, True)
+
+
+def test_a_restore_allows_the_cable_again_and_says_so(samples) -> None:
+    (saved,) = samples.json("backup-cable")
+    present = saved | {"spec": saved["spec"] | {"useCable": False}}
+    backup, cluster = (Objects({}, {PAD.dashes: item}, {}) for item in (saved, present))
+    (step,) = Restore(backup, cluster).plan()
+    assert (step.body["spec"], step.text.endswith("useCable=true")) == ({"useCable": True}, True)
+
+
+def test_the_option_of_use_is_read_back_from_its_template(samples) -> None:
+    assert Selection.of(samples.json("use-hidraw")[1]) == Selection(players=2, hidraw=True)
+
+
+def test_a_peripheral_of_a_release_without_the_field_uses_no_cable(stored) -> None:
+    assert Peripheral.parse(stored.json("peripheral")).spec.use_cable is False

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from uinputrelay import InvalidValueError, Snapshot
-from uinputrelay.hidraw import _filter
-from uinputrelay.hidraw._filter import DUALSENSE, DUALSHOCK
+from uinputrelay._hidraw import _filter
+from uinputrelay._hidraw._filter import DUALSENSE, DUALSHOCK
 
 MODELS = pytest.mark.parametrize("model", [DUALSENSE, DUALSHOCK], ids=["DualSense", "DualShock 4"])
 # The bits of the common part of an output report that may ever be set, from hid-playstation.c.

@@ -5,10 +5,10 @@ from ._deprecated import old_modules, old_names
 # Defined here to avoid importing `typing`, which costs memory (see handover._store.Kept).
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from ._hidraw._filter import has_hidraw
     from .checks import InvalidValueError
     from .client import Client, SupersededError
     from .engine import Engine
-    from .hidraw._filter import has_hidraw
     from .lights import Lights
     from .mirrors._spec import can_rumble
     from .mirrors._split import main_part
@@ -32,7 +32,7 @@ else:
         "checks": ("InvalidValueError",),
         "client": ("Client", "SupersededError"),
         "engine": ("Engine",),
-        "hidraw._filter": ("has_hidraw",),
+        "_hidraw._filter": ("has_hidraw",),
         "lights": ("Lights",),
         "mirrors._spec": ("can_rumble",),
         "mirrors._split": ("main_part",),

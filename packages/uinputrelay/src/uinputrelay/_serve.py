@@ -8,12 +8,12 @@ import signal
 import socket
 from pathlib import Path
 
+from ._hidraw._kernellog import open_log_early
 from .daemon import Daemon, is_in_use, listen
 from .engine import Engine
 from .handover import _privileges
 from .handover._store import HANDOFF, DescriptorStore
 from .health import Health
-from .hidraw._kernellog import open_log_early
 from .inputs._addresses import listen_early
 from .inputs._discovery import udev_context
 from .mirrors import _openablenodes

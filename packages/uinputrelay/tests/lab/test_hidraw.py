@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 from uinputrelay import Client, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber
-from uinputrelay.hidraw import _device, _kernellog
+from uinputrelay._hidraw import _device, _kernellog
 from uinputrelay.inputs._ownership import select_by_address
 
 from harness.bluetooth.cable import RADIO, on_cable, on_radio

@@ -16,9 +16,11 @@ from bluezclient import Reason
 
 from .json_conversion import RawObject, renamed, render, section
 from .metadata import parse_address
+from .reasons import Reason as OwnReason
 
 # Maps this operator's reasons for the condition Connected to the Go operator's (connected.go).
 _REASONS: Mapping[str, str] = {
+    OwnReason.CONNECTED_BY_CABLE: "LinkUp",  # first, so that the next entry wins in `_OWN_REASONS`
     Reason.CONNECTED: "LinkUp",
     Reason.ASLEEP: "Asleep",
     Reason.LINK_LOST: "LinkLost",

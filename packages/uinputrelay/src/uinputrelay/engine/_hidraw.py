@@ -2,7 +2,7 @@
 
 A device belongs to one user. It is destroyed when its reservation ends, and the gamepad is reset.
 No device is created while a reserved number is free, as it is after all relay processes have died.
-A real device that appeared during the creation could get that number (see ``hidraw._device``).
+A real device that appeared during the creation could get that number (see ``_hidraw._device``).
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from dataclasses import asdict, dataclass, replace
 from functools import partial
 
 from .. import _formats, checks
+from .._hidraw import _device
+from .._hidraw._filter import MODELS, has_hidraw
+from .._hidraw._gamepad import Gamepad
+from .._hidraw._kernellog import KernelLog
+from .._hidraw._mirror import HidrawMirror
 from ..feedback._leds import folder_of, repaint
 from ..handover._memory_file import memory_file
 from ..handover._store import DescriptorStore
-from ..hidraw import _device
-from ..hidraw._filter import MODELS, has_hidraw
-from ..hidraw._gamepad import Gamepad
-from ..hidraw._kernellog import KernelLog
-from ..hidraw._mirror import HidrawMirror
 from ..model import INPUT_MAJOR, DesiredState, HidrawState, MirrorId, _read_hidraw
 from ._eventloop import IMMEDIATELY, EventLoop
 from ._node import MirroredNode

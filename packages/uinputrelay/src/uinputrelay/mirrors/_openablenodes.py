@@ -14,7 +14,7 @@ import re
 import stat
 from pathlib import Path
 
-from ..hidraw._device import NUMBERS as HIDRAW_MINORS
+from .._hidraw._device import NUMBERS as HIDRAW_MINORS
 
 _log = logging.getLogger(__name__)
 

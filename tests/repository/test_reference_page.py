@@ -50,7 +50,8 @@ def attributes() -> set[str]:
         address_type="public", uuids=uuids,
     )  # fmt: skip
     found = resource_slice._description_attributes(description, alias="")
-    return {"address", "connected", *found, *inputid.CLASSES, "inputKind", "rumble", "lights"}
+    from_snapshots = {*inputid.CLASSES, "inputKind", "rumble", "lights", "hidraw"}
+    return {"address", "connected", *found, *from_snapshots}
 
 
 def test_the_page_lists_every_attribute_and_no_other() -> None:

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import shutil
+from contextlib import closing
+from dataclasses import replace
 
 import pytest
 from bluetooth_operator import names
@@ -15,8 +18,19 @@ from kubectl_bluetooth.keys.stored import Objects
 from kubectl_bluetooth.shared import objects
 from kubectl_bluetooth.shared.diagnosis.selection import Selection
 from uinputrelay import ReservedNumber, protocol
+from uinputrelay._hidraw._mirror import HidrawMirror
+from uinputrelay._hidraw._requests import Requests
+from uinputrelay.engine._kept import KeptMirrors
+from uinputrelay.handover._memory_file import memory_file
+from uinputrelay.handover._store import DescriptorStore, Kept
 
-from tools.compatibility.samples.hidraw_and_cable import HIDRAW, MIRROR, OBSERVED
+from tools.compatibility.samples.hidraw_and_cable import (
+    EFFECTS,
+    HIDRAW,
+    MIRROR,
+    OBSERVED,
+    hidraw_devices,
+)
 from tools.compatibility.values import PAD
 
 from .conftest import HERE, Samples
@@ -46,6 +60,64 @@ def test_the_messages_of_the_relay_have_the_device_and_the_cable(samples) -> Non
     assert ReservedNumber(241, 32, PAD.colons, "hidraw") in desired.reserved
     observed = protocol.read_response((samples.folder / "response-hidraw.json").read_bytes())
     assert observed == OBSERVED
+
+
+@pytest.fixture
+def inherited(monkeypatch):
+    """Makes the store of a relay that has received a handover. Only the records are real."""
+
+    def inherit(handover) -> DescriptorStore:
+        memory = memory_file("sample")
+        os.write(memory, bytes.fromhex(handover["effects"]["hex"]))
+        kept = {}
+        for kind, fd in (("mirror", os.eventfd(0)), ("effects", memory)):
+            name, _, record = handover[kind]["packet"].partition("\0")
+            kept[name] = Kept(fd, record.encode())
+        return DescriptorStore(inherited=kept)
+
+    monkeypatch.setattr(HidrawMirror, "_run", lambda _: None)
+    monkeypatch.setattr(Requests, "_run", lambda _: None)
+    return inherit
+
+
+def test_a_handover_has_the_open_device_and_its_effects(samples, inherited) -> None:
+    store = inherited(samples.json("handover-hidraw"))
+    assert list(store.inherited) == [
+        f"mirror hidraw/{PAD.colons}",
+        f"effects of hidraw/{PAD.colons}",
+    ]
+    with closing(hidraw_devices(store)) as devices:
+        assert devices.state(PAD.colons) == replace(HIDRAW, reserved=False)
+        requests = devices._served[PAD.colons].mirror._requests
+        assert (requests.is_open, requests.effects) == (True, EFFECTS)
+    assert store.inherited == {}
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "reason"),
+    [
+        ('"format": 2', '"format": 3', "hidraw: has format 3"),
+        ('"product": 3302', '"product": 1', "1"),
+        ('"minor": 32', '"minor": "x"', "hidraw.minor"),
+    ],
+    ids=["a later format", "an unknown model", "a damaged number"],
+)
+def test_a_device_whose_record_cannot_be_read_is_reported_and_given_up(
+    written_today, inherited, caplog, old, new, reason
+) -> None:
+    handover = written_today.json("handover-hidraw")
+    handover["mirror"]["packet"] = handover["mirror"]["packet"].replace(old, new)
+    store = inherited(handover)
+    with closing(hidraw_devices(store)) as devices:
+        assert (devices.state(PAD.colons), store.inherited) == (None, {})
+    assert f"cannot continue with the hidraw device: {reason}" in caplog.text
+
+
+def test_a_relay_that_knows_only_mirrors_closes_the_device(written_today, inherited) -> None:
+    """The relay of 0.3.0 is such a relay. It must not keep a device that nobody serves."""
+    store = inherited(written_today.json("handover-hidraw"))
+    assert list(KeptMirrors(store, "relay").restore()) == []
+    assert store.inherited == {}
 
 
 def test_a_secret_has_the_feature_reports(samples) -> None:

@@ -2,9 +2,15 @@
 
 from __future__ import annotations
 
+import os
+import socket
+import struct
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
+from unittest import mock
 
 from bluetooth_operator import names
 from bluetooth_operator.claims.device_files_and_udev import delivery
@@ -20,6 +26,10 @@ from draplugin.parameters import decode
 from kubectl_bluetooth.keys import backup
 from kubectl_bluetooth.keys.stored import Objects
 from uinputrelay import HidrawState, PeripheralState, protocol
+from uinputrelay._hidraw import _device, _filter, _requests
+from uinputrelay._hidraw._mirror import HidrawMirror
+from uinputrelay.engine import _hidraw
+from uinputrelay.handover._store import DescriptorStore
 
 from ..values import CLAIM, NAMESPACE, NODE, PAD, api_objects
 from . import gamepad
@@ -31,6 +41,15 @@ BOND = replace(gamepad.BOND, snapshots=(SNAPSHOT,))
 HIDRAW = HidrawState("/dev/hidraw32", 241, 32, "boot/hid7", reserved=True)
 _STATE = PeripheralState(PAD.colons, (MIRROR,), on_usb=True, on_cable=True, hidraw=HIDRAW)
 OBSERVED = replace(gamepad.OBSERVED, peripherals=(_STATE,))
+# A game has set the motors, the right trigger and the light bar. The rows are the flags, the motors,
+# the right trigger, the left trigger and the lights.
+EFFECTS = bytes.fromhex(
+    "07 04"
+    "40 c0 00 00 00 00 00 00"
+    "25 01 02 03 04 05 06 07 08 09 0a"
+    "00 00 00 00 00 00 00 00 00 00 00"
+    "00 00 00 00 00 00 00 00 00 00 00 00 ff 80 10"
+)
 
 
 def write(folder: Path) -> None:
@@ -54,6 +73,7 @@ def write(folder: Path) -> None:
     secret = secret_manifest(BOND, NAMESPACE)
     write_json(folder, "secret-features", secret)
     write_json(folder, "backup-cable", backup.contents(Objects({}, {PAD.dashes: peripheral}, {})))
+    write_json(folder, "handover-hidraw", dict(_handover()))
 
 
 def _prepared() -> Prepared:
@@ -61,3 +81,41 @@ def _prepared() -> Prepared:
     nodes = delivery([MIRROR], parameters, "gamepad", hidraw=HIDRAW).device_nodes
     annotations = record(PAD, parameters, [MIRROR], hidraw=HIDRAW)
     return Prepared(PAD.dashes, NODE, ("pad",), nodes, annotations=annotations)
+
+
+def hidraw_devices(store: DescriptorStore) -> _hidraw.HidrawDevices:
+    """Return the hidraw devices of a relay that has no gamepad and reads no kernel log."""
+    with mock.patch.object(_hidraw, "KernelLog", return_value=SimpleNamespace(fd=None)):
+        return _hidraw.HidrawDevices("relay", {}, store, mock.Mock(), mock.Mock())
+
+
+def _handover() -> Iterator[tuple[str, dict[str, str]]]:
+    """Yield each handover packet for an open hidraw device, with its file's content in hex."""
+    node: Any = SimpleNamespace(snapshot=SNAPSHOT)
+    parent, child = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    with parent, child:
+        devices = hidraw_devices(DescriptorStore(child))
+        # The records do not depend on a kernel, so the device and the log are only descriptors.
+        devices._kernel_log.fd = os.open(os.devnull, os.O_RDONLY)
+        created = os.eventfd(0), replace(HIDRAW, reserved=False)
+        with (
+            mock.patch.object(_device, "create", return_value=created),
+            mock.patch.object(HidrawMirror, "_run"),
+            mock.patch.object(_requests.Requests, "_run"),
+        ):
+            error = devices._create(PAD.colons, node, set())
+        assert not error
+        requests = devices._served[PAD.colons].mirror._requests
+        report = _filter.output_report(_filter.DUALSENSE, EFFECTS, on_usb=False)
+        for kind in (_requests._OPEN, _requests._OUTPUT):
+            # struct uhid_output_req of include/uapi/linux/uhid.h, after the type of the event.
+            requests._handle(struct.pack("<I4096sH", kind, report, len(report)))
+        devices.close()
+        child.close()
+        while (received := socket.recv_fds(parent, 1 << 16, 1))[0]:
+            packet = received[0].decode()
+            (fd,) = received[1]
+            size = os.fstat(fd).st_size
+            content = os.pread(fd, size, 0) if size else b""
+            os.close(fd)
+            yield packet.split()[0], {"packet": packet, "hex": content.hex()}

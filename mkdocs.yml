@@ -48,6 +48,7 @@ nav:
   - How-to:
       - Give controllers to your program: docs/how-to/workloads.md
       - Games, media players and browsers: docs/how-to/programs.md
+      - Motion sensors, touchpad and adaptive triggers: docs/how-to/whole-controller.md
       - Keyboards and remotes: docs/how-to/keyboards.md
       - Idle pads, batteries and the cable: docs/how-to/power.md
       - Speakers and headphones: docs/how-to/media-bus.md

@@ -51,12 +51,14 @@ class Hands:
         self.trigger = WEAPON if self.report.number == 0x31 else OFF
 
     async def send(self, report, expected):
-        if self.wired:
-            self.wired.send(report)
-        else:
+        if not self.wired:
             await modelled(self.pad).send(report)
 
         async def last_line():
+            if (
+                self.wired
+            ):  # a real gamepad repeats its state all the time, as the one on the radio does
+                self.wired.send(report)
             return self.pad.output()[-1]
 
         await until(expected, last_line, f"attached=1 {expected}".__eq__, logs=self.pad.logs)
@@ -97,6 +99,7 @@ async def test_a_game_keeps_the_whole_controller_over_a_sleep_a_kill_an_update_a
     async with on_stage(stage, name) as pad:
         await pad.pair()
         assert attributes(await pad.wait_until_published())["hidraw"] is True
+        await pad.wait_until_stored()
         await allow_cable(pad)
         await pad.sleep()
         game = ["python3", "/start/whole_controller.py", str(version)]
@@ -122,6 +125,8 @@ async def test_a_game_keeps_the_whole_controller_over_a_sleep_a_kill_an_update_a
         with on_cable(modelled(pad).model, pad.address) as hands.wired:
             await pad.controller.sleep()
             await wait_until_connected(pad, {"reason": "ConnectedByCable"})
+            await hands.play()
+            await product.kill_process(RELAY, "relay", "uinputrelay")
             await hands.play()
         hands.wired = None
         await pad.wake()

@@ -28,8 +28,8 @@ Other devices that use the HID profile should work like these.
 
 ## What does not work
 
-* **Adaptive triggers, trigger motors and speakers.** [Rumble and player lights](../how-to/programs.md) work if the claim asks for them.
-* **Steam Controller.** Over Bluetooth it is a keyboard and a mouse. Its gamepad mode needs `hidraw`, which no pod gets.
+* **Trigger motors and speakers.** [Rumble and player lights](../how-to/programs.md) work if the claim asks for them, and so do the [adaptive triggers](../how-to/whole-controller.md) of a DualSense.
+* **Steam Controller.** Over Bluetooth it is a keyboard and a mouse. Its gamepad mode needs `hidraw`, which pods get only for a DualSense or DualShock 4.
 * **DualShock 3.** It pairs only by cable.
 * **Xbox controllers without Bluetooth**, which use Microsoft's own radio.
 """

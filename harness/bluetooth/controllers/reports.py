@@ -112,10 +112,13 @@ _TOUCH = Field(
     64, _NO_FINGER | _NO_FINGER << 32, (_FINGER | _NO_FINGER << 32, _FINGER | _OTHER_FINGER << 32)
 )
 _BATTERY = Field(8, 5)
+# Four seconds since the gamepad was switched on, in thirds of a microsecond. SDL sets no lights of
+# a DualSense in its first 3.4 seconds (SDL_hidapi_ps5.c, HIDAPI_DriverPS5_CheckPendingLEDReset).
+_CLOCK = Field(40, 12_000_000)
 # The checksum of four bytes follows.
 _DUALSENSE = (
     *(Field(8), *[_STICK] * 4, *[_TRIGGER] * 2, Field(8), hat(0), flags(28, range(14)), Field(32)),
-    *(*[_SENSOR] * 6, Field(40), _TOUCH, Field(96), _BATTERY, Field(19 * 8)),
+    *(*[_SENSOR] * 6, _CLOCK, _TOUCH, Field(96), _BATTERY, Field(19 * 8)),
 )
 DUALSENSE = (Report(0x31, _DUALSENSE),)
 _DUALSHOCK = (

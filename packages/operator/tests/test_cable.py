@@ -1,5 +1,7 @@
 """A paired gamepad on a USB cable of its node."""
 
+from dataclasses import replace
+
 import pytest
 from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
@@ -71,3 +73,18 @@ def test_a_cable_that_delivers_nothing_is_explained_and_does_not_count(build, sp
     assert (condition.holds, condition.reason) == (False, "OnUsbCable")
     assert condition.message.endswith(end)
     assert devices(world)[0].taints[0].key == "bluetooth.liken.sh/disconnected"
+
+
+@pytest.mark.parametrize("relay", [None, Observed()], ids=["it does not answer", "it has no state"])
+@pytest.mark.parametrize(("reason", "is_tainted"), [("ConnectedByCable", False), ("Asleep", True)])
+def test_a_restart_of_the_relay_does_not_evict_a_pod_that_plays_on_the_cable(
+    build, relay, reason, is_tainted
+):
+    peripheral = build.peripheral_object(**ALLOWED)
+    peripheral["status"] = {
+        "conditions": [{"type": "Connected", "status": "True", "reason": reason}]
+    }
+    cluster = build.cluster(peripherals=[peripheral], bonds=[build.stored(PAD_NODE)])
+    world = replace(build.world(device=build.pad(connected=False), cluster=cluster), relay=relay)
+    keys = [taint.key for taint in devices(world)[0].taints]
+    assert ("bluetooth.liken.sh/disconnected" in keys) == is_tainted

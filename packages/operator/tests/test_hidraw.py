@@ -4,6 +4,8 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.act.kubelet.prepare import ControllerHandler
+from bluetooth_operator.claims.hidraw import hidden_twins
+from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.plan.claims.eviction_after_device_change import (
     claims_to_update,
@@ -11,7 +13,9 @@ from bluetooth_operator.plan.claims.eviction_after_device_change import (
 )
 from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
+from bluezclient import Address
 from draplugin import DeviceNode, PreparedClaim, Refused
+from draplugin.parameters import decode
 from uinputrelay import HidrawState, Observed, PeripheralState, ReservedNumber
 
 from .conftest import PAD, PAD_NODE, mirror
@@ -162,3 +166,14 @@ async def test_a_pod_is_evicted_if_its_device_is_lost(build, later, why):
     assert reason_to_evict(world, PAD).startswith(why)
     assert [action.hidraw for action in claims_to_update(world)] == [world.hidraw(PAD)]
     assert ReservedNumber(243, 32, PAD.colons, "hidraw") in desired_state(world).reserved
+
+
+@pytest.mark.parametrize(
+    ("second", "node", "warnings"), [({}, SONY, 1), (ASKED, SONY, 0), ({}, XBOX, 0)]
+)
+def test_a_gamepad_that_sdl_would_hide_behind_its_twin_gets_a_warning(second, node, warnings):
+    controllers = {
+        PAD: (decode(Parameters, ASKED), [SONY]),
+        Address("A0:AB:51:33:B7:13"): (decode(Parameters, second), [node]),
+    }
+    assert len(list(hidden_twins(controllers))) == warnings

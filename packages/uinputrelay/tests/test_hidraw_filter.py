@@ -145,6 +145,12 @@ def test_a_report_at_rest_is_valid_and_stays_the_same(model, body):
     assert resting == signed(resting[:-4], b"\xa1") == _filter.at_rest(model, resting)
 
 
+def test_the_short_report_of_a_simple_dualshock_has_its_controls_and_no_finger():
+    report = _filter.input_report(DUALSHOCK, bytes([1, 10, 20, 30, 40, 0x28, 0, 0, 50, 60]))
+    assert report == signed(report[:-4], b"\xa1")
+    assert (list(report[3:12]), report[37]) == ([10, 20, 30, 40, 0x28, 0, 0, 50, 60], 0x80)
+
+
 PLAIN = Snapshot("Pad", 5, 0x054C, 0x0CE6, 1)
 
 

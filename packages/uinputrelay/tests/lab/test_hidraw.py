@@ -6,6 +6,7 @@ import fcntl
 import os
 import select
 import struct
+import threading
 import time
 import zlib
 from contextlib import ExitStack, suppress
@@ -272,7 +273,11 @@ def test_the_gamepad_gets_at_most_a_hundred_reports_a_second(bench, pad, program
 
 
 @pytest.mark.quick
-def test_a_program_that_floods_the_kernels_log_loses_its_device(bench, state, program):
+def test_a_program_that_floods_the_kernels_log_loses_its_device_and_harms_no_other(
+    bench, model, stack, pad, peripheral, state, program
+):
+    program.set_everything()
+    bench.until(shows(pad, (100, 0), "#00ff00", WEAPON), "the effects")
     read_log = kernel_log()
     written = 0
     while not bench.engine.observe().peripherals[0].hidraw.error:
@@ -286,6 +291,39 @@ def test_a_program_that_floods_the_kernels_log_loses_its_device(bench, state, pr
     with pytest.raises(OSError, match="No such device"):
         os.write(program.fd, b"x")
     assert len([line for line in read_log() if b"too short" in line]) == written > _kernellog.BURST
+    bench.until(shows(pad, (0, 0), "#000080", 5), "the reset")
+    program.close()
+    bench.apply(peripheral, DesiredPeripheral(OTHER), reserved=reservation(state))
+    stack.enter_context(on_radio(model, OTHER))
+    other = replace(listed(bench, OTHER), hidraw=True)
+    first, second = bench.apply(peripheral, other, reserved=reservation(state)).peripherals
+    assert (first.hidraw.path, second.hidraw.path) == ("", "/dev/hidraw33")
+
+
+def test_a_program_that_keeps_asking_does_not_hold_up_a_sleep_or_the_end(
+    bench, model, link, peripheral, program
+):
+    """A request that the relay leaves unanswered fails after five seconds."""
+    answers = []
+
+    def keep_asking():
+        with suppress(OSError):  # ENODEV at the end
+            while True:
+                answers.append(program.ask(_GET_FEATURE, 5))
+
+    threads = [threading.Thread(target=keep_asking, daemon=True) for _ in range(3)]
+    for thread in threads:
+        thread.start()
+    for _ in range(3):
+        link.close()
+        bench.wait_disconnected()
+        link.enter_context(on_radio(model, ADDRESS))
+        bench.wait_connected()
+    assert answers
+    assert None not in list(answers)
+    bench.apply(replace(peripheral, hidraw=False))
+    for thread in threads:
+        thread.join()
 
 
 def hidraw_numbers():
@@ -314,9 +352,15 @@ def test_a_real_device_that_appears_during_the_creation_is_not_taken_for_the_mir
 
 @pytest.mark.quick
 def test_no_device_gets_the_number_of_a_container_after_the_relay_was_lost(
-    bench, model, stack, peripheral, state, emulate
+    bench, model, stack, pad, peripheral, state, program, emulate
 ):
+    program.set_everything()
+    bench.until(shows(pad, (100, 0), "#00ff00", WEAPON), "the effects")
+    # The next relay has to know the gamepad's address, as it does from its record.
+    known = bench.engine._discovery._hid_devices._added
     bench.restart()
+    bench.engine._discovery._hid_devices._added = known
+    program.close()
     stack.enter_context(on_radio(model, OTHER))
     bench.apply(peripheral, DesiredPeripheral(OTHER), reserved=reservation(state))
     other = replace(listed(bench, OTHER), hidraw=True)
@@ -325,6 +369,7 @@ def test_no_device_gets_the_number_of_a_container_after_the_relay_was_lost(
     for device in observed.peripherals:
         assert f"{state.path} of {ADDRESS} is lost" in device.hidraw.error
     assert max(hidraw_numbers()) < 32
+    bench.until(shows(pad, (0, 0), "#000080", 5), "the reset")
     observed = bench.apply(replace(peripheral, hidraw=False), other)
     assert observed.peripherals[1].hidraw.path == state.path
 
@@ -367,6 +412,9 @@ async def test_the_next_relay_continues_with_the_device_and_its_effects(
         program = Program(before.peripherals[0].hidraw.path, model)
         program.set_everything()
         await wait(shows(pad, (100, 0), "#00ff00", WEAPON), "the effects")
+        pressed = model.reports[0].having(*model.button[1:])
+        pad.send(pressed)
+        program.wait_for(pressed)
         if end == "is killed":
             relay.kill()
         else:
@@ -374,6 +422,9 @@ async def test_the_next_relay_continues_with_the_device_and_its_effects(
         after = await until(client, lambda now: now.instance != before.instance and has_device(now))
         assert after.peripherals[0].hidraw == before.peripherals[0].hidraw
         await wait(shows(pad, (0, 0), "#00ff00", WEAPON), "the motors stop")
+        with suppress(BlockingIOError):
+            while True:
+                assert os.read(program.fd, 128)[3:13] == pressed[3:13], "the button was released"
         link.close()
         await asyncio.to_thread(wait_for_rest, program, model)
         pad = link.enter_context(on_radio(model, ADDRESS))

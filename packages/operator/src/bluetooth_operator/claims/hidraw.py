@@ -6,8 +6,9 @@ So a claim whose other parameters promise less than that is refused.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
+from bluezclient import Address
 from uinputrelay import NodeState, has_hidraw
 
 from .input_classes import input_classes
@@ -17,6 +18,26 @@ from .parameters import HIDRAW, RUMBLE, Parameters
 def gets_hidraw(parameters: Parameters, mirrors: Sequence[NodeState]) -> bool:
     """Return whether a claim asks for a hidraw device, and the controller's model can have one."""
     return HIDRAW in parameters.discovery and any(has_hidraw(mirror.snapshot) for mirror in mirrors)
+
+
+def hidden_twins(
+    controllers: Mapping[Address, tuple[Parameters, Sequence[NodeState]]],
+) -> Iterator[str]:
+    """Yield a warning for each controller of a claim that SDL may not see.
+
+    SDL ignores every event node with the ids of a gamepad that it uses through hidraw.
+    """
+    ids = {
+        address: {(mirror.snapshot.vendor, mirror.snapshot.product) for mirror in mirrors}
+        for address, (_, mirrors) in controllers.items()
+    }
+    with_hidraw = {address for address, asked in controllers.items() if gets_hidraw(*asked)}
+    for address in sorted(controllers.keys() - with_hidraw):
+        if any(ids[address] & ids[other] for other in with_hidraw):
+            yield (
+                f"SDL does not see controller {address} in a container that has the hidraw device"
+                " of the same model. Add the word hidraw to its request too."
+            )
 
 
 def conflict(

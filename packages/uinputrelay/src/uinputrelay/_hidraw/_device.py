@@ -25,6 +25,10 @@ FIRST_NUMBER = 32
 NUMBERS = range(FIRST_NUMBER, 64)  # the end is HIDRAW_MAX_DEVICES of include/uapi/linux/hidraw.h
 _ATTEMPTS = 8  # another one is needed if a device disappears meanwhile
 _TIMEOUT = 10.0  # s, until the kernel has created a device; it takes milliseconds
+_NO_DEVICE = (
+    "the kernel has created no hidraw device. Either all 64 are in use, or the kernel module is"
+    ' missing; load it with "modprobe hid-generic"'
+)
 _UHID = "/dev/uhid"
 _DEVICES = Path("/sys/devices/virtual/misc/uhid")
 _HIDRAW = Path("/sys/class/hidraw")
@@ -74,10 +78,9 @@ def create(prefix: str, address: str, snapshot: Snapshot) -> tuple[int, HidrawSt
 
 
 def destroy(fd: int) -> None:
-    """Destroy the device, even if another process has a duplicate of the descriptor."""
+    """Destroy the device, even if another process has its descriptor. The descriptor stays open."""
     with suppress(OSError):  # it is destroyed already
         os.write(fd, struct.pack("<I", _DESTROY))
-    os.close(fd)
 
 
 def _occupy_low_numbers(prefix: str, temporary: list[int]) -> None:
@@ -86,11 +89,13 @@ def _occupy_low_numbers(prefix: str, temporary: list[int]) -> None:
     for _ in free:
         ids = (_BUS_VIRTUAL, 0, 0, 0)
         temporary.append(_create(b"placeholder", f"{prefix}/placeholder", "", ids, 1))
+    end = time.monotonic() + _TIMEOUT
     for fd in temporary[first:]:
         # The first event says that the kernel is starting the device.
         started = select.poll()
         started.register(fd, select.POLLIN)
-        started.poll(_TIMEOUT * 1000)
+        if not started.poll(max(end - time.monotonic(), 0) * 1000):
+            raise FileNotFoundError(errno.ENOENT, _NO_DEVICE)
 
 
 def _create(name: bytes, phys: str, uniq: str, ids: tuple[int, ...], report_id: int) -> int:
@@ -115,8 +120,4 @@ def _wait_for_node(phys: str) -> HidrawState:
                     major, minor = map(int, number.read_text().split(":"))
                     return HidrawState(f"/dev/{number.parent.name}", major, minor, hid.name)
         time.sleep(0.001)
-    raise FileNotFoundError(
-        errno.ENOENT,
-        "the kernel has created no hidraw device. Either all 64 are in use, or the kernel module"
-        ' is missing; load it with "modprobe hid-generic"',
-    )
+    raise FileNotFoundError(errno.ENOENT, _NO_DEVICE)

@@ -24,6 +24,8 @@ SIZE = 78  # bytes in an input or output report on Bluetooth, with its checksum
 _INPUT, _OUTPUT, _FEATURE = b"\xa1", b"\xa2", b"\xa3"
 _USB_INPUT = 0x01
 _USB_INPUT_SIZE = 64
+# Some gamepads with the ids of a DualShock 4 send only a report with the sticks and the buttons.
+_SHORT_INPUT_SIZE = 10
 _PAIRING_INFO = 0x09
 _ANY = range(256)
 
@@ -44,6 +46,8 @@ class Model(NamedTuple):
     """The reports of one model of gamepad."""
 
     input_header: bytes
+    # The beginning of an input report before the gamepad has sent any.
+    first_input: bytes
     # By offset after the header: the bytes of an input report while nobody touches the gamepad.
     rest: Mapping[int, bytes]
     output_header: bytes
@@ -77,6 +81,7 @@ _ALTERNATING = (1, -1) * 3
 
 DUALSENSE = Model(
     input_header=b"\x31\x00",
+    first_input=b"\x31\x00" + bytes(52) + b"\xf0",  # the state of the battery is unknown
     rest={
         0: _CENTRED + bytes(2),  # sticks and triggers
         7: b"\x08\x00\x00\x00",  # direction pad and buttons
@@ -98,6 +103,7 @@ DUALSENSE = Model(
 )
 DUALSHOCK = Model(
     input_header=b"\x11\xc0\x00",
+    first_input=b"\x11\xc0\x00",
     rest={
         0: _CENTRED + b"\x08" + bytes(4),  # sticks, direction pad, buttons and triggers
         12: bytes(6),  # gyroscope
@@ -134,12 +140,15 @@ def input_report(model: Model, report: bytes) -> bytes | None:
         return report
     if len(report) == _USB_INPUT_SIZE and report[0] == _USB_INPUT:
         return _signed(_INPUT, model.input_header + report[1:])
+    if model is DUALSHOCK and len(report) == _SHORT_INPUT_SIZE and report[0] == _USB_INPUT:
+        start = model.input_header + report[1:]
+        return _signed(_INPUT, start + at_rest(model)[len(start) : -4])
     return None
 
 
 def at_rest(model: Model, last: bytes = b"") -> bytes:
     """Return the input report ``last`` with everything released. Battery and gravity stay."""
-    report = bytearray((last[:-4] or model.input_header).ljust(SIZE - 4, b"\0"))
+    report = bytearray((last[:-4] or model.first_input).ljust(SIZE - 4, b"\0"))
     for offset, value in model.rest.items():
         start = len(model.input_header) + offset
         report[start : start + len(value)] = value
@@ -153,6 +162,11 @@ def feature_report(model: Model, number: int, copies: Mapping[int, bytes], addre
         own = bytes.fromhex(address.replace(":", ""))[::-1]
         return _signed(_FEATURE, bytes([number]) + own, 20)
     return copies.get(number, model.features[number]) if number in model.features else b""
+
+
+def with_checksum(feature: bytes | bytearray) -> bytes:
+    """Return a DualSense's feature report from USB with the checksum that it has on Bluetooth."""
+    return _signed(_FEATURE, bytes(feature[:-4]), len(feature))
 
 
 def with_report(model: Model, effects: bytes, report: bytes) -> bytes:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from ..inputs._addresses import HidDevice
 from ..inputs._cable import is_on_usb
-from ._filter import Model, output_report
+from ._filter import DUALSENSE, Model, output_report, with_checksum
 
 _HIDIOCGFEATURE = 0xC0004807  # include/uapi/linux/hidraw.h, without the size in bits 16 to 29
 
@@ -19,6 +19,7 @@ class Gamepad:
     """The open hidraw device of a real gamepad. Every method raises OSError."""
 
     def __init__(self, model: Model, hid: HidDevice) -> None:
+        self.hid = hid
         self._model = model
         self._on_usb = is_on_usb(hid)
         node = next(Path(hid.sysfs_path).glob("hidraw/hidraw*"), None)
@@ -39,13 +40,15 @@ class Gamepad:
 
         Each request can take five seconds.
         """
-        copies = {}
+        copies: dict[int, bytes] = {}
+        if self._on_usb and self._model is not DUALSENSE:
+            return copies  # on USB, a DualShock 4 has other reports than on Bluetooth
         for number, default in self._model.features.items():
             report = bytearray([number]).ljust(len(default), b"\0")
             with suppress(OSError):
                 size = fcntl.ioctl(self.fd, _HIDIOCGFEATURE | len(report) << 16, report)
                 if size == len(report) and report[0] == number:
-                    copies[number] = bytes(report)
+                    copies[number] = with_checksum(report) if self._on_usb else bytes(report)
         return copies
 
     def close(self) -> None:

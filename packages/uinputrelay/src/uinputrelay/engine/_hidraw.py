@@ -35,6 +35,7 @@ _log = logging.getLogger(__name__)
 # rollback it would otherwise keep a device that nobody serves.
 _DEVICE = "mirror hidraw/"
 _MEMORY = "effects of hidraw/"
+_GAMEPAD = "reader of hidraw/"
 _FLOODED = "a program has flooded the kernel's log through its hidraw device, which was removed"
 
 
@@ -70,6 +71,11 @@ class HidrawDevices:
         self._served: dict[str, _Served] = {}
         # The gamepads on which a program may have left effects.
         self._used: set[str] = set()
+        # Each reserved number without a device, as an address and a minor.
+        self._lost: set[tuple[str, int]] = set()
+        # A descriptor of each device that was removed for a flood. As long as it is open, the
+        # kernel gives the number to no other device (drivers/hid/hidraw.c, drop_ref).
+        self._withdrawn: dict[tuple[str, int], int] = {}
         self._errors: dict[str, str] = {}
         for name, kept in store.take_all(_DEVICE):
             self._continue(name.removeprefix(_DEVICE), kept.fd, kept.record)
@@ -95,16 +101,19 @@ class HidrawDevices:
                 self._destroy(address)
             else:
                 served.state = replace(served.state, reserved=is_reserved)
-        in_use = self._served.keys() | {address for address, _ in reserved}
-        for address in self._used - in_use:
-            self._reset(gamepads.get(address))
+        for number in self._withdrawn.keys() - reserved:
+            os.close(self._withdrawn.pop(number))
         lost = reserved - {(address, item.state.minor) for address, item in self._served.items()}
-        logged = self._errors
-        self._errors = {}
-        for address in sorted(wanted - self._served.keys()):
-            if error := self._create(address, gamepads[address], lost):
-                self._errors[address] = _FLOODED if logged.get(address) == _FLOODED else error
-        self._used = in_use | self._served.keys()
+        # An earlier relay may have left effects on the gamepad of a lost device.
+        self._used |= {address for address, _ in lost - self._lost}
+        self._lost = lost
+        for address in self._used - self._served.keys():
+            self._reset(gamepads.get(address))
+        self._errors = {address: _FLOODED for address, _ in self._withdrawn}
+        for address in sorted(wanted - self._served.keys() - self._errors.keys()):
+            if error := self._create(address, gamepads[address], lost - self._withdrawn.keys()):
+                self._errors[address] = error
+        self._used = set(self._served)
         for address, served in self._served.items():
             node = gamepads.get(address)
             hid = node.input_node.hid if node and node.input_node else None
@@ -118,6 +127,8 @@ class HidrawDevices:
             os.close(served.fd)
             os.close(served.memory)
         self._served.clear()
+        for fd in self._withdrawn.values():
+            os.close(fd)
         if self._kernel_log.fd is not None:
             os.close(self._kernel_log.fd)
 
@@ -148,12 +159,15 @@ class HidrawDevices:
             members = _formats.members(json.loads(record), "hidraw")
             state = _read_hidraw(members, "hidraw")
             product = checks.integer(members.get("product"), "hidraw.product", *checks.UINT16)
+            if memory := self._store.inherited.get(f"{_MEMORY}{address}"):
+                _formats.members(json.loads(memory.record), "effects")
             self._serve(address, fd, state, product)
             self._used.add(address)
         except (ValueError, KeyError) as error:
             _log.warning("%s: cannot continue with the hidraw device: %s", address, error)
             self._forget(address)
             _device.destroy(fd)
+            os.close(fd)
 
     def _serve(self, address: str, fd: int, state: HidrawState, product: int) -> None:
         model = MODELS[product]
@@ -164,30 +178,44 @@ class HidrawDevices:
         def on_features(features: Mapping[int, bytes]) -> None:
             self._call_soon(partial(self._keep_features, address, features))
 
+        def on_gamepad(gamepad: int | None) -> None:
+            # Closing the last descriptor waits for the requests of programs. A killed relay would
+            # wait for requests that only the next relay can answer, and so delay that relay.
+            if gamepad is None:
+                self._store.forget(f"{_GAMEPAD}{address}")
+            else:
+                self._store.keep(f"{_GAMEPAD}{address}", gamepad)
+
         if not self._served and self._kernel_log.fd is not None:
             os.lseek(self._kernel_log.fd, 0, os.SEEK_END)
             self._loop.watch(self._kernel_log.fd, self._check_log)
-        mirror = HidrawMirror(fd, memory, model, address, on_features)
+        mirror = HidrawMirror(
+            fd, memory, model, address, on_features=on_features, on_gamepad=on_gamepad
+        )
         self._served[address] = _Served(fd, memory, state, mirror)
 
     def _keep_features(self, address: str, features: Mapping[int, bytes]) -> None:
         """Add the feature reports to the gamepad's snapshot, which the client stores."""
         if node := self._gamepads().get(address):
-            node.snapshot = replace(node.snapshot, features=features)
+            node.snapshot = replace(node.snapshot, features={**node.snapshot.features, **features})
             self._loop.schedule(IMMEDIATELY)
 
     def _check_log(self) -> None:
         addresses = {served.state.device: address for address, served in self._served.items()}
         if device := self._kernel_log.flooding(addresses):
-            self._destroy(addresses[device])
-            _log.warning("%s: %s", addresses[device], _FLOODED)
-            self._errors[addresses[device]] = _FLOODED
+            address = addresses[device]
+            state = self._served[address].state
+            with suppress(OSError):
+                self._withdrawn[address, state.minor] = os.open(state.path, os.O_RDONLY)
+            self._destroy(address)
+            _log.warning("%s: %s", address, _FLOODED)
+            self._errors[address] = _FLOODED
             self._loop.schedule(IMMEDIATELY)
 
     def _destroy(self, address: str) -> None:
         served = self._served.pop(address)
-        served.mirror.stop()
-        _device.destroy(served.fd)
+        served.mirror.stop(before=partial(_device.destroy, served.fd))
+        os.close(served.fd)
         os.close(served.memory)
         self._forget(address)
         if not self._served and self._kernel_log.fd is not None:

@@ -55,7 +55,11 @@ LABEL="uinputrelay_end"
 """
 _SHARED = 'KERNELS=="0005:*", ATTRS{uevent}=="*HID_UNIQ=ADDRESS*", GOTO="uinputrelay_end"'
 # 0003 is BUS_USB. hid-playstation writes the address in lower case, and hid-nintendo in upper case.
-_WIRED = 'ATTRS{id/bustype}=="0003", ATTRS{uniq}=="LOWER|UPPER", GOTO="uinputrelay_hide"'
+# Only hid-playstation also writes it into the HID device, which is the parent of the hidraw node.
+_WIRED = """\
+ATTRS{id/bustype}=="0003", ATTRS{uniq}=="LOWER|UPPER", GOTO="uinputrelay_hide"
+KERNELS=="0003:*", ATTRS{uevent}=="*HID_UNIQ=LOWER*", GOTO="uinputrelay_hide"\
+"""
 
 
 def digest(prefix: str) -> str:

@@ -20,7 +20,7 @@ from draplugin.parameters import parameters_for
 from ... import names
 from ...claims.by_request_folders import folder_of, numbered_folder_of
 from ...claims.device_files_and_udev import delivery, joysticks
-from ...claims.hidraw import gets_hidraw
+from ...claims.hidraw import gets_hidraw, hidden_twins
 from ...claims.parameters import PAIRED, RUMBLE, Parameters
 from ...claims.players_and_admin_access import in_order, parameters_of, place_of
 from ...claims.prepared import discovery_record, place_record, record
@@ -272,6 +272,15 @@ def _unmet(world: World, claim: Claim) -> Iterator[str]:
         asked = parameters_for(claim, allocation, Parameters)
         facts = world.mirrors(address), input_kind_of(world, address)
         yield from unmet(address, asked, *facts, admin_access=bool(allocation.admin_access))
+    yield from hidden_twins(
+        {
+            address_of(allocation): (
+                parameters_of(claim, allocation),
+                world.mirrors(address_of(allocation)),
+            )
+            for allocation in _controllers(claim)
+        }
+    )
 
 
 def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> Prepared:

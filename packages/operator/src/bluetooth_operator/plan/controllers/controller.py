@@ -74,8 +74,21 @@ def is_connected(world: World, controller: Controller) -> bool:
 
 
 def is_on_cable(world: World, controller: Controller) -> bool:
-    """Return whether the controller's input reaches its pods through a USB cable."""
-    return world.relay_state(controller.address).on_cable
+    """Return whether the controller's input reaches its pods through a USB cable.
+
+    While the relay restarts, it does not say so. The last known state then counts, because the
+    taint `disconnected` would evict a pod that only pauses for a moment.
+    """
+    listed = {state.address for state in world.relay.peripherals} if world.relay else set()
+    if controller.address.colons in listed:
+        return world.relay_state(controller.address).on_cable
+    return _was_on_cable(world, controller)
+
+
+def _was_on_cable(world: World, controller: Controller) -> bool:
+    peripheral = world.objects.peripherals.get(controller.address)
+    conditions = peripheral.status.conditions if peripheral else ()
+    return any(known.reason == Reason.CONNECTED_BY_CABLE for known in conditions)
 
 
 def is_reachable(world: World, controller: Controller) -> bool:
@@ -95,8 +108,7 @@ def last_connected_at(world: World, controller: Controller) -> str:
         return ""
     if not peripheral.status.connected:
         return peripheral.status.last_connected_at
-    reasons = {known.reason for known in peripheral.status.conditions}
     link = world.bluez.links.get((controller.adapter, controller.address))
-    if link is None or Reason.CONNECTED_BY_CABLE in reasons:
+    if link is None or _was_on_cable(world, controller):
         return rfc3339(world.now)
     return rfc3339(link.ended or world.now)

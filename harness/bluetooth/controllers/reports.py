@@ -121,8 +121,11 @@ _DUALSENSE = (
     *(*[_SENSOR] * 6, _CLOCK, _TOUCH, Field(96), _BATTERY, Field(19 * 8)),
 )
 DUALSENSE = (Report(0x31, _DUALSENSE),)
+# The first bit says that the report contains controls, and the second that it has a checksum. SDL
+# ignores a report without the first (SDL_hidapi_ps4.c, HIDAPI_DriverPS4_IsPacketValid).
+_HEADER = Field(16, 0xC0)
 _DUALSHOCK = (
-    *(Field(16), *[_STICK] * 4, hat(0), flags(20, range(14)), *[_TRIGGER] * 2, Field(24)),
+    *(_HEADER, *[_STICK] * 4, hat(0), flags(20, range(14)), *[_TRIGGER] * 2, Field(24)),
     *(*[_SENSOR] * 6, Field(40), _BATTERY, Field(16), Field(8, 1), Field(8), _TOUCH, Field(29 * 8)),
 )
 DUALSHOCK = (Report(0x11, _DUALSHOCK),)

@@ -36,16 +36,19 @@ validation:
   links: {not_found: warn, anchors: warn, absolute_links: warn, unrecognized_links: warn}
 nav:
   - What it is: README.md
-  - Getting started:
-      - Your first controller: docs/start/first-controller.md
+  - Install:
+      - Try the demo: docs/start/demo.md
       - Install, update and uninstall: docs/start/install.md
       - Install with Helm: docs/start/helm.md
+      - Install with kubectl or kustomize: docs/start/kubectl.md
+      - Kubernetes 1.34 and 1.35: docs/start/older-kubernetes.md
       - Without sudo, or from a laptop: docs/start/access.md
       - Import the pairings of a node: docs/start/import.md
       - Keep Bluetooth for Home Assistant: docs/start/host-bus.md
       - Coming from the Go operator: docs/start/migrating.md
-      - The demo: docs/start/demo.md
-  - How-to:
+  - Use controllers:
+      - Your first controller: docs/start/first-controller.md
+      - Convert a privileged Deployment: docs/how-to/from-privileged.md
       - Give controllers to your program: docs/how-to/workloads.md
       - Games, media players and browsers: docs/how-to/programs.md
       - Motion sensors, touchpad and adaptive triggers: docs/how-to/whole-controller.md
@@ -54,55 +57,41 @@ nav:
       - Speakers and headphones: docs/how-to/media-bus.md
       - Share a controller, or decide who gets it: docs/how-to/sharing.md
       - Pair from a phone: docs/how-to/web.md
+      - Write a claim by hand: docs/how-to/single-pod.md
+  - Keep it running:
+      - Troubleshooting: docs/how-to/troubleshooting.md
+      - What disconnects all devices: docs/how-to/disconnects.md
       - Back up and move the pairings: docs/how-to/backup.md
       - Encrypt the Bluetooth keys: docs/how-to/encryption.md
       - Settings of bluetoothd: docs/how-to/settings.md
       - Upgrading: docs/how-to/upgrading.md
-      - Troubleshooting: docs/how-to/troubleshooting.md
+      - Steps for each release: packages/UPGRADING.md
+      - Metrics and a dashboard: docs/reference/metrics.md
       - What to do about each alert: docs/how-to/alerts.md
-      - DeviceClasses and claims: docs/how-to/deviceclass.md
-      - Write a DRA driver: docs/how-to/driver.md
-      - Publish several pools or network devices: docs/how-to/pools.md
-      - Write a claim by hand: docs/how-to/single-pod.md
-      - Samples:
-          - All samples: deploy/samples/README.md
-          - A DeviceClass for all input devices: deploy/samples/bluetooth-input/README.md
-          - Pair a controller: deploy/samples/pairing/README.md
-          - Use one controller in one pod: deploy/samples/claim-by-address/README.md
-          - Play a game: deploy/samples/game/README.md
-          - Two players with two gamepads: deploy/samples/two-players/README.md
-          - Control a browser with a remote: deploy/samples/kiosk/README.md
-          - Play sound on a speaker: deploy/samples/speaker/README.md
-          - Any remote in a Deployment: deploy/samples/deployment/README.md
-          - A DeviceClass for gamepads: deploy/samples/gamepad/README.md
-          - Filter the noise of a stick: deploy/samples/axes/README.md
-          - Let users pair controllers: deploy/samples/access/README.md
-          - Decide who can use which controller: deploy/samples/rooms/README.md
-          - The example driver: packages/draplugin/examples/fortune-driver/README.md
-          - A driver with hot-plug: packages/draplugin/examples/serial-driver/README.md
-          - A driver for network devices: packages/draplugin/examples/printer-driver/README.md
+  - Samples:
+      - All samples: deploy/samples/README.md
+      - A DeviceClass for all input devices: deploy/samples/bluetooth-input/README.md
+      - Pair a controller: deploy/samples/pairing/README.md
+      - Use one controller in one pod: deploy/samples/claim-by-address/README.md
+      - Play a game: deploy/samples/game/README.md
+      - Two players with two gamepads: deploy/samples/two-players/README.md
+      - Control a browser with a remote: deploy/samples/kiosk/README.md
+      - Play sound on a speaker: deploy/samples/speaker/README.md
+      - Any remote in a Deployment: deploy/samples/deployment/README.md
+      - A DeviceClass for gamepads: deploy/samples/gamepad/README.md
+      - Filter the noise of a stick: deploy/samples/axes/README.md
+      - Let users pair controllers: deploy/samples/access/README.md
+      - Decide who can use which controller: deploy/samples/rooms/README.md
   - Reference:
       - Devices, claims and conditions: docs/reference/devices.md
       - Which controllers work: docs/reference/controllers.md
-      - Metrics and a dashboard: docs/reference/metrics.md
       - Limits of files and values: docs/reference/limits.md
-      - Kubernetes versions: docs/reference/kubernetes-versions.md
       - The kubectl plugin: packages/kubectl-bluetooth/README.md
       - Manifests: deploy/README.md
       - PairingRequest: docs/reference/pairingrequest.md
       - Peripheral: docs/reference/peripheral.md
       - Adapter: docs/reference/adapter.md
       - Glossary: docs/reference/glossary.md
-      - Python libraries:
-          - inputid: packages/inputid/README.md
-          - bluezclient: packages/bluezclient/README.md
-          - D-Bus properties in bluezclient: packages/bluezclient/PROPERTIES.md
-          - uinputrelay: packages/uinputrelay/README.md
-          - draplugin: packages/draplugin/README.md
-          - API of inputid: docs/reference/python/inputid.md
-          - API of bluezclient: docs/reference/python/bluezclient.md
-          - API of uinputrelay: docs/reference/python/uinputrelay.md
-          - API of draplugin: docs/reference/python/draplugin.md
   - How it works:
       - Architecture: docs/how-it-works/architecture.md
       - Which key wins: docs/how-it-works/keys.md
@@ -110,7 +99,25 @@ nav:
       - Threat model: docs/how-it-works/threat-model.md
       - Speed, memory and size: docs/how-it-works/performance.md
       - Report a vulnerability: SECURITY.md
+  - Write a DRA driver:
+      - draplugin: packages/draplugin/README.md
+      - Your first driver: packages/draplugin/docs/driver.md
+      - Publish several pools or network devices: packages/draplugin/docs/pools.md
+      - DeviceClasses and claims: packages/draplugin/docs/deviceclass.md
+      - Kubernetes versions: packages/draplugin/docs/kubernetes-versions.md
+      - The example driver: packages/draplugin/examples/fortune-driver/README.md
+      - A driver with hot-plug: packages/draplugin/examples/serial-driver/README.md
+      - A driver for network devices: packages/draplugin/examples/printer-driver/README.md
+      - API of draplugin: docs/reference/python/draplugin.md
+  - Other Python libraries:
+      - inputid: packages/inputid/README.md
+      - bluezclient: packages/bluezclient/README.md
+      - D-Bus properties in bluezclient: packages/bluezclient/PROPERTIES.md
+      - uinputrelay: packages/uinputrelay/README.md
       - How uinputrelay behaves: packages/uinputrelay/BEHAVIOUR.md
+      - API of inputid: docs/reference/python/inputid.md
+      - API of bluezclient: docs/reference/python/bluezclient.md
+      - API of uinputrelay: docs/reference/python/uinputrelay.md
   - For contributors:
       - How to contribute: docs/contributing/README.md
       - Testing: docs/contributing/testing.md

@@ -117,10 +117,10 @@ def test_the_test_in_bluezclients_readme_passes(environment, tmp_path):
 @pytest.fixture
 def guide(environment, tmp_path):
     for name, code in zip(
-        ("lamps.py", "test_lamps.py"), blocks("docs/how-to/driver.md"), strict=True
+        ("lamps.py", "test_lamps.py"), blocks("packages/draplugin/docs/driver.md"), strict=True
     ):
         (tmp_path / name).write_text(code)
-    commands = blocks("docs/how-to/driver.md", "sh")[0].strip()
+    commands = blocks("packages/draplugin/docs/driver.md", "sh")[0].strip()
     return lambda more="", **variables: shell(
         f"{commands} {more}", environment("draplugin"), tmp_path, **variables
     )

@@ -109,7 +109,7 @@ def test_a_name_counts_as_exported_also_in_the_module_that_defines_it() -> None:
 
 
 def test_the_exceptions_are_exactly_the_rows_of_the_manual() -> None:
-    table = section("docs/how-to/upgrading.md", "What a program has to change")
+    table = section("packages/UPGRADING.md", "What a program has to change")
     first_cells = re.findall(r"^\| (`.*?) \|", table, re.MULTILINE)
     rows = {name for cell in first_cells for name in re.findall(r"`(.+?)`", cell)}
     marked = {item.name for _, exceptions in LISTINGS.values() for item in exceptions}

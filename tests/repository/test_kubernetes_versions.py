@@ -11,7 +11,7 @@ from draplugin.validation import SERVED
 
 from harness.cluster.binaries.follow import PINS, ROOT, moved
 
-PAGE = ROOT / "docs/reference/kubernetes-versions.md"
+PAGE = ROOT / "packages/draplugin/docs/kubernetes-versions.md"
 ROWS = [
     [cell.strip() for cell in line.strip("|").split("|")]
     for line in PAGE.read_text().splitlines()

@@ -86,7 +86,7 @@ def test_the_objects_on_a_page_are_valid(page: Path) -> None:
     reports = [lint(shown_object, context) for shown_object in shown if is_checked(shown_object)]
     assert [error for report in reports for error in report.errors] == []
     # That page explains warnings; a test of draplugin compares them.
-    if page != Path("docs/how-to/deviceclass.md"):
+    if page != Path("packages/draplugin/docs/deviceclass.md"):
         assert [warning for report in reports for warning in report.warnings] == []
 
 

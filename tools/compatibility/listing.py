@@ -1,7 +1,7 @@
 """Read and write a release's api.txt, which lists each thing that a program may rely on.
 
 A line consists of a kind, a name and for some kinds a detail, separated by tabs. A leading `!`
-marks an exception: later releases cannot keep that thing, and docs/how-to/upgrading.md lists it.
+marks an exception: later releases cannot keep that thing, and packages/UPGRADING.md lists it.
 """
 
 from __future__ import annotations

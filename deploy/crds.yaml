@@ -34,7 +34,7 @@ spec:
   scope: Cluster
   versions:
   - additionalPrinterColumns:
-    - description: The node that the radio is connected to.
+    - description: The node that the radio was last connected to.
       jsonPath: .status.node
       name: Node
       type: string
@@ -66,10 +66,11 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: An Adapter is one Bluetooth radio of one node. The operator creates
-          the Adapter when it finds the radio, and keeps it when the radio is unplugged,
-          because paired devices stay paired with this radio, on any node. The name
-          of the Adapter is the address of the radio in lower case with dashes.
+        description: An Adapter represents one Bluetooth radio of one node. The operator
+          creates the Adapter when it finds the radio. The Adapter stays when you
+          unplug the radio, because its devices remain paired with it, even if you
+          plug it into another node. The name of the Adapter is the address of the
+          radio in lower case with dashes, such as 04-4a-69-66-92-27.
         properties:
           apiVersion:
             description: Always bluetooth.liken.sh/v1alpha1.
@@ -84,10 +85,11 @@ spec:
             description: The desired settings of this radio.
             properties:
               alias:
-                description: The name that the radio shows to other devices, at most
-                  248 bytes of UTF-8. If it is not set or empty, the radio is named
-                  after bluetoothd, such as "BlueZ 5.87". Controllers of the Nintendo
-                  Switch need a name that starts with "Nintendo".
+                description: The name that the radio shows to other devices. It can
+                  be at most 248 bytes of UTF-8. If the alias is not set or is empty,
+                  the radio uses bluetoothd's default name, such as "BlueZ 5.87".
+                  Controllers of the Nintendo Switch need a name that starts with
+                  "Nintendo".
                 maxLength: 248
                 type: string
                 x-kubernetes-validations:
@@ -97,16 +99,19 @@ spec:
                     breaks
                   rule: '!self.matches(''[\\x00-\\x1f\\x7f]'')'
               btmon:
-                description: Accepted for manifests of liken's Go operator, and without
-                  effect. If it is true, the condition TraceUnavailable says how to
-                  get a trace.
+                description: This field has no effect. It exists so that manifests
+                  for liken's Go operator stay valid. If it is true, the condition
+                  TraceUnavailable says how to record the Bluetooth traffic with btmon
+                  yourself.
                 type: boolean
               privacy:
                 description: Whether the radio uses private addresses for Bluetooth
-                  LE, with the values of bluetoothd's setting Privacy. All radios
-                  of a node need the same value. If it is not set, a new radio follows
-                  the others of its node, and otherwise it is "off". A change restarts
-                  bluetoothd, and LE devices have to be paired again.
+                  Low Energy (LE). The values are the same as for bluetoothd's setting
+                  Privacy, and all radios of a node need the same value. If the field
+                  is not set, a radio that has no paired devices yet adopts the value
+                  of the other radios of its node, and any other radio uses "off".
+                  A change restarts bluetoothd, and you have to pair the LE devices
+                  again.
                 enum:
                 - "off"
                 - network
@@ -125,25 +130,28 @@ spec:
                 pattern: ^([0-9A-F]{2}:){5}[0-9A-F]{2}$
                 type: string
               btmon:
-                description: Only with liken-status. Always false.
+                description: Set only with the optional component liken-status. It
+                  is always false.
                 type: boolean
               conditions:
                 description: Ready is True if the radio can pair and connect devices.
-                  DeletionRefused appears if the Adapter is deleted while its radio
-                  is still connected to a node. Unplug the radio to complete the deletion.
-                  ForeignBonds appears if the radio is paired with devices that the
-                  operator has neither paired nor restored. These devices are blocked;
-                  the message lists them and says what to do. AddressInUse appears
-                  if another radio, on any node, has the same address; only one of
-                  them is used. PrivacyConflict appears if the radios of a node have
-                  different values of spec.privacy. RestartPending appears while a
-                  restart of bluetoothd or of the radio waits for devices that are
-                  in use. SettingsIgnored lists the lines of bluetoothd's ConfigMap
-                  that were not applied. HeldKeys lists the devices whose keys wait
-                  for "kubectl bluetooth adopt". DatastoreRestored appears for a day
-                  after the API server has gone back to an earlier state. Unplugged
-                  appears if bluetoothd is unavailable and the node no longer has
-                  the radio.
+                  Each of the other conditions appears only while it applies, and
+                  its message gives the details. DeletionRefused means that you have
+                  deleted the Adapter while its radio is still plugged in; unplug
+                  the radio to complete the deletion. ForeignBonds lists devices that
+                  were paired without a PairingRequest, which the operator has therefore
+                  blocked. AddressInUse means that another radio, on any node, has
+                  the same address; only one of these radios is used. PrivacyConflict
+                  means that the radios of the node need different values of spec.privacy.
+                  RestartPending means that bluetoothd or the radio has to be restarted,
+                  and that the restart waits until the devices that pods use are off.
+                  SettingsIgnored lists the lines of the ConfigMap bluetoothd that
+                  were not applied. HeldKeys lists the keys that the operator has
+                  set aside until you accept or discard them with "kubectl bluetooth
+                  adopt". DatastoreRestored appears for one day after the cluster's
+                  datastore was restored to an earlier state. Unplugged means that
+                  the radio was removed from the node; it appears only while bluetoothd
+                  is unavailable. TraceUnavailable appears if spec.btmon is true.
                 items:
                   description: One aspect of the state of the object.
                   properties:
@@ -152,8 +160,8 @@ spec:
                       format: date-time
                       type: string
                     message:
-                      description: The reason for the status in a sentence, and what
-                        to do next.
+                      description: A text for people that explains the status and
+                        says what to do next.
                       maxLength: 32768
                       type: string
                     observedGeneration:
@@ -164,7 +172,7 @@ spec:
                       type: integer
                     reason:
                       description: The reason for the status, as one CamelCase word
-                        for programs.
+                        that programs can compare.
                       maxLength: 1024
                       minLength: 1
                       pattern: ^[A-Za-z][A-Za-z0-9]*$
@@ -194,8 +202,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               deletionRefused:
-                description: Only with liken-status. The message of the condition
-                  DeletionRefused.
+                description: Set only with the optional component liken-status. The
+                  message of the condition DeletionRefused.
                 maxLength: 1024
                 type: string
               node:
@@ -213,8 +221,8 @@ spec:
                   radio is unplugged.
                 type: boolean
               privacy:
-                description: Only with liken-status. The value with which bluetoothd
-                  was started.
+                description: Set only with the optional component liken-status. The
+                  privacy setting with which bluetoothd was started.
                 maxLength: 32
                 type: string
             type: object
@@ -262,12 +270,12 @@ spec:
       jsonPath: .status.phase
       name: Phase
       type: string
-    - description: The address that was approved.
+    - description: The address of the device that you have approved.
       jsonPath: .spec.device
       name: Device
       type: string
-    - description: The number to type on the device, or to compare with the one it
-        shows.
+    - description: The number to type on the device, or to compare with the number
+        on its display.
       jsonPath: .status.passkey.digits
       name: Passkey
       type: string
@@ -302,11 +310,12 @@ spec:
     schema:
       openAPIV3Schema:
         description: A PairingRequest pairs one device with one radio. After you create
-          it, the radio listens for a few minutes. Put the device into pairing mode,
-          find its address in status.seen, and write the address into spec.device
-          to approve it. The operator never pairs a device without this approval.
-          If you already know the address, you can set spec.device from the start.
-          A finished PairingRequest is deleted after spec.ttlSecondsAfterFinished.
+          it, the radio listens for devices for a few minutes. Put the device into
+          pairing mode, find its address in status.seen, and write the address into
+          spec.device to approve it. The operator never pairs a device without this
+          approval. If you already know the address, you can set spec.device from
+          the start. The operator deletes a finished PairingRequest after the time
+          in spec.ttlSecondsAfterFinished.
         properties:
           apiVersion:
             description: Always bluetooth.liken.sh/v1alpha1.
@@ -332,10 +341,11 @@ spec:
                     for the other adapter
                   rule: self == oldSelf
               confirm:
-                description: The answer to a question in status.message. Most devices
-                  ask none. If the device shows the same number as status.passkey.digits,
-                  write this number here. The device is not paired before that. Write
-                  the PIN here if the device requires one.
+                description: Your answer if status.message asks for a number. Most
+                  devices do not need one. If the device shows the same number as
+                  status.passkey.digits, write that number here, and the pairing continues.
+                  If the device requires a PIN, write the PIN here. Put the number
+                  in quotes, such as "012345".
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
@@ -344,9 +354,10 @@ spec:
               device:
                 default: ""
                 description: The address of the device to pair, such as A0:AB:51:33:B7:12
-                  or a0-ab-51-33-b7-12. By default it is empty, and no device is paired.
-                  Write an address from status.seen to approve that device. An address
-                  cannot be changed afterwards.
+                  or a0-ab-51-33-b7-12. While this field is empty, which is the default,
+                  no device is paired. To approve a device, copy its address from
+                  status.seen into this field. Once you have set an address, you cannot
+                  change it.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -359,12 +370,14 @@ spec:
                   rule: oldSelf == '' || self == oldSelf
               ttlSecondsAfterFinished:
                 default: 86400
-                description: The number of seconds after which a PairingRequest that
-                  is Paired, Expired or Failed is deleted. The default is 86400 (one
-                  day). The Peripheral is not deleted. A request that Argo CD, Flux,
-                  Helm or k3s manages stays, because they would create it again. A
-                  request whose manifest sets spec.device also stays, unless this
-                  field differs from its default.
+                description: The number of seconds after which the operator deletes
+                  a PairingRequest that is Paired, Expired or Failed. The default
+                  is 86400 (one day). The device stays paired, and its Peripheral
+                  stays. The operator does not delete a request that Argo CD, Flux,
+                  Helm or k3s manages, because that tool would create the request
+                  again and start another pairing. For the same reason, it keeps a
+                  request whose manifest sets spec.device, unless you set this field
+                  to a value other than the default.
                 format: int32
                 maximum: 2147483647
                 minimum: 0
@@ -386,8 +399,10 @@ spec:
               it.
             properties:
               conditions:
-                description: The same information as in phase and message, for "kubectl
-                  wait" and programs.
+                description: The state of the request in a form for "kubectl wait"
+                  and other programs. Open is True while the radio listens for a device.
+                  Pairing is True while the approved device is being paired. Complete
+                  is True when the phase is Paired.
                 items:
                   description: One aspect of the state of the object.
                   properties:
@@ -396,8 +411,8 @@ spec:
                       format: date-time
                       type: string
                     message:
-                      description: The reason for the status in a sentence, and what
-                        to do next.
+                      description: A text for people that explains the status and
+                        says what to do next.
                       maxLength: 32768
                       type: string
                     observedGeneration:
@@ -408,7 +423,7 @@ spec:
                       type: integer
                     reason:
                       description: The reason for the status, as one CamelCase word
-                        for programs.
+                        that programs can compare.
                       maxLength: 1024
                       minLength: 1
                       pattern: ^[A-Za-z][A-Za-z0-9]*$
@@ -443,8 +458,8 @@ spec:
                 format: date-time
                 type: string
               likelyCause:
-                description: The likely reason why the request is stuck, and the remedy.
-                  It also ends the message.
+                description: The likely reason why the request makes no progress,
+                  and what to do about it. The same text is at the end of status.message.
                 maxLength: 1024
                 type: string
               message:
@@ -458,16 +473,18 @@ spec:
                 type: integer
               passkey:
                 description: The passkey or PIN of the pairing. It is set only while
-                  the pairing needs it, which is for about 30 seconds.
+                  the pairing waits for you to type or confirm it. You have about
+                  30 seconds for that.
                 properties:
                   digits:
                     description: The number to type on the device, or to compare with
-                      the number that the device shows. See message.
+                      the number that the device shows. status.message says which
+                      of the two to do.
                     maxLength: 16
                     type: string
                   entered:
-                    description: How many digits were typed on the device. Many devices
-                      do not report this.
+                    description: How many digits you have typed on the device so far.
+                      Many devices do not report this.
                     format: int32
                     minimum: 0
                     type: integer
@@ -479,10 +496,11 @@ spec:
                 maxLength: 253
                 type: string
               phase:
-                description: 'Pending: the radio does not listen yet. Open: the radio
-                  listens, or pairs the approved device. Paired: the device is paired.
-                  Expired: the time ended before a device was paired. Failed: the
-                  pairing failed; see message.'
+                description: Pending means that the radio is not listening yet. Open
+                  means that the radio is listening, or is pairing the approved device.
+                  Paired means that the device is paired. Expired means that the time
+                  ran out before a device was paired. Failed means that the pairing
+                  has failed, and status.message says why.
                 enum:
                 - Pending
                 - Open
@@ -492,8 +510,9 @@ spec:
                 type: string
               seen:
                 description: The devices in pairing mode that the radio has found,
-                  at most 16, in the order in which they were found. Any device can
-                  report any name, so compare the address if you can.
+                  in the order in which it found them. The list holds at most 16 devices.
+                  Any device can report any name, so check the address too if you
+                  know it.
                 items:
                   description: A device that the radio has found.
                   properties:
@@ -518,16 +537,18 @@ spec:
                       maxLength: 248
                       type: string
                     signal:
-                      description: The best signal strength of the device so far.
-                        It is strong in the same room.
+                      description: 'The strongest signal that the radio has received
+                        from the device so far: weak, medium or strong. A device in
+                        the same room usually has a strong signal.'
                       enum:
                       - weak
                       - medium
                       - strong
                       type: string
                     usedOn:
-                      description: The node on which a pod is using the device with
-                        another radio. A pairing takes the device from that pod.
+                      description: If the device is connected to another radio and
+                        a pod is using it, the node of that pod. If you pair the device
+                        with this radio, that pod loses it.
                       maxLength: 253
                       type: string
                   required:
@@ -593,8 +614,8 @@ spec:
       jsonPath: .status.claims[*]
       name: In use by
       type: string
-    - description: Whether a pod can use the device. For one without input, whether
-        it is paired.
+    - description: Whether a pod can use the device. A device without buttons, such
+        as a sensor, is ready when it is paired.
       jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
@@ -625,7 +646,7 @@ spec:
       name: Battery
       priority: 1
       type: integer
-    - description: The input classes of the device.
+    - description: The input classes of the device, such as joystick or keyboard.
       jsonPath: .status.inputs
       name: Inputs
       priority: 1
@@ -638,14 +659,17 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: 'A Peripheral is one device that is paired with a radio of the
-          cluster, such as a gamepad, a remote or a keyboard. The operator creates
-          it after a successful PairingRequest. It also creates one for each Secret
-          with Bluetooth keys that has none, for example after a restore from a backup.
-          The Peripheral stays while the device is off. Deleting it unpairs the device:
-          the pod that uses the device is evicted, and the Bluetooth keys are deleted.
-          The name of the Peripheral is the address of the device in lower case with
-          dashes. The device has the same name in the ResourceSlice.'
+        description: 'A Peripheral represents one device that is paired with a radio
+          of the cluster, such as a gamepad, a remote or a keyboard. The operator
+          creates it after a successful PairingRequest. If the operator finds a Secret
+          with the Bluetooth keys of a device that has no Peripheral, for example
+          after you restore a backup, it creates the Peripheral too. The Peripheral
+          stays while the device is off. If you delete the Peripheral, the device
+          is unpaired: the pod that uses the device is evicted, and then the Bluetooth
+          keys are deleted. In a cluster without device taints, you have to delete
+          that pod yourself. The name of the Peripheral is the address of the device
+          in lower case with dashes, such as a0-ab-51-33-b7-12. The device has the
+          same name in the ResourceSlice.'
         properties:
           apiVersion:
             description: Always bluetooth.liken.sh/v1alpha1.
@@ -660,10 +684,10 @@ spec:
             description: The desired settings of this device.
             properties:
               alias:
-                description: Your name for the device, at most 248 bytes of UTF-8.
-                  It is also the attribute "name" in the ResourceSlice, which selectors
-                  of claims can read. If it is not set or empty, the name that the
-                  device reports is used.
+                description: Your name for the device. It can be at most 248 bytes
+                  of UTF-8. The ResourceSlice publishes it as the attribute "name",
+                  so a claim can select the device by this name. If the alias is not
+                  set or is empty, the name that the device reports is used.
                 maxLength: 248
                 type: string
                 x-kubernetes-validations:
@@ -673,12 +697,15 @@ spec:
                     breaks
                   rule: '!self.matches(''[\\x00-\\x1f\\x7f]'')'
               idleTimeoutSeconds:
-                description: After this many seconds without use by a person, the
-                  operator disconnects the device, and most gamepads switch off. 0
-                  means never. If it is not set, gamepads get the default of the installation,
-                  which is never. A device that is shared with the node or connected
-                  by cable is not disconnected. A pod whose claim does not tolerate
-                  the disconnection is evicted.
+                description: The number of seconds after which the operator disconnects
+                  the device if nobody uses it. Most gamepads then switch off. The
+                  value must be at least 10, or 0 for no timeout. If the field is
+                  not set, a gamepad gets the value of gamepadIdleTimeoutSeconds in
+                  the ConfigMap bluetoothd, and other devices have no timeout. By
+                  default, gamepads have none either. The operator does not disconnect
+                  a device that is shared with the node or connected by cable. In
+                  a cluster with device taints, a pod is evicted if its claim does
+                  not tolerate the disconnection.
                 format: int32
                 maximum: 86400
                 minimum: 0
@@ -687,10 +714,13 @@ spec:
                 - message: idleTimeoutSeconds must be 0 for never, or at least 10
                   rule: self == 0 || self >= 10
               inputKind:
-                description: What kind of input device this is. Set it only if status.inputKind
-                  is wrong, which can happen for a device with both keys and the controls
-                  of a gamepad. A game can get every device of the kind gamepad, with
-                  all its keys. Restart the pod that uses the device after a change.
+                description: 'Overrides the kind of input device that the operator
+                  has detected: gamepad, keyboard, remote, mouse or other. Set it
+                  only if status.inputKind is wrong, which can happen if a device
+                  has both keyboard keys and the controls of a gamepad. A game that
+                  asks for any gamepad can get every device of the kind gamepad, and
+                  then also receives the keys of that device. After a change, restart
+                  the pod that uses the device.'
                 enum:
                 - gamepad
                 - keyboard
@@ -700,28 +730,31 @@ spec:
                 type: string
               sharedWithNode:
                 default: false
-                description: 'Whether the node itself may also receive the events
-                  of the device: its desktop, its login prompt and its power management.
-                  The default is false: only pods receive them. Set it to true for
-                  a keyboard or mouse with which you also use the node. The node''s
-                  programs find the device when it next connects.'
+                description: Whether the node's own desktop, login prompt and power
+                  management may also receive the input of the device. The default
+                  is false, so only pods receive it. Set it to true for a keyboard
+                  or mouse that you also use to operate the node. The node's programs
+                  find the device the next time it connects.
                 type: boolean
               trusted:
                 default: true
                 description: Whether the device may connect to the radio. The default
-                  is true, so that a gamepad reconnects when a button is pressed.
-                  Set it to false to block the device without unpairing it. Unblocking
-                  a Bluetooth LE input device disconnects all devices of its node,
-                  so it waits until no claimed one is connected.
+                  is true, so that a gamepad reconnects when you press a button. Set
+                  it to false to block the device without unpairing it. To unblock
+                  a Bluetooth Low Energy input device, the operator has to restart
+                  bluetoothd, which disconnects all devices of the node. The operator
+                  therefore waits until none of the devices that pods use on that
+                  node is connected.
                 type: boolean
               useCable:
                 default: false
-                description: Whether pods get the input of this gamepad while it is
-                  on a USB cable of its node. The default is false, because any USB
-                  device can claim the address of the gamepad, and no key proves it.
-                  Set it to true only if you trust everybody who can reach the USB
-                  ports of the node. It never applies to input nodes that can type,
-                  or to a blocked device.
+                description: 'Whether pods get the input of this gamepad while it
+                  is plugged into a USB port of its node. The default is false, because
+                  USB has no authentication: any USB device can pretend to be this
+                  gamepad by reporting its address. Set it to true only if you trust
+                  everybody who can reach the USB ports of the node. Even then, pods
+                  get no input over the cable from a blocked device, or from a part
+                  of the device that can type like a keyboard.'
                 type: boolean
             type: object
           status:
@@ -729,8 +762,9 @@ spec:
               it.
             properties:
               adapter:
-                description: The name of the Adapter that the device is paired with;
-                  with liken-status, its address.
+                description: The name of the Adapter that the device is paired with.
+                  With the optional component liken-status, this is the address of
+                  that Adapter instead.
                 maxLength: 253
                 type: string
               address:
@@ -739,15 +773,16 @@ spec:
                 pattern: ^([0-9A-F]{2}:){5}[0-9A-F]{2}$
                 type: string
               battery:
-                description: The battery charge in percent, as an integer. Not set
-                  if the device does not report it, or is not connected. With liken-status,
-                  an object with percentage, source and charging.
+                description: The battery charge in percent, as an integer. It is not
+                  set if the device is disconnected or does not report its charge.
+                  With the optional component liken-status, this is instead an object
+                  with the fields percentage, source and charging.
                 maximum: 100
                 minimum: 0
                 x-kubernetes-preserve-unknown-fields: true
               bond:
-                description: Only with liken-status. The bond as liken's Go operator
-                  reports it.
+                description: Set only with the optional component liken-status. The
+                  state of the pairing, in the format of liken's Go operator.
                 properties:
                   bonded:
                     description: The same as status.bonded.
@@ -756,7 +791,7 @@ spec:
                     description: The same as status.connected.
                     type: boolean
                   held:
-                    description: The same as paired.
+                    description: The same as status.bond.paired.
                     type: boolean
                   paired:
                     description: Whether bluetoothd shows the device as paired.
@@ -778,12 +813,14 @@ spec:
                     type: boolean
                 type: object
               bonded:
-                description: Whether bluetoothd has the keys of this device. If it
-                  is false, the message of the condition Bonded says what to do.
+                description: Whether bluetoothd has loaded the Bluetooth keys of this
+                  device. If it is false, the message of the condition Bonded says
+                  what to do.
                 type: boolean
               claims:
-                description: The ResourceClaims that the device is prepared for on
-                  its node, each as namespace/name.
+                description: The ResourceClaims through which pods use the device,
+                  each as namespace/name. A claim is listed once the node has prepared
+                  it for a pod.
                 items:
                   maxLength: 317
                   type: string
@@ -791,14 +828,16 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               conditions:
-                description: Ready is True if a pod can use the device, or if it is
-                  paired and has no input, like a sensor. Connected is True while
-                  the device is connected; the reason Asleep is normal, while LinkLost
-                  indicates a problem with the radio connection. On a USB cable of
-                  the node, the reason is ConnectedByCable if pods get the input,
+                description: Ready is True if a pod can use the device. A device without
+                  buttons, such as a sensor, is Ready when it is paired. Connected
+                  is True while the device is connected. When it is False, the reason
+                  Asleep is normal, whereas LinkLost indicates a problem with the
+                  radio connection. While the device is plugged into a USB port of
+                  the node, the reason is ConnectedByCable if pods get its input,
                   and OnUsbCable if they do not. Bonded is True if bluetoothd has
-                  the keys of the device, and BondStored if the Secret has them. InputReady
-                  is True if there are input nodes for a pod.
+                  loaded the Bluetooth keys of the device. BondStored is True if these
+                  keys are saved in a Secret. InputReady is True if the device files
+                  that a pod gets exist.
                 items:
                   description: One aspect of the state of the object.
                   properties:
@@ -807,8 +846,8 @@ spec:
                       format: date-time
                       type: string
                     message:
-                      description: The reason for the status in a sentence, and what
-                        to do next.
+                      description: A text for people that explains the status and
+                        says what to do next.
                       maxLength: 32768
                       type: string
                     observedGeneration:
@@ -819,7 +858,7 @@ spec:
                       type: integer
                     reason:
                       description: The reason for the status, as one CamelCase word
-                        for programs.
+                        that programs can compare.
                       maxLength: 1024
                       minLength: 1
                       pattern: ^[A-Za-z][A-Za-z0-9]*$
@@ -849,32 +888,34 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               connected:
-                description: Whether the device is connected, by radio or, with spec.useCable,
-                  by cable.
+                description: Whether the device is connected. A USB cable counts as
+                  a connection if spec.useCable is true and pods get the input over
+                  that cable.
                 type: boolean
               deviceName:
                 description: The name that the device reports.
                 maxLength: 248
                 type: string
               icon:
-                description: Only with liken-status. The name that BlueZ has for an
-                  icon.
+                description: Set only with the optional component liken-status. The
+                  name of the icon that BlueZ has chosen for the device, such as input-keyboard.
                 maxLength: 248
                 type: string
               inputKind:
                 description: 'What kind of input device this is: gamepad, keyboard,
                   remote, mouse or other. Wheels and flight sticks count as gamepads.
-                  It is spec.inputKind if that is set. Otherwise it is not set until
-                  the device has connected once. The ResourceSlice has the same value
-                  in the attribute inputKind.'
+                  If you have set spec.inputKind, this field has that value. Otherwise
+                  the operator detects the kind when the device first connects. The
+                  ResourceSlice publishes the same value as the attribute inputKind.'
                 maxLength: 32
                 type: string
               inputs:
-                description: 'The input classes of the device: accelerometer, joystick,
-                  key, keyboard, mouse, pointingstick, switch, tablet, tablet_pad,
-                  touchpad, touchscreen. They are udev''s ID_INPUT_* properties, and
-                  the parameter "inputs" of a claim accepts the same names. Not set
-                  until the device has connected once.'
+                description: The input classes of the device. The possible classes
+                  are accelerometer, joystick, key, keyboard, mouse, pointingstick,
+                  switch, tablet, tablet_pad, touchpad, touchscreen. They correspond
+                  to udev's ID_INPUT_* properties, and the parameter "inputs" of a
+                  claim accepts the same names. The list is not set until the device
+                  has connected once.
                 items:
                   maxLength: 32
                   type: string
@@ -886,8 +927,9 @@ spec:
                   is off.
                 properties:
                   low:
-                    description: Becomes true below 15 %, and false again at 20 %
-                      or when charging starts.
+                    description: Whether the battery is low. It becomes true when
+                      the charge falls below 15 %. It becomes false again when the
+                      charge reaches 20 %, or when charging starts.
                     type: boolean
                   percentage:
                     description: The charge in percent.
@@ -895,28 +937,32 @@ spec:
                     minimum: 0
                     type: integer
                   time:
-                    description: When the device last had this charge. Not set while
-                      it is connected and reports a charge.
+                    description: The time at which the device last had this charge.
+                      It is not set while the device is connected and reports a charge.
                     format: date-time
                     type: string
                 type: object
               lastConnectedAt:
-                description: When the last connection of the device ended. Not set
-                  while it is connected. If several disconnected devices match a claim,
-                  the most recent one is allocated.
+                description: The time at which the last connection of the device ended.
+                  It is not set while the device is connected. If several disconnected
+                  devices match a claim, the device that was connected most recently
+                  is preferred.
                 format: date-time
                 type: string
               linkReason:
-                description: Only with liken-status. The reason that Connected would
-                  have without that component.
+                description: Set only with the optional component liken-status. That
+                  component replaces the reason of the condition Connected with the
+                  reason that liken's Go operator would report. This field keeps the
+                  original reason.
                 maxLength: 1024
                 type: string
               name:
-                description: Only with liken-status. The same as deviceName.
+                description: Set only with the optional component liken-status. The
+                  same value as status.deviceName.
                 maxLength: 248
                 type: string
               node:
-                description: The node that this Adapter was last connected to.
+                description: The node that the device's radio was last connected to.
                 maxLength: 253
                 type: string
               observedGeneration:
@@ -930,14 +976,15 @@ spec:
                 format: date-time
                 type: string
               player:
-                description: The number of the device's player in the pod that uses
-                  it. Not set unless the claim numbers its controllers with the parameter
-                  order or lights.
+                description: The player number of the device in the pod that uses
+                  it. It is set only if the claim numbers its controllers with the
+                  parameter "order" or "lights".
                 format: int32
                 minimum: 1
                 type: integer
               pods:
-                description: The pods that use these claims, each as namespace/name.
+                description: The pods that use the claims in status.claims, each as
+                  namespace/name.
                 items:
                   maxLength: 317
                   type: string

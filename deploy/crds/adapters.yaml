@@ -25,7 +25,7 @@ spec:
       additionalPrinterColumns:
         - name: Node
           type: string
-          description: The node that the radio is connected to.
+          description: The node that the radio was last connected to.
           jsonPath: .status.node
         - name: Powered
           type: boolean
@@ -56,10 +56,11 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            An Adapter is one Bluetooth radio of one node. The operator creates the Adapter when it
-            finds the radio, and keeps it when the radio is unplugged, because paired devices stay
-            paired with this radio, on any node. The name of the Adapter is the address of the radio
-            in lower case with dashes.
+            An Adapter represents one Bluetooth radio of one node. The operator creates the Adapter
+            when it finds the radio. The Adapter stays when you unplug the radio, because its
+            devices remain paired with it, even if you plug it into another node. The name of the
+            Adapter is the address of the radio in lower case with dashes, such as
+            04-4a-69-66-92-27.
           x-kubernetes-validations:
             - rule: self.metadata.name.matches('^([0-9a-f]{2}-){5}[0-9a-f]{2}$')
               message: >-
@@ -90,9 +91,10 @@ spec:
                   type: string
                   maxLength: 248
                   description: >-
-                    The name that the radio shows to other devices, at most 248 bytes of UTF-8. If it
-                    is not set or empty, the radio is named after bluetoothd, such as "BlueZ 5.87".
-                    Controllers of the Nintendo Switch need a name that starts with "Nintendo".
+                    The name that the radio shows to other devices. It can be at most 248 bytes of
+                    UTF-8. If the alias is not set or is empty, the radio uses bluetoothd's default
+                    name, such as "BlueZ 5.87". Controllers of the Nintendo Switch need a name that
+                    starts with "Nintendo".
                   x-kubernetes-validations:
                     - rule: size(bytes(self)) <= 248
                       message: alias must have at most 248 bytes of UTF-8
@@ -102,15 +104,18 @@ spec:
                   type: string
                   enum: ["off", network, device, limited-network, limited-device]
                   description: >-
-                    Whether the radio uses private addresses for Bluetooth LE, with the values of
-                    bluetoothd's setting Privacy. All radios of a node need the same value. If it is
-                    not set, a new radio follows the others of its node, and otherwise it is "off".
-                    A change restarts bluetoothd, and LE devices have to be paired again.
+                    Whether the radio uses private addresses for Bluetooth Low Energy (LE). The
+                    values are the same as for bluetoothd's setting Privacy, and all radios of a
+                    node need the same value. If the field is not set, a radio that has no paired
+                    devices yet adopts the value of the other radios of its node, and any other
+                    radio uses "off". A change restarts bluetoothd, and you have to pair the LE
+                    devices again.
                 btmon:
                   type: boolean
                   description: >-
-                    Accepted for manifests of liken's Go operator, and without effect. If it is true,
-                    the condition TraceUnavailable says how to get a trace.
+                    This field has no effect. It exists so that manifests for liken's Go operator
+                    stay valid. If it is true, the condition TraceUnavailable says how to record the
+                    Bluetooth traffic with btmon yourself.
             status:
               type: object
               description: The observed state of this radio. Only the operator writes it.
@@ -137,30 +142,38 @@ spec:
                 privacy:
                   type: string
                   maxLength: 32
-                  description: Only with liken-status. The value with which bluetoothd was started.
+                  description: >-
+                    Set only with the optional component liken-status. The privacy setting with
+                    which bluetoothd was started.
                 btmon:
                   type: boolean
-                  description: Only with liken-status. Always false.
+                  description: >-
+                    Set only with the optional component liken-status. It is always false.
                 deletionRefused:
                   type: string
                   maxLength: 1024
-                  description: Only with liken-status. The message of the condition DeletionRefused.
+                  description: >-
+                    Set only with the optional component liken-status. The message of the condition
+                    DeletionRefused.
                 conditions:
                   type: array
                   description: >-
-                    Ready is True if the radio can pair and connect devices. DeletionRefused appears
-                    if the Adapter is deleted while its radio is still connected to a node. Unplug the
-                    radio to complete the deletion. ForeignBonds appears if the radio is paired with
-                    devices that the operator has neither paired nor restored. These devices are blocked;
-                    the message lists them and says what to do. AddressInUse appears if another
-                    radio, on any node, has the same address; only one of them is used. PrivacyConflict
-                    appears if the radios of a node have different values of spec.privacy.
-                    RestartPending appears while a restart of bluetoothd or of the radio waits for
-                    devices that are in use. SettingsIgnored lists the lines of bluetoothd's
-                    ConfigMap that were not applied. HeldKeys lists the devices whose keys wait for
-                    "kubectl bluetooth adopt". DatastoreRestored appears for a day after the API
-                    server has gone back to an earlier state. Unplugged appears if bluetoothd is
-                    unavailable and the node no longer has the radio.
+                    Ready is True if the radio can pair and connect devices. Each of the other
+                    conditions appears only while it applies, and its message gives the details.
+                    DeletionRefused means that you have deleted the Adapter while its radio is still
+                    plugged in; unplug the radio to complete the deletion. ForeignBonds lists
+                    devices that were paired without a PairingRequest, which the operator has
+                    therefore blocked. AddressInUse means that another radio, on any node, has the
+                    same address; only one of these radios is used. PrivacyConflict means that the
+                    radios of the node need different values of spec.privacy. RestartPending means
+                    that bluetoothd or the radio has to be restarted, and that the restart waits
+                    until the devices that pods use are off. SettingsIgnored lists the lines of the
+                    ConfigMap bluetoothd that were not applied. HeldKeys lists the keys that the
+                    operator has set aside until you accept or discard them with "kubectl bluetooth
+                    adopt". DatastoreRestored appears for one day after the cluster's datastore was
+                    restored to an earlier state. Unplugged means that the radio was removed from
+                    the node; it appears only while bluetoothd is unavailable. TraceUnavailable
+                    appears if spec.btmon is true.
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -180,13 +193,16 @@ spec:
                         enum: ["True", "False", "Unknown"]
                       reason:
                         type: string
-                        description: The reason for the status, as one CamelCase word for programs.
+                        description: >-
+                          The reason for the status, as one CamelCase word that programs can
+                          compare.
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z][A-Za-z0-9]*$
                       message:
                         type: string
-                        description: The reason for the status in a sentence, and what to do next.
+                        description: >-
+                          A text for people that explains the status and says what to do next.
                         maxLength: 32768
                       lastTransitionTime:
                         type: string

@@ -29,11 +29,12 @@ spec:
           jsonPath: .status.phase
         - name: Device
           type: string
-          description: The address that was approved.
+          description: The address of the device that you have approved.
           jsonPath: .spec.device
         - name: Passkey
           type: string
-          description: The number to type on the device, or to compare with the one it shows.
+          description: >-
+            The number to type on the device, or to compare with the number on its display.
           jsonPath: .status.passkey.digits
         - name: Message
           type: string
@@ -67,10 +68,11 @@ spec:
           type: object
           description: >-
             A PairingRequest pairs one device with one radio. After you create it, the radio listens
-            for a few minutes. Put the device into pairing mode, find its address in status.seen, and
-            write the address into spec.device to approve it. The operator never pairs a device
-            without this approval. If you already know the address, you can set spec.device from the
-            start. A finished PairingRequest is deleted after spec.ttlSecondsAfterFinished.
+            for devices for a few minutes. Put the device into pairing mode, find its address in
+            status.seen, and write the address into spec.device to approve it. The operator never
+            pairs a device without this approval. If you already know the address, you can set
+            spec.device from the start. The operator deletes a finished PairingRequest after the
+            time in spec.ttlSecondsAfterFinished.
           required: [spec]
           properties:
             apiVersion:
@@ -115,9 +117,10 @@ spec:
                   default: ""
                   maxLength: 64
                   description: >-
-                    The address of the device to pair, such as A0:AB:51:33:B7:12 or a0-ab-51-33-b7-12.
-                    By default it is empty, and no device is paired. Write an address from status.seen
-                    to approve that device. An address cannot be changed afterwards.
+                    The address of the device to pair, such as A0:AB:51:33:B7:12 or
+                    a0-ab-51-33-b7-12. While this field is empty, which is the default, no device is
+                    paired. To approve a device, copy its address from status.seen into this field.
+                    Once you have set an address, you cannot change it.
                   x-kubernetes-validations:
                     - rule: >-
                         self == '' || self.matches('^([0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2}$') ||
@@ -133,9 +136,10 @@ spec:
                   type: string
                   maxLength: 16
                   description: >-
-                    The answer to a question in status.message. Most devices ask none. If the device
-                    shows the same number as status.passkey.digits, write this number here. The device
-                    is not paired before that. Write the PIN here if the device requires one.
+                    Your answer if status.message asks for a number. Most devices do not need one.
+                    If the device shows the same number as status.passkey.digits, write that number
+                    here, and the pairing continues. If the device requires a PIN, write the PIN
+                    here. Put the number in quotes, such as "012345".
                   x-kubernetes-validations:
                     - rule: self.matches('^[0-9]*$')
                       message: confirm must be a number, such as "012345", in quotes
@@ -147,11 +151,13 @@ spec:
                   # Kubernetes 1.34 does not check the format.
                   maximum: 2147483647
                   description: >-
-                    The number of seconds after which a PairingRequest that is Paired, Expired or
-                    Failed is deleted. The default is 86400 (one day). The Peripheral is not deleted.
-                    A request that Argo CD, Flux, Helm or k3s manages stays, because they would create
-                    it again. A request whose manifest sets spec.device also stays, unless this
-                    field differs from its default.
+                    The number of seconds after which the operator deletes a PairingRequest that is
+                    Paired, Expired or Failed. The default is 86400 (one day). The device stays
+                    paired, and its Peripheral stays. The operator does not delete a request that
+                    Argo CD, Flux, Helm or k3s manages, because that tool would create the request
+                    again and start another pairing. For the same reason, it keeps a request whose
+                    manifest sets spec.device, unless you set this field to a value other than the
+                    default.
             status:
               type: object
               description: The observed state of the request. Only the operator writes it.
@@ -165,9 +171,10 @@ spec:
                   type: string
                   enum: [Pending, Open, Paired, Expired, Failed]
                   description: >-
-                    Pending: the radio does not listen yet. Open: the radio listens, or pairs the
-                    approved device. Paired: the device is paired. Expired: the time ended before a
-                    device was paired. Failed: the pairing failed; see message.
+                    Pending means that the radio is not listening yet. Open means that the radio is
+                    listening, or is pairing the approved device. Paired means that the device is
+                    paired. Expired means that the time ran out before a device was paired. Failed
+                    means that the pairing has failed, and status.message says why.
                 windowClosesAt:
                   type: string
                   format: date-time
@@ -175,9 +182,9 @@ spec:
                 seen:
                   type: array
                   description: >-
-                    The devices in pairing mode that the radio has found, at most 16, in the order in
-                    which they were found. Any device can report any name, so compare the address if
-                    you can.
+                    The devices in pairing mode that the radio has found, in the order in which it
+                    found them. The list holds at most 16 devices. Any device can report any name,
+                    so check the address too if you know it.
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [address]
@@ -206,13 +213,17 @@ spec:
                       signal:
                         type: string
                         enum: [weak, medium, strong]
-                        description: The best signal strength of the device so far. It is strong in the same room.
+                        description: >-
+                          The strongest signal that the radio has received from the device so far:
+                          weak, medium or strong. A device in the same room usually has a strong
+                          signal.
                       usedOn:
                         type: string
                         maxLength: 253
                         description: >-
-                          The node on which a pod is using the device with another radio. A pairing
-                          takes the device from that pod.
+                          If the device is connected to another radio and a pod is using it, the
+                          node of that pod. If you pair the device with this radio, that pod loses
+                          it.
                 peripheral:
                   type: string
                   maxLength: 253
@@ -220,8 +231,8 @@ spec:
                 passkey:
                   type: object
                   description: >-
-                    The passkey or PIN of the pairing. It is set only while the pairing needs it,
-                    which is for about 30 seconds.
+                    The passkey or PIN of the pairing. It is set only while the pairing waits for
+                    you to type or confirm it. You have about 30 seconds for that.
                   required: [digits]
                   properties:
                     digits:
@@ -229,13 +240,14 @@ spec:
                       maxLength: 16
                       description: >-
                         The number to type on the device, or to compare with the number that the
-                        device shows. See message.
+                        device shows. status.message says which of the two to do.
                     entered:
                       type: integer
                       format: int32
                       minimum: 0
                       description: >-
-                        How many digits were typed on the device. Many devices do not report this.
+                        How many digits you have typed on the device so far. Many devices do not
+                        report this.
                 finishedAt:
                   type: string
                   format: date-time
@@ -248,11 +260,14 @@ spec:
                   type: string
                   maxLength: 1024
                   description: >-
-                    The likely reason why the request is stuck, and the remedy. It also ends the message.
+                    The likely reason why the request makes no progress, and what to do about it.
+                    The same text is at the end of status.message.
                 conditions:
                   type: array
                   description: >-
-                    The same information as in phase and message, for "kubectl wait" and programs.
+                    The state of the request in a form for "kubectl wait" and other programs. Open
+                    is True while the radio listens for a device. Pairing is True while the approved
+                    device is being paired. Complete is True when the phase is Paired.
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -272,13 +287,16 @@ spec:
                         enum: ["True", "False", "Unknown"]
                       reason:
                         type: string
-                        description: The reason for the status, as one CamelCase word for programs.
+                        description: >-
+                          The reason for the status, as one CamelCase word that programs can
+                          compare.
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z][A-Za-z0-9]*$
                       message:
                         type: string
-                        description: The reason for the status in a sentence, and what to do next.
+                        description: >-
+                          A text for people that explains the status and says what to do next.
                         maxLength: 32768
                       lastTransitionTime:
                         type: string

@@ -41,7 +41,9 @@ spec:
           jsonPath: .status.claims[*]
         - name: Ready
           type: string
-          description: Whether a pod can use the device. For one without input, whether it is paired.
+          description: >-
+            Whether a pod can use the device. A device without buttons, such as a sensor, is ready
+            when it is paired.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Reason
           type: string
@@ -73,7 +75,7 @@ spec:
           priority: 1
         - name: Inputs
           type: string
-          description: The input classes of the device.
+          description: The input classes of the device, such as joystick or keyboard.
           jsonPath: .status.inputs
           priority: 1
         - name: Message
@@ -85,13 +87,15 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A Peripheral is one device that is paired with a radio of the cluster, such as a gamepad,
-            a remote or a keyboard. The operator creates it after a successful PairingRequest. It also
-            creates one for each Secret with Bluetooth keys that has none, for example after a restore
-            from a backup. The Peripheral stays while the device is off. Deleting it unpairs the
-            device: the pod that uses the device is evicted, and the Bluetooth keys are deleted. The
-            name of the Peripheral is the address of the device in lower case with dashes. The device
-            has the same name in the ResourceSlice.
+            A Peripheral represents one device that is paired with a radio of the cluster, such as a
+            gamepad, a remote or a keyboard. The operator creates it after a successful
+            PairingRequest. If the operator finds a Secret with the Bluetooth keys of a device that
+            has no Peripheral, for example after you restore a backup, it creates the Peripheral
+            too. The Peripheral stays while the device is off. If you delete the Peripheral, the
+            device is unpaired: the pod that uses the device is evicted, and then the Bluetooth keys
+            are deleted. In a cluster without device taints, you have to delete that pod yourself.
+            The name of the Peripheral is the address of the device in lower case with dashes, such
+            as a0-ab-51-33-b7-12. The device has the same name in the ResourceSlice.
           x-kubernetes-validations:
             - rule: self.metadata.name.matches('^([0-9a-f]{2}-){5}[0-9a-f]{2}$')
               message: >-
@@ -122,9 +126,10 @@ spec:
                   type: string
                   maxLength: 248
                   description: >-
-                    Your name for the device, at most 248 bytes of UTF-8. It is also the attribute
-                    "name" in the ResourceSlice, which selectors of claims can read. If it is not set
-                    or empty, the name that the device reports is used.
+                    Your name for the device. It can be at most 248 bytes of UTF-8. The
+                    ResourceSlice publishes it as the attribute "name", so a claim can select the
+                    device by this name. If the alias is not set or is empty, the name that the
+                    device reports is used.
                   x-kubernetes-validations:
                     - rule: size(bytes(self)) <= 248
                       message: alias must have at most 248 bytes of UTF-8
@@ -135,37 +140,43 @@ spec:
                   default: true
                   description: >-
                     Whether the device may connect to the radio. The default is true, so that a
-                    gamepad reconnects when a button is pressed. Set it to false to block the device
-                    without unpairing it. Unblocking a Bluetooth LE input device disconnects all
-                    devices of its node, so it waits until no claimed one is connected.
+                    gamepad reconnects when you press a button. Set it to false to block the device
+                    without unpairing it. To unblock a Bluetooth Low Energy input device, the
+                    operator has to restart bluetoothd, which disconnects all devices of the node.
+                    The operator therefore waits until none of the devices that pods use on that
+                    node is connected.
                 sharedWithNode:
                   type: boolean
                   default: false
                   description: >-
-                    Whether the node itself may also receive the events of the device: its desktop,
-                    its login prompt and its power management. The default is false: only pods receive
-                    them. Set it to true for a keyboard or mouse with which you also use the node. The
-                    node's programs find the device when it next connects.
+                    Whether the node's own desktop, login prompt and power management may also
+                    receive the input of the device. The default is false, so only pods receive it.
+                    Set it to true for a keyboard or mouse that you also use to operate the node.
+                    The node's programs find the device the next time it connects.
                 useCable:
                   type: boolean
                   default: false
                   description: >-
-                    Whether pods get the input of this gamepad while it is on a USB cable of its node.
-                    The default is false, because any USB device can claim the address of the gamepad,
-                    and no key proves it. Set it to true only if you trust everybody who can reach the
-                    USB ports of the node. It never applies to input nodes that can type, or to a
-                    blocked device.
+                    Whether pods get the input of this gamepad while it is plugged into a USB port
+                    of its node. The default is false, because USB has no authentication: any USB
+                    device can pretend to be this gamepad by reporting its address. Set it to true
+                    only if you trust everybody who can reach the USB ports of the node. Even then,
+                    pods get no input over the cable from a blocked device, or from a part of the
+                    device that can type like a keyboard.
                 idleTimeoutSeconds:
                   type: integer
                   format: int32
                   minimum: 0
                   maximum: 86400
                   description: >-
-                    After this many seconds without use by a person, the operator disconnects the
-                    device, and most gamepads switch off. 0 means never. If it is not set, gamepads
-                    get the default of the installation, which is never. A device that is shared
-                    with the node or connected by cable is not disconnected. A pod whose claim does
-                    not tolerate the disconnection is evicted.
+                    The number of seconds after which the operator disconnects the device if nobody
+                    uses it. Most gamepads then switch off. The value must be at least 10, or 0 for
+                    no timeout. If the field is not set, a gamepad gets the value of
+                    gamepadIdleTimeoutSeconds in the ConfigMap bluetoothd, and other devices have no
+                    timeout. By default, gamepads have none either. The operator does not disconnect
+                    a device that is shared with the node or connected by cable. In a cluster with
+                    device taints, a pod is evicted if its claim does not tolerate the
+                    disconnection.
                   x-kubernetes-validations:
                     - rule: self == 0 || self >= 10
                       message: idleTimeoutSeconds must be 0 for never, or at least 10
@@ -173,10 +184,12 @@ spec:
                   type: string
                   enum: [gamepad, keyboard, remote, mouse, other]
                   description: >-
-                    What kind of input device this is. Set it only if status.inputKind is wrong,
-                    which can happen for a device with both keys and the controls of a gamepad. A
-                    game can get every device of the kind gamepad, with all its keys. Restart the
-                    pod that uses the device after a change.
+                    Overrides the kind of input device that the operator has detected: gamepad,
+                    keyboard, remote, mouse or other. Set it only if status.inputKind is wrong,
+                    which can happen if a device has both keyboard keys and the controls of a
+                    gamepad. A game that asks for any gamepad can get every device of the kind
+                    gamepad, and then also receives the keys of that device. After a change, restart
+                    the pod that uses the device.
             status:
               type: object
               description: The observed state of this device. Only the operator writes it.
@@ -197,27 +210,32 @@ spec:
                 adapter:
                   type: string
                   maxLength: 253
-                  description: The name of the Adapter that the device is paired with; with liken-status, its address.
+                  description: >-
+                    The name of the Adapter that the device is paired with. With the optional
+                    component liken-status, this is the address of that Adapter instead.
                 node:
                   type: string
                   maxLength: 253
-                  description: The node that this Adapter was last connected to.
+                  description: The node that the device's radio was last connected to.
                 connected:
                   type: boolean
-                  description: Whether the device is connected, by radio or, with spec.useCable, by cable.
+                  description: >-
+                    Whether the device is connected. A USB cable counts as a connection if
+                    spec.useCable is true and pods get the input over that cable.
                 bonded:
                   type: boolean
                   description: >-
-                    Whether bluetoothd has the keys of this device. If it is false, the message of the
-                    condition Bonded says what to do.
+                    Whether bluetoothd has loaded the Bluetooth keys of this device. If it is false,
+                    the message of the condition Bonded says what to do.
                 battery:
                   # Without a type, because liken's Go operator has an object here.
                   x-kubernetes-preserve-unknown-fields: true
                   minimum: 0
                   maximum: 100
                   description: >-
-                    The battery charge in percent, as an integer. Not set if the device does not report
-                    it, or is not connected. With liken-status, an object with percentage, source and
+                    The battery charge in percent, as an integer. It is not set if the device is
+                    disconnected or does not report its charge. With the optional component
+                    liken-status, this is instead an object with the fields percentage, source and
                     charging.
                 lastBattery:
                   type: object
@@ -231,18 +249,23 @@ spec:
                     low:
                       type: boolean
                       description: >-
-                        Becomes true below 15 %, and false again at 20 % or when charging starts.
+                        Whether the battery is low. It becomes true when the charge falls below 15
+                        %. It becomes false again when the charge reaches 20 %, or when charging
+                        starts.
                     time:
                       type: string
                       format: date-time
-                      description: When the device last had this charge. Not set while it is connected and reports a charge.
+                      description: >-
+                        The time at which the device last had this charge. It is not set while the
+                        device is connected and reports a charge.
                 inputs:
                   type: array
                   description: >-
-                    The input classes of the device: accelerometer, joystick, key, keyboard, mouse,
-                    pointingstick, switch, tablet, tablet_pad, touchpad, touchscreen. They are udev's
-                    ID_INPUT_* properties, and the parameter "inputs" of a claim accepts the same
-                    names. Not set until the device has connected once.
+                    The input classes of the device. The possible classes are accelerometer,
+                    joystick, key, keyboard, mouse, pointingstick, switch, tablet, tablet_pad,
+                    touchpad, touchscreen. They correspond to udev's ID_INPUT_* properties, and the
+                    parameter "inputs" of a claim accepts the same names. The list is not set until
+                    the device has connected once.
                   maxItems: 32
                   x-kubernetes-list-type: set
                   items:
@@ -253,14 +276,15 @@ spec:
                   maxLength: 32
                   description: >-
                     What kind of input device this is: gamepad, keyboard, remote, mouse or other.
-                    Wheels and flight sticks count as gamepads. It is spec.inputKind if that is set.
-                    Otherwise it is not set until the device has connected once. The ResourceSlice
-                    has the same value in the attribute inputKind.
+                    Wheels and flight sticks count as gamepads. If you have set spec.inputKind, this
+                    field has that value. Otherwise the operator detects the kind when the device
+                    first connects. The ResourceSlice publishes the same value as the attribute
+                    inputKind.
                 claims:
                   type: array
                   description: >-
-                    The ResourceClaims that the device is prepared for on its node, each as
-                    namespace/name.
+                    The ResourceClaims through which pods use the device, each as namespace/name. A
+                    claim is listed once the node has prepared it for a pod.
                   maxItems: 256
                   x-kubernetes-list-type: set
                   items:
@@ -268,7 +292,8 @@ spec:
                     maxLength: 317
                 pods:
                   type: array
-                  description: The pods that use these claims, each as namespace/name.
+                  description: >-
+                    The pods that use the claims in status.claims, each as namespace/name.
                   maxItems: 256
                   x-kubernetes-list-type: set
                   items:
@@ -279,14 +304,15 @@ spec:
                   format: int32
                   minimum: 1
                   description: >-
-                    The number of the device's player in the pod that uses it. Not set unless the
-                    claim numbers its controllers with the parameter order or lights.
+                    The player number of the device in the pod that uses it. It is set only if the
+                    claim numbers its controllers with the parameter "order" or "lights".
                 lastConnectedAt:
                   type: string
                   format: date-time
                   description: >-
-                    When the last connection of the device ended. Not set while it is connected.
-                    If several disconnected devices match a claim, the most recent one is allocated.
+                    The time at which the last connection of the device ended. It is not set while
+                    the device is connected. If several disconnected devices match a claim, the
+                    device that was connected most recently is preferred.
                 secret:
                   type: string
                   maxLength: 253
@@ -306,23 +332,31 @@ spec:
                 name:
                   type: string
                   maxLength: 248
-                  description: Only with liken-status. The same as deviceName.
+                  description: >-
+                    Set only with the optional component liken-status. The same value as
+                    status.deviceName.
                 icon:
                   type: string
                   maxLength: 248
-                  description: Only with liken-status. The name that BlueZ has for an icon.
+                  description: >-
+                    Set only with the optional component liken-status. The name of the icon that
+                    BlueZ has chosen for the device, such as input-keyboard.
                 linkReason:
                   type: string
                   maxLength: 1024
                   description: >-
-                    Only with liken-status. The reason that Connected would have without that component.
+                    Set only with the optional component liken-status. That component replaces the
+                    reason of the condition Connected with the reason that liken's Go operator would
+                    report. This field keeps the original reason.
                 bond:
                   type: object
-                  description: Only with liken-status. The bond as liken's Go operator reports it.
+                  description: >-
+                    Set only with the optional component liken-status. The state of the pairing, in
+                    the format of liken's Go operator.
                   properties:
                     held:
                       type: boolean
-                      description: The same as paired.
+                      description: The same as status.bond.paired.
                     paired:
                       type: boolean
                       description: Whether bluetoothd shows the device as paired.
@@ -350,13 +384,14 @@ spec:
                 conditions:
                   type: array
                   description: >-
-                    Ready is True if a pod can use the device, or if it is paired and has no input,
-                    like a sensor. Connected is True while the device is
-                    connected; the reason Asleep is normal, while LinkLost indicates a problem with
-                    the radio connection. On a USB cable of the node, the reason is ConnectedByCable
-                    if pods get the input, and OnUsbCable if they do not. Bonded is True if bluetoothd
-                    has the keys of the device, and BondStored if the Secret has them. InputReady is
-                    True if there are input nodes for a pod.
+                    Ready is True if a pod can use the device. A device without buttons, such as a
+                    sensor, is Ready when it is paired. Connected is True while the device is
+                    connected. When it is False, the reason Asleep is normal, whereas LinkLost
+                    indicates a problem with the radio connection. While the device is plugged into
+                    a USB port of the node, the reason is ConnectedByCable if pods get its input,
+                    and OnUsbCable if they do not. Bonded is True if bluetoothd has loaded the
+                    Bluetooth keys of the device. BondStored is True if these keys are saved in a
+                    Secret. InputReady is True if the device files that a pod gets exist.
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -376,13 +411,16 @@ spec:
                         enum: ["True", "False", "Unknown"]
                       reason:
                         type: string
-                        description: The reason for the status, as one CamelCase word for programs.
+                        description: >-
+                          The reason for the status, as one CamelCase word that programs can
+                          compare.
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z][A-Za-z0-9]*$
                       message:
                         type: string
-                        description: The reason for the status in a sentence, and what to do next.
+                        description: >-
+                          A text for people that explains the status and says what to do next.
                         maxLength: 32768
                       lastTransitionTime:
                         type: string

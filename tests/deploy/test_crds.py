@@ -438,10 +438,10 @@ def test_kubectl_get_bluetooth_lists_all_three_kinds(deployed: ControlPlane) -> 
         ("adapter", "one Bluetooth radio of one node"),
         ("adapter.status.conditions", "Ready is True if the radio can pair"),
         ("bta.spec.alias", "The name that the radio shows to other devices"),
-        ("peripheral", "Deleting it unpairs the device"),
+        ("peripheral", "If you delete the Peripheral, the device is unpaired"),
         ("btp.spec.trusted", "Whether the device may connect to the radio"),
         ("pairingrequest", "The operator never pairs a device without this approval"),
-        ("btr.spec.device", "Write an address from status.seen to approve that device"),
+        ("btr.spec.device", "To approve a device, copy its address from status.seen"),
         ("pairingrequest.spec.windowSeconds", "The number of seconds for which the radio listens"),
     ],
 )

@@ -27,7 +27,8 @@ spec:
             severity: warning
           annotations:
             summary: >-
-              Node {{ $labels.node }} has no usable Bluetooth radio: {{ $labels.reason }}.
+              Node {{ $labels.node }} has no Bluetooth radio, or cannot use one of its radios:
+              {{ $labels.reason }}.
             runbook: docs/how-to/alerts.md#bluetoothnodeproblem
         - alert: BluetoothRadioHung
           expr: increase(bluetooth_adapter_hangs_total[1h]) > 0
@@ -54,7 +55,8 @@ spec:
             severity: critical
           annotations:
             summary: >-
-              The kubelet on node {{ $labels.node }} has not registered the driver. New pods with controllers do not start there.
+              The kubelet on node {{ $labels.node }} has not registered the Bluetooth driver.
+              New pods with controllers do not start there.
             runbook: docs/how-to/alerts.md#bluetoothdrivernotregistered
         - alert: BluetoothDevicesNotPublished
           expr: increase(draplugin_publish_failures_total{driver="bluetooth.liken.sh"}[15m]) > 5
@@ -72,7 +74,8 @@ spec:
             severity: warning
           annotations:
             summary: >-
-              The API server drops the taints of devices, so pods are scheduled with controllers that they cannot use.
+              The API server discards device taints, so a pod can be scheduled with a controller
+              that it cannot use.
             runbook: docs/how-to/alerts.md#bluetoothtaintsdropped
         - alert: BluetoothClaimRefused
           expr: increase(draplugin_claim_requests_total{driver="bluetooth.liken.sh", operation="prepare", result="error"}[5m]) > 0
@@ -81,7 +84,8 @@ spec:
             severity: warning
           annotations:
             summary: >-
-              Node {{ $labels.node }} keeps refusing a claim, so its pod does not start.
+              The operator on node {{ $labels.node }} keeps refusing a ResourceClaim, so the pod
+              with that claim does not start.
             runbook: docs/how-to/alerts.md#bluetoothclaimrefused
         - alert: BluetoothActionsFailing
           # A conflict is normal, unless the action never succeeds.
@@ -94,7 +98,7 @@ spec:
             severity: warning
           annotations:
             summary: >-
-              The action {{ $labels.action }} keeps failing on node {{ $labels.node }}.
+              The operator's action {{ $labels.action }} keeps failing on node {{ $labels.node }}.
             runbook: docs/how-to/alerts.md#bluetoothactionsfailing
         - alert: BluetoothPassesFailing
           expr: increase(bluetooth_pass_failures_total[15m]) > 0
@@ -112,7 +116,8 @@ spec:
             severity: warning
           annotations:
             summary: >-
-              {{ $value }} controllers of node {{ $labels.node }} have a problem with their keys: {{ $labels.reason }}.
+              {{ $value }} controllers of node {{ $labels.node }} have a problem with their
+              Bluetooth keys: {{ $labels.reason }}.
             runbook: docs/how-to/alerts.md#bluetoothbondunusable
         - alert: BluetoothInputNodeFailed
           expr: bluetooth_peripheral_failed_input_nodes > 0

@@ -35,5 +35,8 @@ def pytest_load_initial_conftests(early_config: Any, parser: Any, args: list[str
     group.addoption(
         "--driver-kubeconfig",
         metavar="FILE",
-        help="kubeconfig of a running API server instead of the one in KUBEBUILDER_ASSETS",
+        help=(
+            "kubeconfig of a running API server to use, instead of starting the API server in"
+            " KUBEBUILDER_ASSETS"
+        ),
     )

@@ -23,8 +23,8 @@ NODE_DIRECTORY = "/dev/input"
 _EPILOG = """\
 The output has the format of udevadm info: P: is the path below /sys, N: the node below /dev and
 E: a property. Lines starting with # are comments, and an empty line ends a device. With --json,
-each line is an object with the members name, path, node, classes, properties, capabilities,
-guess if something was guessed and, with --explain, explain.
+each line is an object with the members name, path, node, classes, properties and capabilities.
+The member guess is added if something had to be guessed, and the member explain with --explain.
 
 Exit status: 0 on success; 1 if a device could not be read, after printing all others; 2 for wrong
 usage; 130 after Ctrl-C."""
@@ -45,7 +45,7 @@ def _parser() -> argparse.ArgumentParser:
         "paths",
         nargs="*",
         metavar="PATH",
-        help="device node (/dev/input/event3) or sysfs directory, which may be a copy",
+        help="device node such as /dev/input/event3, or a sysfs directory or a copy of one",
     )
     parser.add_argument(
         "--all", action="store_true", help="print all event devices of this machine"

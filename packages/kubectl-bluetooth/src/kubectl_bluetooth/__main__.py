@@ -20,18 +20,18 @@ from .terminal import Terminal
 
 EPILOG = """\
 exit status:
-  0    done
+  0    the command has succeeded
   1    kubectl or the API server reported an error
   2    the arguments are wrong
-  3    nothing was paired, unpaired, disconnected, saved or changed, the program of use
-       does not run, or doctor or test has found a problem
-  130  Ctrl-C
+  3    the command has not reached its goal: for example, nothing was paired or changed,
+       the workload does not run after "use", or "doctor" or "test" has found a problem
+  130  the command was interrupted with Ctrl-C
 """
 DISCOVERY = ("udev", "names", "joydev", "hidraw")
 # The options of kubectl that --help lists, each with its help text.
 SHOWN = {
-    "--namespace": "the namespace of the request, the claim, the workload or the keys",
-    "--context": "the cluster and user, from the kubeconfig",
+    "--namespace": "the namespace in which the command reads and creates objects",
+    "--context": "the kubeconfig context, which selects the cluster and the user",
 }
 # The other options of kubectl that select a cluster and a user; see `kubectl options`. The plugin
 # accepts them, but --help does not list them.
@@ -114,7 +114,7 @@ def parser() -> argparse.ArgumentParser:
     """Return the parser of the whole command line."""
     top = argparse.ArgumentParser(
         prog="kubectl bluetooth",
-        description="Pair Bluetooth controllers with a Kubernetes cluster.",
+        description="Pair Bluetooth controllers with a Kubernetes cluster, and give them to pods.",
         epilog=EPILOG,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
@@ -125,7 +125,9 @@ def parser() -> argparse.ArgumentParser:
     def add(name: str, text: str, formats: Sequence[str] = FORMATS) -> argparse.ArgumentParser:
         command = commands.add_parser(name, help=text, description=f"{text}.")
         if formats:
-            command.add_argument("-o", "--output", choices=formats, default="", help="the format")
+            command.add_argument(
+                "-o", "--output", choices=formats, default="", help="the output format"
+            )
         _add_kubectl_options(command)
         return command
 
@@ -135,39 +137,51 @@ def parser() -> argparse.ArgumentParser:
     add("list", "List the paired devices, and the pods that use them", (*FORMATS, "wide"))
     add("watch", "Show the paired devices and their changes until Ctrl-C")
     unpair = add("unpair", "Unpair a device", formats=())
-    unpair.add_argument("device", metavar="DEVICE", help="its address or name")
-    unpair.add_argument("--force", action="store_true", help="even if a pod uses it")
+    unpair.add_argument("device", metavar="DEVICE", help="the address or the name of the device")
+    unpair.add_argument(
+        "--force", action="store_true", help="unpair the device even if a pod uses it"
+    )
     for verb, text in (
-        ("block", "Keep a paired device from connecting"),
-        ("unblock", "Undo block"),
+        ("block", "Keep a device from connecting, without unpairing it"),
+        ("unblock", "Let a blocked device connect again"),
         ("disconnect", "Disconnect a device now; most gamepads then switch off"),
     ):
         add(verb, text, formats=()).add_argument(
-            "device", metavar="DEVICE", help="its address or name"
+            "device", metavar="DEVICE", help="the address or the name of the device"
         )
     _add_claim_options(add("claim", "Print a ResourceClaim for a paired device"))
     rename = add("rename", "Give a paired device a name", formats=())
-    rename.add_argument("device", metavar="DEVICE", help="its address or name")
+    rename.add_argument("device", metavar="DEVICE", help="the address or the name of the device")
     rename.add_argument(
         "name", metavar="NAME", help="the new name; an empty name restores the device's own name"
     )
-    rename.add_argument("--yes", action="store_true", help="even if a program needs the old name")
+    rename.add_argument(
+        "--yes",
+        action="store_true",
+        help="do not ask, even if a workload selects the device by its old name",
+    )
     invite = add("invite", "Print a link that logs one browser in to the web page", formats=())
     invite.add_argument("name", metavar="NAME", help="the name of the person who gets the link")
-    invite.add_argument("--url", default="", help="where a phone reaches the page")
-    invite.add_argument("--link-only", action="store_true", help="print no QR code")
+    invite.add_argument(
+        "--url",
+        default="",
+        help="the URL at which a phone reaches the page; by default it is read from the cluster",
+    )
+    invite.add_argument("--link-only", action="store_true", help="print the link without a QR code")
     add("logins", "List who may use the web page", formats=())
-    revoke = add("revoke", "End the logins of somebody", formats=())
-    revoke.add_argument("name", metavar="NAME", help="the name or the ID of a login")
+    revoke = add("revoke", "End a person's logins to the web page", formats=())
+    revoke.add_argument(
+        "name", metavar="NAME", help="the name of the person, or the ID of one login"
+    )
     commands.add_parser("version", help="Print the version of the plugin")
     add("doctor", "Find out why something does not work", formats=("json", "yaml"))
     _add_key_options(
         add("backup", "Save the keys and the settings of all devices in a file", formats=()),
         add("restore", "Write the keys and the settings of a backup to the cluster", formats=()),
-        add("adopt", "Use or delete a held key, which waits for your decision", formats=()),
+        add("adopt", "Accept or discard a key that the operator has set aside", formats=()),
     )
     _add_import_options(
-        add("import", "Take over the pairings of a node's own Bluetooth", formats=())
+        add("import", "Take over the pairings of a node's own Bluetooth service", formats=())
     )
     _add_migrate_options(
         add("migrate", "Take over the pairings of liken's Go operator", formats=())
@@ -180,22 +194,41 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     add(
         "workload",
         metavar="WORKLOAD",
-        help="deployment/NAME or statefulset/NAME, also without the slash",
+        help="deployment/NAME or statefulset/NAME; a NAME alone means a Deployment",
     )
-    add("devices", metavar="DEVICE", nargs="*", help="certain controllers, by address or name")
+    add(
+        "devices",
+        metavar="DEVICE",
+        nargs="*",
+        help="the address or the name of a specific controller to give to the workload",
+    )
     _add_preset_options(command)
-    text = "by default the one with the name of the workload, or else the first"
+    text = (
+        "the container that gets the controllers; the default is the container that already"
+        " has them, else kubectl's default container, else the one that is named after the"
+        " workload, else the first"
+    )
     add("--container", default="", metavar="NAME", help=text)
     _add_class_option(command)
     _add_wake_press_option(command)
-    text = "also give it the motion sensors, touchpad and triggers of a DualSense or DualShock 4"
+    text = (
+        "also give the workload the filtered hidraw device of a DualSense or DualShock 4,"
+        " for motion sensors, touchpad and adaptive triggers"
+    )
     add("--hidraw", action="store_true", help=text)
-    add("--page-only", action="store_true", help="only let the web page restart it")
-    add("--undo", action="store_true", help="take the controllers away again")
-    add("--dry-run", action="store_true", help="only print the plan")
-    text = "remove mounts of the node's /dev/input and /run/udev without a question"
+    add(
+        "--page-only",
+        action="store_true",
+        help="allow the web page to restart the workload, and leave its controllers as they are",
+    )
+    add("--undo", action="store_true", help="take the controllers away from the workload again")
+    add("--dry-run", action="store_true", help="print what would be done, and change nothing")
+    text = "remove the workload's mounts of the node's /dev/input and /run/udev without asking"
     add("--remove-mounts", action="store_true", help=text)
-    text = "even if no such controller is free now, or the node's /run/udev stays mounted"
+    text = (
+        "continue even if no matching controller is free, or if a mount of the node's"
+        " /run/udev cannot be removed"
+    )
     add("--force", action="store_true", help=text)
     add(
         "--timeout",
@@ -207,11 +240,15 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
 
 
 def _add_claim_options(command: argparse.ArgumentParser) -> None:
-    text = "its address or name; not needed with --preset or --players"
+    text = "the address or the name of the device; not needed with --preset or --players"
     command.add_argument("device", metavar="DEVICE", nargs="?", default="", help=text)
     _add_preset_options(command)
     command.add_argument("--name", default="", help="the name of the claim")
-    command.add_argument("--template", action="store_true", help="print a ResourceClaimTemplate")
+    command.add_argument(
+        "--template",
+        action="store_true",
+        help="print a ResourceClaimTemplate instead of a ResourceClaim",
+    )
     _add_parameter_options(command)
 
 
@@ -223,20 +260,30 @@ def _add_preset_options(command: argparse.ArgumentParser) -> None:
         choices=range(1, 9),
         default=0,
         metavar="N",
-        help="any gamepads, up to this many; at most 8",
+        help="ask for up to N gamepads, whichever are free; N can be 1 to 8",
     )
     command.add_argument(
         "--preset",
         choices=("game", "kiosk", "reader"),
         default="",
-        help="what the program is, which decides how it finds its controllers",
+        help=(
+            "the kind of program: a game gets gamepads with rumble, a kiosk gets a remote, and a"
+            " reader opens device files by their path"
+        ),
     )
 
 
 def _add_test_options(command: argparse.ArgumentParser) -> None:
     add = command.add_argument
-    add("device", metavar="DEVICE", help="its address or name")
-    add("--image", default="", help="the operator's image, if you may not list its pods")
+    add("device", metavar="DEVICE", help="the address or the name of the device")
+    add(
+        "--image",
+        default="",
+        help=(
+            "the operator's image, which the test pod runs; needed only if you may not list the"
+            " operator's pods"
+        ),
+    )
     _add_class_option(command)
     text = "also try the motion sensors and the touchpad of a DualSense or DualShock 4"
     add("--hidraw", action="store_true", help=text)
@@ -256,7 +303,7 @@ def _add_class_option(command: argparse.ArgumentParser) -> None:
         dest="device_class",
         default="bluetooth-input",
         metavar="NAME",
-        help="the DeviceClass; the default is %(default)s",
+        help="the DeviceClass that the claim uses; the default is %(default)s",
     )
 
 
@@ -264,11 +311,19 @@ def _add_key_options(*commands: argparse.ArgumentParser) -> None:
     """Add the arguments of `backup`, `restore` and `adopt`, whose parsers come in this order."""
     backup, restore, adopt = commands
     backup.add_argument(
-        "file", metavar="FILE", nargs="?", default="", help="- for stdout; by default a new name"
+        "file",
+        metavar="FILE",
+        nargs="?",
+        default="",
+        help="the file to write, or - for stdout; the default is bluetooth-backup-DATE-TIME.json",
     )
-    backup.add_argument("--force", action="store_true", help="replace a file that exists")
-    restore.add_argument("file", metavar="FILE", nargs="+", help="JSON or YAML; - for stdin")
-    restore.add_argument("--dry-run", action="store_true", help="only print the plan")
+    backup.add_argument("--force", action="store_true", help="overwrite the file if it exists")
+    restore.add_argument(
+        "file", metavar="FILE", nargs="+", help="a backup in JSON or YAML, or - for stdin"
+    )
+    restore.add_argument(
+        "--dry-run", action="store_true", help="print what would be done, and change nothing"
+    )
     restore.add_argument(
         "--replace",
         type=durations_and_addresses.address,
@@ -277,17 +332,29 @@ def _add_key_options(*commands: argparse.ArgumentParser) -> None:
         metavar="ADDRESS",
         help="restore the key of this device or radio even if the cluster has a different key",
     )
-    adopt.add_argument("held", metavar="DEVICE", help="its address, or the name of the Secret")
-    adopt.add_argument("--discard", action="store_true", help="delete the key instead")
+    text = "the address of the device or radio, or the name of the Secret with the held key"
+    adopt.add_argument("held", metavar="DEVICE", help=text)
+    adopt.add_argument(
+        "--discard", action="store_true", help="delete the held key instead of using it"
+    )
     for command in (restore, adopt):
-        command.add_argument("--yes", action="store_true", help="do not ask")
+        command.add_argument("--yes", action="store_true", help="do not ask for confirmation")
 
 
 def _add_migrate_options(command: argparse.ArgumentParser) -> None:
-    command.add_argument("--dry-run", action="store_true", help="only print the plan")
-    command.add_argument("--yes", action="store_true", help="do not ask")
     command.add_argument(
-        "--backup", type=Path, default=".", metavar="FOLDER", help="where to save the backup"
+        "--dry-run", action="store_true", help="print what would be done, and change nothing"
+    )
+    command.add_argument("--yes", action="store_true", help="do not ask for confirmation")
+    command.add_argument(
+        "--backup",
+        type=Path,
+        default=".",
+        metavar="FOLDER",
+        help=(
+            "the folder for the backup of the Go operator's objects; the default is the current"
+            " folder"
+        ),
     )
 
 
@@ -306,7 +373,7 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
         "--device",
         dest="chosen",
         type=durations_and_addresses.address,
-        help="only this device",
+        help="import only this device; can be repeated",
         **addresses,
     )
     add(
@@ -314,19 +381,28 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
         type=durations_and_addresses.address,
         default="",
         metavar="ADDRESS",
-        help="only the devices of this radio",
+        help="import only the devices of this radio",
     )
     add(
         "--share",
         type=lambda text: text if text == "none" else durations_and_addresses.address(text),
         help=(
-            "a device that the node goes on using, or the word none; by default keyboards and mice"
+            "a device that keeps working on the node itself, or the word none; can be repeated;"
+            " by default keyboards, mice and input devices of an unknown kind keep working there"
         ),
         **addresses,
     )
-    add("--config", type=Path, metavar="FILE", help="the main.conf that belongs to a copy")
-    add("--dry-run", action="store_true", help="only print the plan")
-    add("--yes", action="store_true", help="do not ask")
+    add(
+        "--config",
+        type=Path,
+        metavar="FILE",
+        help=(
+            "if FOLDER is a copy, BlueZ's main.conf from the same computer, from which the"
+            " setting Privacy is read"
+        ),
+    )
+    add("--dry-run", action="store_true", help="print what would be done, and change nothing")
+    add("--yes", action="store_true", help="do not ask for confirmation")
 
 
 def _window(text: str) -> int:
@@ -368,11 +444,14 @@ def _add_parameter_options(command: argparse.ArgumentParser) -> None:
         default=[],
         metavar=",".join(DISCOVERY),
         help=(
-            "let programs find the device with udev, by the name of the request, as jsN, or as"
-            " hidrawN, which implies --rumble and all inputs of a gamepad"
+            "how programs in the pod can find the device: through udev (udev), in"
+            " /dev/input/by-request (names), as /dev/input/jsN (joydev), or as /dev/hidrawN"
+            " (hidraw); hidraw implies --rumble and all inputs of a gamepad"
         ),
     )
-    command.add_argument("--rumble", action="store_true", help="let the pod move the motors")
+    command.add_argument(
+        "--rumble", action="store_true", help="let the pod make the gamepad rumble"
+    )
     command.add_argument(
         "--player", choices=("1", "2", "3", "4"), help="the number that the player LEDs show"
     )
@@ -387,7 +466,10 @@ def _add_wake_press_option(command: argparse.ArgumentParser) -> None:
         "--no-wake-press",
         dest="wake_press",
         action="store_false",
-        help="send no KEY_UNKNOWN after a sleep; for scanners that call themselves keyboards",
+        help=(
+            "do not send the pod an extra press of KEY_UNKNOWN when the device wakes up; use"
+            " this for a barcode scanner that announces itself as a keyboard"
+        ),
     )
 
 
@@ -412,16 +494,18 @@ def _add_pair_options(command: argparse.ArgumentParser) -> None:
         "default": "",
         "metavar": "ADDRESS",
     }
-    command.add_argument("--adapter", help="the radio to use", **address)
+    command.add_argument(
+        "--adapter", help="the address of the radio to pair with, if there are several", **address
+    )
     device = command.add_mutually_exclusive_group()
     device.add_argument("chosen", nargs="?", help="the same as --device", **address)
-    device.add_argument("--device", help="the device to pair", **address)
+    device.add_argument("--device", help="the address of the device to pair", **address)
     device.add_argument(
         "--name",
         dest="pattern",
         default="",
         metavar="PATTERN",
-        help="pair the first device with such a name, for example '*pad*'",
+        help="pair the first device whose name matches this pattern, for example '*pad*'",
     )
     command.add_argument(
         "--for",
@@ -439,7 +523,10 @@ def _add_kubectl_options(command: argparse.ArgumentParser, dest: str = "kubectl"
     The parser collects them in the list `dest`, in the form `--context=home`. The options that come
     before the name of the command are collected in a separate list.
     """
-    group = command.add_argument_group("options of kubectl", "and others; see: kubectl options")
+    group = command.add_argument_group(
+        "options of kubectl",
+        "kubectl's other options that select a cluster or a user work too, such as --kubeconfig.",
+    )
     command.set_defaults(**{dest: []})
     short = {"--namespace": "-n", "--server": "-s"}
     for option in (*SHOWN, *HIDDEN):

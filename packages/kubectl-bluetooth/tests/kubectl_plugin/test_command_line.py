@@ -76,7 +76,10 @@ def test_a_missing_kubectl_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
 
 COMPLETIONS: dict[str, tuple[list[str], list[str]]] = {
     "commands": (["pa"], ["pair\tPair a device, and print a claim for it"]),
-    "options": (["claim", "--t"], ["--template\tprint a ResourceClaimTemplate"]),
+    "options": (
+        ["claim", "--t"],
+        ["--template\tprint a ResourceClaimTemplate instead of a ResourceClaim"],
+    ),
     "formats": (["list", "-o", "js"], ["json"]),
     "discovery": (["claim", "--discovery", "h"], ["hidraw"]),
     "a list": (["claim", "--discovery", "udev,names,"], ["udev,names,joydev", "udev,names,hidraw"]),

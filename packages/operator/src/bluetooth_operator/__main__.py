@@ -31,11 +31,11 @@ Publishes this node's paired Bluetooth controllers as devices that pods can clai
 pairing API (Adapter, Peripheral, PairingRequest)."""
 _EPILOG = """\
 exit status:
-  0    done, or stopped by SIGTERM
-  1    an error, which the last line says
+  0    the command has succeeded, or SIGTERM has stopped the command run
+  1    an error has occurred; the last line of the output describes it
   2    the arguments are wrong
   3    doctor has found a problem
-  130  Ctrl-C
+  130  the command was interrupted with Ctrl-C
 """
 
 # Each command imports its module only when it runs, because imports are slow on a Raspberry Pi.
@@ -74,18 +74,25 @@ def _parser() -> argparse.ArgumentParser:
     )
     parser.add_argument("--version", action="version", version=_versions())
     commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
-    running = commands.add_parser("run", help="serve this node's radios until SIGTERM")
+    running = commands.add_parser("run", help="run the operator for this node until SIGTERM")
     running.add_argument(
         "--restore",
         action="store_true",
-        help="first write the stored bonds to disk, for a bluetoothd that waits for them",
+        help=(
+            "first write the bonds from their Secrets to disk; use this if bluetoothd waits for"
+            " them before it starts"
+        ),
     )
-    restoring = commands.add_parser("restore", help="write the stored bonds to disk, then exit")
-    diagnosing = commands.add_parser("doctor", help="find out why something does not work here")
+    restoring = commands.add_parser(
+        "restore", help="write the bonds from their Secrets to disk, then exit"
+    )
+    diagnosing = commands.add_parser(
+        "doctor", help="find out why something does not work on this node"
+    )
     diagnosing.add_argument("--json", action="store_true", help="print the findings as JSON")
     for command in (running, restoring, diagnosing):
         config.add_arguments(command)
-        command.add_argument("-v", "--verbose", action="store_true", help="log every detail")
+        command.add_argument("-v", "--verbose", action="store_true", help="also log debug messages")
         command.add_argument(
             "--log-format",
             choices=logs.FORMATS,

@@ -79,7 +79,10 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--kubeconfig",
         type=Path,
-        help="default: the pod's service account, else the kubeconfig that kubectl uses",
+        help=(
+            "the kubeconfig file (default: the pod's service account, else the kubeconfig that"
+            " kubectl uses)"
+        ),
     )
     _add_path(parser, "--bluetooth", "the storage directory of bluetoothd")
     parser.add_argument(
@@ -95,14 +98,26 @@ def add_run_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--bus", help="D-Bus address of bluetoothd's bus (default: the system bus)")
     _add_path(parser, "--relay", "the socket of the relay")
     _add_path(parser, "--cdi", "the directory of the CDI files")
-    _add_path(parser, "--kubelet", "the root directory of the kubelet, its option --root-dir")
-    _add_path(parser, "--health", "if it exists, the directory of the files for probes")
+    _add_path(
+        parser, "--kubelet", "the root directory of the kubelet, as in the kubelet's --root-dir"
+    )
+    _add_path(
+        parser,
+        "--health",
+        (
+            "the directory for the files that the container's probes read; it is used only if it"
+            " exists"
+        ),
+    )
     parser.add_argument(
         "--metrics-address",
         type=_address,
         metavar="HOST:PORT",
         default=from_environment("METRICS_ADDRESS"),
-        help="serve metrics for Prometheus there (default: $METRICS_ADDRESS, else no metrics)",
+        help=(
+            "serve metrics for Prometheus at this address (default: $METRICS_ADDRESS, else no"
+            " metrics)"
+        ),
     )
     parser.add_argument(
         "--liken-status",
@@ -111,7 +126,10 @@ def add_run_arguments(parser: argparse.ArgumentParser) -> None:
         const=True,
         metavar="true|false",
         default=from_environment("LIKEN_STATUS") or "false",
-        help="write status and metrics as liken's Go operator does (default: $LIKEN_STATUS)",
+        help=(
+            "write status and metrics as liken's Go operator does (default: $LIKEN_STATUS, else"
+            " false)"
+        ),
     )
 
 

@@ -152,7 +152,7 @@ def _add_serve(serve: argparse.ArgumentParser) -> None:
         "--owner",
         type=int,
         metavar="UID",
-        help="user ID that can connect (default: the current user)",
+        help="user ID that may connect to the socket (default: the current user)",
     )
     serve.add_argument(
         "--handoff",
@@ -172,16 +172,22 @@ def _add_serve(serve: argparse.ArgumentParser) -> None:
         "--udev-rule",
         type=Path,
         metavar="FILE",
-        help="write a udev rule that hides the mirrors and all Bluetooth input devices from the "
-        "programs of the host, such as /run/udev/rules.d/72-uinputrelay.rules. The number must be "
-        "72: tags are added before and applied after it",
+        help=(
+            "write a udev rule to this file, such as /run/udev/rules.d/72-uinputrelay.rules. The"
+            " rule hides the mirrors and all Bluetooth input devices from the programs of the"
+            " host. The file name must start with 72, because udev's rules 70 and 71 add the tags"
+            " that this rule removes, and rule 73 acts on them"
+        ),
     )
     serve.add_argument(
         "--openable-nodes",
         type=Path,
         metavar="FOLDER",
-        help="create input nodes with the mode 0666 in a folder that only root can enter, to be "
-        "mounted into containers that have a user namespace",
+        help=(
+            "create device nodes for the mirrors in this folder, so that they can be mounted"
+            " into containers that have a user namespace. The nodes have the mode 0666, and only"
+            " root can enter the folder"
+        ),
     )
     _add_prefix(serve)
     serve.set_defaults(run=_serve.serve)
@@ -225,7 +231,7 @@ def _add_mirror(mirror: argparse.ArgumentParser) -> None:
     mirror.add_argument(
         "--exclusive",
         action="store_true",
-        help="let no other program receive events of the input node",
+        help="grab the input node, so that no other program receives its events",
     )
     mirror.add_argument(
         "--rumble",
@@ -233,10 +239,17 @@ def _add_mirror(mirror: argparse.ArgumentParser) -> None:
         help="let programs move the motors of the device; needs the extra uinputrelay[rumble]",
     )
     mirror.add_argument(
-        "--save", type=Path, metavar="FILE", help="write the snapshot of the node to a file"
+        "--save",
+        type=Path,
+        metavar="FILE",
+        help="save a snapshot of the node's capabilities in a file, for use with --from",
     )
     mirror.add_argument(
-        "--from", dest="stored", type=Path, metavar="FILE", help="mirror a saved snapshot"
+        "--from",
+        dest="stored",
+        type=Path,
+        metavar="FILE",
+        help="create the mirror from a file that --save has written",
     )
     mirror.add_argument(
         "--json",

@@ -24,16 +24,22 @@ def parser() -> argparse.ArgumentParser:
     """Return the parser of the command line."""
     result = argparse.ArgumentParser(
         prog="bluetooth-web",
-        description="Serve the page on which a household pairs controllers.",
+        description="Serve the web page on which a household pairs controllers.",
     )
     add = result.add_argument
     variable = os.environ.get
     add("--version", action="version", version=f"%(prog)s {__version__}")
-    add("--kubeconfig", help="default: the pod's account, else the kubeconfig that kubectl uses")
+    add(
+        "--kubeconfig",
+        help=(
+            "the kubeconfig file (default: the pod's service account, else the kubeconfig that"
+            " kubectl uses)"
+        ),
+    )
     add("--context", help="the context of the kubeconfig")
-    text = "where to serve (default: %(default)s)"
+    text = "the address on which the page listens (default: %(default)s)"
     add("--listen", type=_address, default="127.0.0.1:8080", metavar="HOST:PORT", help=text)
-    text = "the namespace of the logins (default: %(default)s)"
+    text = "the namespace of the Secrets that store the logins (default: %(default)s)"
     add("--namespace", default=Settings.namespace, help=text)
     text = (
         "the namespace of the PairingRequests (default: $HOUSEHOLD, else the namespace of the"
@@ -43,11 +49,17 @@ def parser() -> argparse.ArgumentParser:
     radios = _words(
         r"all|\*|([0-9a-f]{2}-){5}[0-9a-f]{2}", "all, or a name from: kubectl get adapters"
     )
-    text = "the Adapters to offer (default: $RADIOS, else all)"
+    text = (
+        "the names of the Adapters that the page offers, separated by commas (default:"
+        " $RADIOS, else all)"
+    )
     # An empty variable is an empty list here, as it is for the admission policy.
     add("--radios", type=radios, default=variable("RADIOS", ALL_RADIOS), help=text)
     actions = _words("|".join(ACTIONS), " or ".join(ACTIONS))
-    text = "what to offer besides pairing and renaming (default: $ALLOW)"
+    text = (
+        "the optional actions that the page offers, besides pairing, renaming and switching"
+        " off (default: $ALLOW, else none)"
+    )
     add(
         "--allow",
         type=actions,
@@ -55,9 +67,12 @@ def parser() -> argparse.ArgumentParser:
         metavar="block,unpair,restart",
         help=text,
     )
-    text = "where a phone reaches the page; with https, plain HTTP is sent there (default: $URL)"
+    text = (
+        "the URL at which a phone reaches the page; if it starts with https, requests over"
+        " plain HTTP are redirected to it (default: $URL)"
+    )
     add("--url", default=variable("URL", ""), help=text)
-    text = "serve TLS with the page's own certificate (default: if $EXPOSE is https)"
+    text = "serve HTTPS with a self-signed certificate (default: on if $EXPOSE is https)"
     add("--tls", action="store_true", default=variable("EXPOSE") == "https", help=text)
     return result
 

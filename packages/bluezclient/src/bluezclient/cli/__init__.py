@@ -25,7 +25,7 @@ Show the state of bluetoothd, pair and unpair devices, and check the bonds on di
   bluezclient devices --scan 15            search for devices in range for 15 seconds
   bluezclient pair a0:ab:51:33:b7:12       pair with a device that is in pairing mode
   bluezclient watch                        follow connections and disconnections
-  sudo bluezclient bonds                   list the bonds on disk and their missing parts
+  sudo bluezclient bonds                   list the bonds on disk, and what each one lacks
 """
 _EPILOG = """\
 An address can be written with colons, dashes, underscores or no separators. With --json, each
@@ -103,7 +103,7 @@ def _common(parser: argparse.ArgumentParser, *, first: bool) -> None:
         "--storage",
         type=Path,
         default=Path("/var/lib/bluetooth") if first else absent,
-        help="bluetoothd's storage (default: /var/lib/bluetooth)",
+        help="bluetoothd's storage directory (default: /var/lib/bluetooth)",
     )
 
 
@@ -165,7 +165,9 @@ def _parser() -> argparse.ArgumentParser:
     unpair = command("unpair", "remove a device and its bond")
     unpair.add_argument("address", type=_address, help="address of the device")
     unpair.add_argument(
-        "--adapter", type=_address, help="address of the adapter; required if several know it"
+        "--adapter",
+        type=_address,
+        help="address of the adapter; required if several adapters know the device",
     )
     bonds = command("bonds", "list the bonds on disk, without their keys")
     bonds.add_argument("--adapter", type=_address, help="list only the bonds of this adapter")

@@ -17,7 +17,7 @@ from .. import __version__
 
 _COMMANDS = {
     "cel": "evaluate selectors on devices",
-    "explain": "explain why a claim is allocated, or is not",
+    "explain": "explain why a claim can or cannot be allocated",
     "lint": "check manifests that use or publish devices",
 }
 

@@ -36,14 +36,14 @@ from .common import (
     server_version,
 )
 
-HELP = """Explain why the scheduler allocates a claim, or does not.
+HELP = """Explain why the scheduler can or cannot allocate a claim.
 
   draplugin explain -f claim.yaml                 claims, templates or workloads in a file
   draplugin explain claim NAME [-n NAMESPACE]     a claim in the cluster
   draplugin explain pod NAME [-n NAMESPACE]       the claims of a pod in the cluster
 
 Files can also contain classes, slices, nodes and other claims. If they contain no ResourceSlice,
-the other objects are read from the cluster. What `draplugin lint` finds is printed first.
+the other objects are read from the cluster. The findings of `draplugin lint` are printed first.
 """
 _COLOURS = {
     **dict.fromkeys((Status.ALLOCATED, Status.CHOSEN, Status.AVAILABLE), "good"),

@@ -19,10 +19,11 @@ HELP = """\
 Check DeviceClasses, ResourceClaims, ResourceClaimTemplates, ResourceSlices, and everything that
 creates pods with claims: Pods, Deployments, DaemonSets, StatefulSets, Jobs and CronJobs.
 
-Errors are what the API server would refuse, with the paths that it reports, and parameters that an
-installed driver would refuse. Warnings are valid but probably unintended: attributes read without
-has(), selectors that match no device, claims that no container lists. Selectors are evaluated on
-the devices of all ResourceSlices in the files and in --slices.
+An error is something that the API server would refuse, or a parameter that an installed driver
+would refuse. It is printed with the field path that the API server would report. A warning is
+something valid that is probably a mistake, such as an attribute that is read without has(), a
+selector that matches no device, or a claim that no container lists. Selectors are evaluated on the
+devices of all ResourceSlices in the files and in --slices.
 """
 _IGNORED_REST = Cause(
     "", "IgnoredText", "kubectl ignores the text after this object; put a line `---` between them"

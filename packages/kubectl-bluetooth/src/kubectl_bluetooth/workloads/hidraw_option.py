@@ -48,7 +48,7 @@ def notes(now: Cluster, template: Object) -> Iterator[str]:
     if now.slices and not any(can_get(now, devices, controller) for controller in capable):
         yield (
             "None of the selected controllers has the attribute hidraw, so the pod gets only their"
-            f" event nodes. {WHICH_DEVICES}"
+            f" device files in /dev/input. {WHICH_DEVICES}"
         )
 
 

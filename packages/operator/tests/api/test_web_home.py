@@ -311,7 +311,7 @@ async def test_a_friends_pad_gets_into_the_game(home, system, game):
     await phone.screen("restart", "What is not saved is lost")
     question = phone.page.url
     await phone.page.goto(f"{question}/result")
-    await phone.screen("not-taken", "retroarch has not taken")
+    await phone.screen("not-taken", "retroarch did not get")
     await phone.page.goto(question)
     await phone.press("Restart")
     await phone.sees("retroarch is restarting")

@@ -153,11 +153,11 @@ async def test_the_card_of_a_pad_shows_its_player(closed, api):
     [
         ("deployment", READY | {"observedGeneration": 0}, "", "game is restarting"),
         ("deployment", READY | {"readyReplicas": 0}, "", "game is restarting"),
-        ("deployment", READY, "", "room for fewer"),
+        ("deployment", READY, "", "as many controllers as it can use"),
         ("deployment", {}, "games/game-5d9f7c8b64-x7k2p", "It is still starting"),
         ("deployment", READY, "games/game-5d9f7c8b64-x7k2p", "You can use it now"),
         ("deployment", {}, "games/game-two-5d9f7c8b64-x7k2p", "Used by game-two"),
-        ("deployment", {}, "others/game-5d9f7c8b64-x7k2p", "has not taken"),
+        ("deployment", {}, "others/game-5d9f7c8b64-x7k2p", "did not get"),
         ("statefulset", READY, "games/game-0", "You can use it now"),
     ],
 )

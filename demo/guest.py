@@ -57,7 +57,7 @@ async def _pair(scenario: Scenario, steps: StepPrinter) -> None:
     steps.show({"kind": "Peripheral", "name": scenario.name, "status": _short_status(peripheral)})
     secret = await scenario.wait_until_stored()
     sizes = {key: f"{len(value) * 3 // 4} bytes" for key, value in secret["data"].items()}
-    steps.step("The operator stores the Bluetooth keys and the input capabilities in a Secret")
+    steps.step("The operator saves the Bluetooth keys and the list of buttons and axes in a Secret")
     steps.show({"kind": "Secret", "name": secret["metadata"]["name"], "data": sizes})
 
 
@@ -76,7 +76,7 @@ async def _claim(scenario: Scenario, steps: StepPrinter) -> None:
         }
     )
     await scenario.start_pod({"inputs": [scenario.model.input_class]})
-    steps.note("The pod runs. It can open these device nodes and no others:")
+    steps.note("The pod runs. It gets these device files and no others:")
     steps.show(scenario.cdi_spec()["devices"][0]["containerEdits"]["deviceNodes"])
     for line in scenario.output():
         steps.note(f"pod: {line}")
@@ -85,20 +85,23 @@ async def _claim(scenario: Scenario, steps: StepPrinter) -> None:
 
 
 async def _sleep_and_wake(scenario: Scenario, steps: StepPrinter) -> None:
-    steps.step("The controller turns itself off. The pod keeps running and keeps its device nodes")
+    steps.step("The controller turns itself off. The pod keeps running and keeps its device files")
     before = scenario.input_nodes()
     device = await scenario.sleep()
-    steps.note(f"Input nodes that the kernel removed: {', '.join(before)}")
+    # bluetoothd keeps the input nodes of a device that announces itself as a keyboard.
+    verb = "kept" if scenario.input_nodes() else "removed"
+    steps.note(f"The kernel {verb} the controller's real device files: {', '.join(before)}")
     steps.show({"attributes": {"connected": device["attributes"]["connected"]}})
     if "taints" in device:
         steps.show({"taints": device["taints"]})
     else:
         steps.note(
-            "This Kubernetes drops the taint that the operator sets; 1.36 and newer keep it."
+            "The operator also sets a taint, which this version of Kubernetes drops."
+            " Kubernetes 1.36 and newer keep it."
         )
-    steps.step("The controller reconnects, and the pod reads it through the same device nodes")
+    steps.step("The controller reconnects, and the pod reads it through the same device files")
     await scenario.wake()
-    steps.note(f"Input nodes that the kernel created: {', '.join(scenario.input_nodes())}")
+    steps.note(f"The controller's real device files are now: {', '.join(scenario.input_nodes())}")
     _print_new(await scenario.press(), steps, 2)
 
 

@@ -81,8 +81,8 @@ class Model:
 
 _XBOX_PAIRING = "Switch it on, and hold the button beside the USB port until the logo flashes fast."
 _SWITCH = (
-    "It [needs a radio whose name starts with `Nintendo`](../how-to/troubleshooting.md). The node needs Linux"
-    " 5.16."
+    "It needs a radio whose name starts with `Nintendo`, so set [`spec.alias` of the"
+    " Adapter](adapter.md#spec). The node needs Linux 5.16 or newer."
 )
 
 MODELS = {
@@ -95,7 +95,7 @@ MODELS = {
         reports=reports.DUALSENSE,
         input_nodes=3,
         button=("BTN_SOUTH", 9, 2),
-        advice="Hold Create and PS until the light flashes. The node needs Linux 5.12.",
+        advice="Hold Create and PS until the light flashes. The node needs Linux 5.12 or newer.",
     ),
     "dualshock": Model(
         title="Sony DualShock 4",
@@ -127,7 +127,10 @@ MODELS = {
         driver="microsoft",
         reports=reports.XBOX_ELITE,
         mirrors=2,
-        advice=f"{_XBOX_PAIRING} Keys that are mapped to its paddles arrive on a second device.",
+        advice=(
+            f"{_XBOX_PAIRING} If you map keyboard keys to its paddles, they arrive through a second"
+            " device file."
+        ),
     ),
     "xbox-one-s": Model(
         title="Xbox One S, firmware 3 or 4",
@@ -137,7 +140,10 @@ MODELS = {
         waits=True,
         driver="microsoft",
         reports=reports.XBOX_ONE_S,
-        advice=f"{_XBOX_PAIRING} With firmware 5 it uses LE, and has to be paired again.",
+        advice=(
+            f"{_XBOX_PAIRING} After an update to firmware 5 it uses LE, and you have to pair it"
+            " again."
+        ),
     ),
     "switch-pro": Model(
         title="Nintendo Switch Pro",
@@ -163,7 +169,10 @@ MODELS = {
         reports=reports.RIGHT_JOY_CON,
         input_nodes=2,
         button=("BTN_SOUTH", 2, 4),
-        advice=f"Hold the button between SL and SR. {_SWITCH} Two Joy-Cons stay two devices.",
+        advice=(
+            f"Hold the button between SL and SR. {_SWITCH} A left and a right Joy-Con are not"
+            " combined into one gamepad."
+        ),
     ),
     "8bitdo": Model(
         title="8BitDo in X-input mode",
@@ -173,7 +182,10 @@ MODELS = {
         sleep=Sleep.FALLS_SILENT,
         driver="microsoft",
         reports=reports.X_INPUT,
-        advice="Switch it on with X and Start, and hold its pair button. Pair each mode separately.",
+        advice=(
+            "Switch it on with X and Start, and hold its pair button. If you switch it to"
+            " another mode, you have to pair that mode separately."
+        ),
     ),
     "stadia": Model(
         title="Google Stadia",
@@ -200,8 +212,8 @@ MODELS = {
         input_class="key",
         button=("BTN_SOUTH", 0, 1 << 11),
         advice=(
-            "Press the red button under the battery cover, not 1 and 2. Plug an extension in"
-            " before the pod starts."
+            "Pair it with the red button under the battery cover, and not with the buttons 1 and"
+            " 2. If you use an extension, plug it in before the pod starts."
         ),
     ),
     "keyboard": Model(
@@ -215,7 +227,10 @@ MODELS = {
         input_class="keyboard",
         input_kind="keyboard",
         button=("KEY_ENTER", 2, reports.KEY_ENTER),
-        advice="Its address changes until it is paired. [Keyboards](../how-to/keyboards.md) has more.",
+        advice=(
+            "Its Bluetooth address can keep changing until it is paired. See [Keyboards and"
+            " remotes](../how-to/keyboards.md)."
+        ),
     ),
     "tv-remote": Model(
         title="A TV remote",
@@ -245,8 +260,8 @@ MODELS = {
         input_kind="keyboard",
         button=("KEY_ENTER", 2, reports.KEY_ENTER),
         advice=(
-            "Put it into its keyboard mode (HID). [The first scan after a sleep is"
-            " complete](../how-to/keyboards.md#after-a-sleep)."
+            "Put it into its keyboard mode (HID). The pod receives [the whole code, even of the"
+            " first scan after a sleep](../how-to/keyboards.md#after-a-sleep)."
         ),
     ),
     "ipega": Model(
@@ -259,8 +274,9 @@ MODELS = {
         reports=reports.IPEGA,
         mirrors=2,
         advice=(
-            "Switch it on in its gamepad mode. It announces itself as a keyboard, and [counts as a"
-            " gamepad](devices.md#the-kind-of-an-input-device). If `pair` shows a number, confirm it."
+            "Switch it on in its gamepad mode. It announces itself as a keyboard, but the"
+            " operator [recognises it as a gamepad](devices.md#the-kind-of-an-input-device). If"
+            " `kubectl bluetooth pair` shows a number, confirm it."
         ),
     ),
     "8bitdo-zero": Model(
@@ -270,7 +286,10 @@ MODELS = {
         kind=_GAMEPAD_CLASS,
         reports=reports.ZERO,
         input_nodes=2,
-        advice="Its d-pad sends arrow keys on a second device, so bind those in your game.",
+        advice=(
+            "Its d-pad sends arrow keys through a second device file, so bind the arrow keys in"
+            " your game."
+        ),
     ),
     "luna": Model(
         title="Amazon Luna",
@@ -280,6 +299,6 @@ MODELS = {
         address="public",
         reports=reports.LUNA,
         input_nodes=2,
-        advice="Its Home button is the key `KEY_HOMEPAGE` on a second device.",
+        advice="Its Home button sends the key `KEY_HOMEPAGE` through a second device file.",
     ),
 }

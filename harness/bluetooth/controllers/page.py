@@ -12,26 +12,41 @@ _TEXT = """\
 
 # Controllers
 
-**All of these were emulated. No real controller or radio has been tested.** Each emulation has the ids and the controls of its model,
-and talks to the real bluetoothd and the real driver of the kernel over a virtual radio. How a model pairs and sleeps, and the advice
-below, come from drivers, manuals and reports of owners.
+This page lists the controller models that the tests cover, how to pair each of them, and what does
+not work.
 
-A test pairs each model and claims it, and compares every button and axis in the pod with the kernel's own device. Then the model sleeps
-and wakes, outlasts a restart of the operator, is paired again, and is unpaired. The tests use Linux 7.2; the keyboard and the Xbox
-Series X|S also run on Linux 5.10.
+**All of these were emulated. No real controller or radio has been tested.** The advice in the table
+comes from drivers, manuals and reports of owners.
 
-| model | Bluetooth | driver | devices in the pod | what you have to know |
+The column "Bluetooth" says whether a model uses classic Bluetooth or Bluetooth Low Energy (LE). The
+driver is the kernel module that the node uses for the model.
+
+| model | Bluetooth | driver | device files in the pod | how to pair it, and what to know |
 |---|---|---|---|---|
 {rows}
 
-Other devices that use the HID profile should work like these.
+Other devices that use Bluetooth's standard profile for input devices (HID) should work like these.
 
 ## What does not work
 
-* **Trigger motors and speakers.** [Rumble and player lights](../how-to/programs.md) work if the claim asks for them, and so do the [adaptive triggers](../how-to/whole-controller.md) of a DualSense.
-* **Steam Controller.** Over Bluetooth it is a keyboard and a mouse. Its gamepad mode needs `hidraw`, which pods get only for a DualSense or DualShock 4.
-* **DualShock 3.** It pairs only by cable.
-* **Xbox controllers without Bluetooth**, which use Microsoft's own radio.
+* **The motors in a gamepad's triggers, and its speaker.**
+  [Rumble and player lights](../how-to/programs.md) do work if the claim asks for them, and so do
+  the [adaptive triggers](../how-to/whole-controller.md) of a DualSense.
+* **The Steam Controller as a gamepad.** Over Bluetooth it is a keyboard and a mouse. Its gamepad
+  mode needs a `hidraw` device, which pods get only for a DualSense or DualShock 4.
+* **The DualShock 3**, because it can only be paired by cable.
+* **Xbox controllers without Bluetooth**, which use Microsoft's own wireless protocol.
+
+## How the models are tested
+
+Each emulated controller has the vendor and product IDs, the buttons and the axes of its model. It
+talks to the real bluetoothd and the real kernel driver over a virtual radio. The way in which it
+pairs and sleeps comes from the same sources as the advice above.
+
+A test pairs each model and gives it to a pod. It checks that every button and axis sends the same
+events through the pod's device file as through the controller's real device file. Then it lets the
+controller sleep and wake, restarts the operator, pairs the controller again, and unpairs it. The
+tests use Linux 7.2. The keyboard and the Xbox Series X|S are also tested on Linux 5.10.
 """
 
 

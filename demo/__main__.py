@@ -40,7 +40,7 @@ ERRORS = (
 )
 NAMESPACE = "living-room"
 LONGEST = 30 * 60.0
-# What docs/start/install.md tells an administrator to apply.
+# What docs/start/kubectl.md tells an administrator to apply.
 MANIFESTS = ("crds.yaml", "install.yaml", "samples/bluetooth-input/deviceclass.yaml")
 
 

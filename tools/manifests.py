@@ -17,6 +17,7 @@ CRDS = DEPLOY / "crds.yaml"
 INSTALL = DEPLOY / "install.yaml"
 INSTALL_LIKEN = DEPLOY / "install-liken.yaml"
 INSTALL_PAGE = DEPLOY.parent / "docs/start/install.md"
+KUBECTL_PAGE = DEPLOY.parent / "docs/start/kubectl.md"
 
 Manifest = dict[str, Any]
 

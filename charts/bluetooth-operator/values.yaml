@@ -1,90 +1,125 @@
+# The values of the chart, with their defaults. docs/start/helm.md shows how to install it.
+# The chart has two DaemonSets: the operator with bluetoothd, and the relay.
+
+# Where the three images come from.
 images:
-  # Where the three images are. The default is the name of images that were built here and imported.
+  # The registry and the path before the name of each image. The default matches the images that
+  # "./install node" builds and imports.
   registry: docker.io/library
-  # The default is the version of the chart.
+  # The tag of the images. If it is empty, the version of the chart is used.
   tag: ""
-  # Names of Secrets in the release's namespace.
+  # The names of Secrets in the release's namespace with which the kubelet pulls the images.
   pullSecrets: []
 
-# For a cluster with liken's DRA driver: the operator's pod claims the radios, and no node needs a label.
+# Set this on a cluster with liken's DRA driver. The operator's pod then claims the radios from that
+# driver, and the nodes need no label: docs/start/kubectl.md.
 liken: false
-# With liken, still run only on the nodes with the label bluetooth.liken.sh/radio=true.
+# With `liken`, run only on the nodes that have the label bluetooth.liken.sh/radio=true.
+# Without `liken`, the pods always need that label.
 labeledNodes: false
-# Further labels that a node has to have.
+# Further labels that a node must have to run the pods of both DaemonSets.
 nodeSelector: {}
-# The default runs on every node with a radio, whatever its taints are.
+# The tolerations of both DaemonSets. By default they tolerate every taint, so that they run on
+# every node with a radio.
 tolerations:
   - operator: Exists
-# For the pods of both DaemonSets. The chart's own labels cannot be replaced.
+# Affinity rules for the pods of both DaemonSets. They are added to the chart's own rules.
 affinity: {}
+# Further labels for the pods of both DaemonSets. You cannot replace a label that the chart sets.
 podLabels: {}
+# Further annotations for the pods of both DaemonSets.
 podAnnotations: {}
-# With "" the pods have no class, and a node that lacks memory can evict them.
+# The priority class of both DaemonSets. With a lower class, or with "" for no class, the kubelet
+# can evict their pods when the node runs short of memory.
 priorityClassName: system-node-critical
 
-# k0s: /var/lib/k0s/kubelet. MicroK8s: /var/snap/microk8s/common/var/lib/kubelet.
+# The kubelet's root folder on the nodes. Set it to /var/lib/k0s/kubelet on k0s, and to
+# /var/snap/microk8s/common/var/lib/kubelet on MicroK8s.
 kubeletRoot: /var/lib/kubelet
-# For nodes on which SELinux is enforcing. It is not tested yet.
+# Set this if SELinux is enforcing on the nodes. It has not been tested.
 selinux: false
-# A privileged container loads the kernel modules and stops the node's own Bluetooth service.
+# Prepare each node with a privileged container, which loads the kernel modules and stops the node's
+# own Bluetooth service. Use this for nodes that you cannot log in to.
 prepareNode: false
-# Encrypt the Secrets with a key file that each node needs first: docs/how-to/encryption.md.
+# Encrypt the Bluetooth keys in their Secrets. First put a key file on each node with a radio:
+# docs/how-to/encryption.md.
 encryptedKeys: false
-# Where the server can, an annotation gives a pod a claim: docs/how-to/workloads.md.
+# Let an annotation give a pod a claim, so that the pods of any Helm chart can get controllers:
+# docs/how-to/workloads.md. This has no effect unless the API server supports
+# MutatingAdmissionPolicy, as Kubernetes 1.36 does.
 claimByAnnotation: true
-# Metrics, alerts and a dashboard. This needs the CRDs of the Prometheus Operator.
+# Add metrics, alerts and a dashboard: docs/reference/metrics.md. This needs the CRDs of the
+# Prometheus Operator.
 monitoring: false
-# The status and the metrics that programs for liken's Go operator read: docs/start/migrating.md.
+# Also provide the status fields and the metrics of liken's Go operator, for programs that read
+# them: docs/start/migrating.md.
 likenStatus: false
-# Pods with a claim on the media bus may set a speaker's own volume and use headsets: docs/how-it-works/threat-model.md.
+# Let pods with a claim on a media bus set a speaker's own volume and use headsets. Read the risks
+# first: docs/how-it-works/threat-model.md.
 trustedSoundServer: false
-# Programs of the nodes, such as Home Assistant, keep Bluetooth. Every local user can then call bluetoothd,
-# and read what is typed on an LE keyboard: docs/start/host-bus.md.
+# Let programs of the nodes, such as Home Assistant, keep Bluetooth. Every local user can then call
+# bluetoothd, and read what is typed on a Bluetooth Low Energy keyboard: docs/start/host-bus.md.
 hostBus: false
 
-# A page on which a household pairs controllers, in the namespace bluetooth-web: docs/how-to/web.md.
+# A web page on which a household pairs controllers: docs/how-to/web.md. It runs in the namespace
+# bluetooth-web.
 web:
-  # Without true or false, it is on if `expose` is set.
+  # true installs the page, and false does not. With null, the page is installed if `expose` is
+  # https or http.
   enabled: null
-  # https or http: a port of the nodes, for a home without its own DNS. With https the page makes its certificate.
+  # https or http makes the page reachable on a port of every node (a NodePort), so that your home
+  # needs no DNS name for it. With https, the page creates its own certificate.
   expose: ""
-  # That port. With 0, Kubernetes chooses one.
+  # The number of that node port. With 0, Kubernetes chooses a free port.
   port: 0
-  # The namespace of its PairingRequests. It has to exist.
+  # The namespace in which the page creates its PairingRequests. That namespace must exist.
   household: default
-  # Names from "kubectl get adapters", addresses, or the word all.
+  # The radios that the page shows and uses: names from "kubectl get adapters", Bluetooth addresses,
+  # or the word all. By default the page shows no radio.
   radios: []
-  # Any of block, unpair and restart.
+  # What the household may do besides pairing, renaming and switching off controllers: a list with
+  # any of block, unpair and restart.
   allow: []
-  # Where a phone reaches the page. The default is the host of the Ingress.
+  # The URL at which a phone reaches the page, such as https://pads.home.example. If it is empty,
+  # the host of the Ingress is used.
   url: ""
-  # There is an Ingress if it has a host.
+  # The chart creates an Ingress for the page if you set `host`. `tlsSecret` names a Secret with a
+  # certificate, in the namespace bluetooth-web.
   ingress:
     host: ""
     className: ""
     tlsSecret: ""
     annotations: {}
-  # For the page's pod, to which the values of the DaemonSets do not apply.
+  # Affinity rules for the page's pod. The values for the DaemonSets above, such as `affinity` and
+  # `tolerations`, do not apply to that pod.
   affinity: {}
+  # Further tolerations for the page's pod.
   tolerations: []
+  # Further labels for the page's pod.
   podLabels: {}
+  # Further annotations for the page's pod.
   podAnnotations: {}
+  # The priority class of the page's pod. With "", the pod has no class.
   priorityClassName: ""
+  # Further environment variables for the page's container, written as in a pod.
   env: []
 
-# The DeviceClass bluetooth-input, with which pods can claim any paired input device.
+# Create the DeviceClass bluetooth-input, with which pods can claim any paired input device.
 deviceClass: true
-# The CRDs. Helm never deletes them, because that would delete all pairings.
+# Create and update the CRDs. Helm never deletes them, because that would delete all Adapters and
+# Peripherals.
 crds: true
 
-# Merged into the requests and limits of each container.
+# Requests and limits for each container. They are merged into the defaults in deploy/install.yaml.
+# An example: relay: {limits: {memory: 128Mi}}
 resources:
   bluetoothd: {}
   operator: {}
   media-bus: {}
   relay: {}
 
-# Further variables of each container, as in a pod: [{name: LOG_FORMAT, value: json}].
+# Further environment variables for each container, written as in a pod.
+# An example: operator: [{name: LOG_FORMAT, value: json}]
 env:
   bluetoothd: []
   operator: []

@@ -1,4 +1,4 @@
-"""The commands of the README, install.md and helm.md, as they are written, on the lab's node.
+"""The commands of the README, install.md, kubectl.md and helm.md, as written, on the lab's node.
 
 Each test starts with an empty cluster: install, pair, play, update, roll back, uninstall.
 """
@@ -42,7 +42,9 @@ pytestmark = [
     pytest.mark.timeout(1800),
 ]
 
-INSTALL, HELM = "docs/start/install.md", "docs/start/helm.md"
+INSTALL = "docs/start/install.md"
+KUBECTL = "docs/start/kubectl.md"
+HELM = "docs/start/helm.md"
 MODULES = Path("/etc/modules-load.d/bluetooth.liken.sh.conf")
 WITH_TIMES = 'while IFS= read -r line; do echo "$(date -u +%T) $line"; done'
 EVENT = ":firstTimestamp,:involvedObject.fieldPath,:reason,:count"
@@ -74,7 +76,7 @@ async def product(node_in_guest, client, clone):
     # An earlier module leaves its Adapter, and no operator that would release it.
     if ADAPTERS.group in node_in_guest.kubectl("get", "crd", "--output=name"):
         await release_the_objects(clone)
-    await clone.type(block(INSTALL, "Delete everything"))
+    await clone.type(block(KUBECTL, "Delete everything"))
     logs = Path(RESULTS, "contract")
     logs.mkdir(exist_ok=True)
     installation = Installation(client, node_in_guest.name, logs)
@@ -129,7 +131,7 @@ async def assert_uninstalled_with_the_bond_kept(pad):
 
 
 async def release_the_objects(clone):
-    await clone.type(block(INSTALL, "Delete everything", containing="finalizers"))
+    await clone.type(block(KUBECTL, "Delete everything", containing="finalizers"))
 
 
 @pytest.mark.long("install")
@@ -186,7 +188,7 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
     clone, pad, product, node
 ):
     earlier = await prepare_node(clone, "first")
-    await clone.type(block(INSTALL, "With kubectl"))
+    await clone.type(block(KUBECTL, "With kubectl"))
     await asyncio.to_thread(wait_until_rolled_out, node)
     await pair_and_play(pad)
 
@@ -194,11 +196,11 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
     for tag in (await prepare_node(clone, "second"), earlier):
         async with replacing_the_pods(pad, product):
             file.write_text(re.sub("newTag: .*", f"newTag: {tag}", file.read_text()))
-            await clone.type(block(INSTALL, "Update"))
+            await clone.type(block(KUBECTL, "Update"))
         assert {image.rpartition(":")[2] for image in await images(product)} == {tag}
 
     await pad.end_pod()
-    await clone.type(block(INSTALL, "Delete everything"))
+    await clone.type(block(KUBECTL, "Delete everything"))
     assert NAMESPACE not in json.dumps(await pad.api.list(NAMESPACES))
 
 

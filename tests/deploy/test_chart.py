@@ -246,11 +246,22 @@ def test_the_policy_for_the_annotation_is_added_where_the_server_has_its_kind(va
 
 
 def test_every_value_is_tested_and_documented():
-    defaults = yaml.safe_load((CHART / "values.yaml").read_text())
+    text = (CHART / "values.yaml").read_text()
+    defaults = yaml.safe_load(text)
     names = {*defaults, *(f"images.{name}" for name in defaults["images"])} - {"images"}
     compared = {*EVERYTHING, "liken", "labeledNodes", "kubeletRoot", "crds", "deviceClass", "web"}
     assert names == compared | {*OWN_VALUES, "claimByAnnotation"}
-    assert [name for name in names if f"`{name}`" not in PAGE] == []
+    # helm.md sends its readers to values.yaml, so each value needs a comment directly above it.
+    commented = re.findall(r"^ *#.*\n( *\w+):", text, re.MULTILINE)
+    members = [f"  {name}" for group in ("images", "web") for name in defaults[group]]
+    assert sorted(commented) == sorted([*defaults, *members])
+    assert "bluetooth-operator/values.yaml)" in PAGE
+
+
+def test_the_command_for_an_update_is_that_of_the_installation_with_a_tag():
+    """Other tests run the command of the installation with a tag."""
+    install = block("docs/start/helm.md", "Install with Helm").splitlines()[-1]
+    assert block("docs/start/helm.md", "Update") == f"{install} --set images.tag=TAG\n"
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""The commands of docs/start/install.md, run on a control plane of their own.
+"""The commands of docs/start/kubectl.md, run on a control plane of their own.
 
 No operator runs here, so the objects have no finalizers.
 """
@@ -14,7 +14,7 @@ import pytest
 from harness.cluster import controlplane
 from harness.cluster.kubectl import Kubectl
 from harness.pages import ROOT, block
-from tools.manifests import INSTALL_PAGE
+from tools.manifests import KUBECTL_PAGE
 
 pytestmark = pytest.mark.api
 
@@ -24,7 +24,7 @@ PAD = "peripheral/a0-ab-51-33-b7-12"
 
 def commands(heading: str) -> list[list[str]]:
     """Return the arguments of the first kubectl commands under a heading of the page."""
-    found = re.findall(r"^kubectl (.+)$", block(INSTALL_PAGE, heading), re.MULTILINE)
+    found = re.findall(r"^kubectl (.+)$", block(KUBECTL_PAGE, heading), re.MULTILINE)
     assert found
     return [shlex.split(command.replace("NODE", "here")) for command in found]
 

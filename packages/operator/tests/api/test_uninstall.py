@@ -1,4 +1,4 @@
-"""Uninstalling with the commands of docs/start/install.md: it ends, and no device is unpaired."""
+"""Uninstalling with the commands of docs/start/kubectl.md: it ends, and no device is unpaired."""
 
 from __future__ import annotations
 

@@ -149,9 +149,11 @@ container that mounts /run/dbus, can call bluetoothd and read what is typed on a
     household=$(choice web.household)
     ! is_in bluetooth-web "$household $namespace" || fail "the namespace bluetooth-web is only for the page and its logins."
     kubectl get namespace "${household:=default}" >/dev/null || fail "first create the namespace $household."
-    [ -n "$(choice web.radios)" ] || say "The page will show no radio. --set web.radios=all gives it all of them."
+    [ -n "$(choice web.radios)" ] ||
+        say "The page will not show any radio. To show all radios, add --set web.radios=all."
     case $(choice web.url) in
-        *://*/[!/]*) say "The path in web.url is ignored, because the page needs a host name or a port of its own." ;;
+        *://*/[!/]*) say "The path in web.url is ignored, because the page cannot run below a path. \
+Give it its own host name or port." ;;
     esac
 }
 

@@ -93,7 +93,7 @@ warn_without_rbac() {
         >/dev/null 2>&1 || return 0
     rbac_warning="Warning: every pod of this cluster can read the Bluetooth keys, because an account without rights \
 may read Secrets. Some admission policies of the operator then have no effect, and the web page does not start. On \
-MicroK8s, run: sudo microk8s enable rbac. For other clusters, see docs/start/install.md."
+MicroK8s, run: sudo microk8s enable rbac. For other clusters, see docs/start/kubectl.md."
     say "$rbac_warning"
 }
 
@@ -115,8 +115,9 @@ check_own() {
         -o 'jsonpath={range .items[*]}{.metadata.namespace} {.spec.selector} {.metadata.annotations}{"\n"}{end}' |
         grep -vF -e "\"$MARK\"" -e "\"$MARK_WITH_COMPONENTS\"" -e '{"app":"bluetooth-operator"}' |
         cut -d' ' -f1 | xargs)
-    [ -z "$found" ] || fail "the operator in $found was installed in another way. Run ./install node, and \
-update it in that way. Or run ./install --replace, and name each of its components with --with."
+    [ -z "$found" ] || fail "the operator in $found was installed in another way than with this script. To keep \
+that way, run ./install node, and update as docs/start/kubectl.md says. To change to this script, run \
+./install --replace, and name each of your components with --with."
 }
 
 # Usage: check_images_of NODE
@@ -128,7 +129,7 @@ check_images_of() {
     [ "$(echo "$listed" | wc -l)" -lt 50 ] || return 0
     for image in $IMAGES; do
         echo "$listed" | grep -qF "/$image:$tag\"" ||
-            fail "$1 lacks $image:$tag. Run ./install node --tag $tag there. A minute later, run \
-./install --tag $tag here."
+            fail "the node $1 lacks $image:$tag. Run ./install node --tag $tag on that node. Wait a minute \
+until its kubelet has reported the images, and then run ./install --tag $tag here."
     done
 }

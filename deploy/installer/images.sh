@@ -45,7 +45,7 @@ find_builder() {
     [ -z "$builder" ] || return 0
     if [ "$runtime" != crio ] && docker version >/dev/null 2>&1; then builder=docker
     elif has podman; then builder=podman
-    elif [ "$runtime" = crio ]; then fail "CRI-O takes its images from podman. Install podman."
+    elif [ "$runtime" = crio ]; then fail "the images for CRI-O have to be built with podman. Install podman."
     elif has docker; then fail "Docker does not answer. Start it, or install podman."
     else fail "docker or podman is needed to build the images. Install one of them."
     fi

@@ -2,7 +2,7 @@
 # working, and preparing the node.
 
 PREPARE=deploy/components/prepare-node/prepare-node.sh
-ANOTHER_KEYBOARD="If you type on such a keyboard, first plug another one in or log in with SSH."
+ANOTHER_KEYBOARD="If you need such a keyboard to use this node, first plug in another keyboard or log in with SSH."
 
 check_node() {
     [ "$(getconf LONG_BIT)" = 64 ] || fail "this is a 32-bit system. Install a 64-bit one."
@@ -61,7 +61,7 @@ answer_to() {
 
 confirm() {
     may_ask || return 0
-    is_in "$(answer_to "$1 [y/N]")" 'y yes' || fail "the node keeps its Bluetooth service."
+    is_in "$(answer_to "$1 [y/N]")" 'y yes' || fail "cancelled. The node keeps its Bluetooth service."
 }
 
 confirm_paired_devices() {
@@ -82,7 +82,7 @@ unless you add the component host-bus: docs/start/host-bus.md."
     if [ -n "$import" ]; then
         say "Imported keyboards and mice go on working on the node. Gamepads and remotes then work only in pods."
     else
-        say "They stop working until sudo ./install undo."
+        say "They will stop working until you run sudo ./install undo."
         case $devices in '    KEYBOARD'*) say "$ANOTHER_KEYBOARD" ;; esac
     fi
     confirm 'Continue?'

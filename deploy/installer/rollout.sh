@@ -149,7 +149,8 @@ time_out() {
 
 give_up() {
     ! $only_page_is_left ||
-        fail "$1 The operator works; only the web page does not. sudo ./install --without web switches it off."
+        fail "$1 The operator works; only the web page does not. To switch the page off, run: \
+sudo ./install --without web"
     ! $undo_on_failure || fail "$1 See docs/how-to/troubleshooting.md."
-    fail "$1 See docs/how-to/troubleshooting.md. sudo ./install undo gives the node its radio back."
+    fail "$1 See docs/how-to/troubleshooting.md. To give the node its radio back, run: sudo ./install undo"
 }

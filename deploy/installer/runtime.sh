@@ -84,8 +84,8 @@ check_cdi() {
     elif [ "$socket" = $DEFAULT_SOCKET ]; then
         containerd config dump | grep -q 'enable_cdi = true' && return
     else
-        say "$1 gives pods devices only with enable_cdi = true. Check that in its configuration."
+        say "$1 can pass devices to pods only if its configuration has enable_cdi = true. Check that it does."
         return
     fi
-    fail "$1 gives pods no devices. Set enable_cdi = true, or update to containerd 2."
+    fail "$1 cannot pass devices to pods. Set enable_cdi = true in its configuration, or update to containerd 2."
 }

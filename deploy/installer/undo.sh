@@ -17,7 +17,8 @@ StatefulSet, first run: $(kubectl_for_user) bluetooth use WORKLOAD -n NAMESPACE 
     give_radio_back
     remove_plugin
     (find_runtime && unpin_except) 2>/dev/null ||
-        say "The container runtime does not answer. If it returns, run this again to release the images."
+        say "The container runtime does not answer, so the images stay pinned. When it runs again, repeat \
+this command, so that the kubelet can delete them."
 }
 
 give_radio_back() {
@@ -61,11 +62,12 @@ explain_remains() {
     if $obeys; then
         say "This node has its radio back, and keeps it until the next ./install here."
     else
-        say "This node has its radio back, but its pods are older than 0.3.0 and disturb it when the kubelet \
-restarts them. Remove the label, and then run this again."
+        say "This node has its radio back, but the operator's pods are older than 0.3.0, and will interfere \
+with the radio when the kubelet restarts them. Remove the node's label, and then run this again."
     fi
     say "If the cluster still exists, the pairings, the DaemonSets and the label of this node remain in it."
-    say "Run this again when kubectl reaches it from here, or on a server: sudo kubectl label node \
+    say "Run this again when kubectl can reach the cluster from here, or remove the label on a server with: \
+sudo kubectl label node \
 ${node:-$(uname -n | tr '[:upper:]' '[:lower:]')} $LABEL-"
     # Warn about prepared claims. The kernel gives the event numbers of their mirrors to the next
     # input devices.

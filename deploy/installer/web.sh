@@ -81,7 +81,8 @@ explain_page() {
     if [ -n "${expose#none}$(choice web.url)$(choice web.ingress.host)" ]; then
         say "To log a phone in to the page: $(kubectl_for_user) bluetooth invite NAME"
     else
-        say "No phone reaches the page yet. --set web.expose=https gives it a port of the nodes."
+        say "Phones cannot reach the web page yet. To open a port for it on every node, run: \
+sudo ./install --set web.expose=https"
     fi
 }
 

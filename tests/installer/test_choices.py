@@ -93,7 +93,7 @@ def test_one_command_gives_a_new_page_a_port_and_an_update_opens_none(node):
         node.kubectl.get("service", "bluetooth-web", WEB)["spec"]["ports"][0]["nodePort"] == 30443
     )
     assert page_pod(node)["spec"]["containers"][0]["args"] == ["--tls"]
-    assert "No phone reaches" in node.succeed("./install --set web.expose=")
+    assert "Phones cannot reach" in node.succeed("./install --set web.expose=")
     for command in ("./install", "./install --with web"):
         node.succeed(command)
         assert exposure() == ("", "ClusterIP")

@@ -1,4 +1,4 @@
-{{/* https or http if the page has a port of the nodes; else nothing. */}}
+{{/* Prints https or http if the page is exposed on a node port, and otherwise nothing. */}}
 {{- define "bluetooth.webExposure" -}}
 {{- without (list (.Values.web.expose | default "")) "none" | join "" -}}
 {{- end -}}

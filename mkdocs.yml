@@ -110,6 +110,7 @@ nav:
       - A driver for network devices: packages/draplugin/examples/printer-driver/README.md
       - API of draplugin: docs/reference/python/draplugin.md
   - Other Python libraries:
+      - All packages, and how to install them: packages/README.md
       - inputid: packages/inputid/README.md
       - bluezclient: packages/bluezclient/README.md
       - D-Bus properties in bluezclient: packages/bluezclient/PROPERTIES.md

@@ -1,4 +1,4 @@
-"""Run every command in packages/draplugin/docs/deviceclass.md and compare its output with the page."""
+"""Run every command in the package's docs/deviceclass.md and compare its output with the page."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from draplugin.cli import main
 
-PAGE = Path(__file__).parents[4] / "packages/draplugin/docs/deviceclass.md"
+PAGE = Path(__file__).parents[2] / "docs/deviceclass.md"
 _BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 
 

@@ -14,6 +14,7 @@ from draplugin.kube import PODS, Api, Object
 
 from harness.cluster.node.config import PODS_CGROUP
 from harness.cluster.node.runner import Node
+from harness.scenario.memory import Memory, read_memory
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
 
@@ -152,14 +153,10 @@ class Installation:
         identifier = container["containerID"].removeprefix("containerd://")
         return next(_CGROUPS.glob(f"**/{identifier}"))
 
-    async def memory(self) -> dict[str, tuple[float, float]]:
-        """Return the peak memory use and the memory limit of each running container, in MiB.
-
-        The peak is the value that the limit applies to. It includes the page cache of the files
-        that the container was the first to read.
-        """
+    async def memory(self) -> dict[str, Memory]:
+        """Return the current memory use and the memory limit of each running container."""
         running = (status for status in await self.containers() if "running" in status["state"])
-        return {status["name"]: _memory(self.cgroup(status)) for status in running}
+        return {status["name"]: read_memory(self.cgroup(status)) for status in running}
 
     async def proportional_memory(self) -> dict[str, float]:
         """Return the proportional set size (PSS) of each running container, in MiB.
@@ -196,11 +193,6 @@ def _parents(cgroup: Path, name: str) -> dict[int, int]:
             if status["Name"].strip() == name:
                 parents[int(pid)] = int(status["PPid"])
     return parents
-
-
-def _memory(cgroup: Path) -> tuple[float, float]:
-    peak, limit = (int((cgroup / f"memory.{name}").read_text()) for name in ("peak", "max"))
-    return peak / 2**20, limit / 2**20
 
 
 def _proportional(cgroup: Path) -> float:

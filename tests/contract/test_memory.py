@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator
+from operator import attrgetter
 
 import pytest
 import pytest_asyncio
@@ -52,23 +53,29 @@ async def test_no_container_reaches_its_limit_with_sixteen_controllers_and_three
     expected = f"{load.CONTROLLERS} Peripherals"
     await until(expected, count_peripherals, load.CONTROLLERS.__eq__, logs=product.logs)
     idle = await product.proportional_memory()
+    # The kernel records no peak of the unreclaimable memory, so the test takes samples.
+    samples = [await product.memory()]
     await load.open_window(client, Address(adapter), room)
 
     async def count_seen() -> int:
+        samples.append(await product.memory())
         request = await client.get(PAIRINGREQUESTS, "load", room)
         return len(request.get("status", {}).get("seen") or ())
 
     async with Crowd(product.logs, load.ADVERTISERS) as crowd:
         await crowd.advertise()
         await until(f"{LISTED} devices", count_seen, LISTED.__eq__, logs=product.logs, seconds=600)
-        peaks = await product.memory()
+        samples.append(await product.memory())
         crowded = await product.proportional_memory()
         containers = await product.containers()
-    for name, (peak, limit) in peaks.items():
-        print(
-            f"{name:12} PSS {idle[name]:.1f} MiB, in the crowd {crowded[name]:.1f}; peak {peak:.1f} of {limit:.0f}"
-        )
-    # A container that the kernel has killed for its memory starts again with a low peak.
+    # A container that the kernel has killed for its memory starts again in a new cgroup.
     assert [status["name"] for status in containers if status["restartCount"]] == []
-    assert set(peaks) == {"operator", "bluetoothd", "media-bus", "relay"}
-    assert all(peak < limit for peak, limit in peaks.values())
+    assert set(samples[-1]) == {"operator", "bluetoothd", "media-bus", "relay"}
+    for name, last in samples[-1].items():
+        highest = max((sample[name] for sample in samples), key=attrgetter("unreclaimable"))
+        print(
+            f"{name:12} PSS {idle[name]:.1f} MiB, in the crowd {crowded[name]:.1f};"
+            f" unreclaimable {highest.unreclaimable:.1f} of {highest.limit:.0f}"
+        )
+        assert not highest.is_near_limit, name
+        assert last.oom_kills == 0, name

@@ -427,6 +427,16 @@ def reference(session: nox.Session) -> None:
 
 
 @nox.session(venv_backend="none", default=False)
+def picture(session: nox.Session) -> None:
+    """Run `pair`, `use` and `kubectl logs` in the lab, and draw the output as docs/terminal.svg."""
+    results = ROOT / ".nox" / "picture"
+    shutil.rmtree(results, ignore_errors=True)
+    test = ("tests/contract/test_picture.py", "--lab=require", f"--lab-results={results}")
+    run(session, "pytest", "-v", *test, *session.posargs)
+    run(session, "python", "-m", "tools.picture", results / "transcript.json", "docs/terminal.svg")
+
+
+@nox.session(venv_backend="none", default=False)
 def bench(session: nox.Session) -> None:
     """Run the benchmarks and print their results."""
     for package, name in (

@@ -39,10 +39,15 @@ class Plugin:
 
     def start(self, *arguments: str, output: Path | None = None) -> Terminal:
         """Start a command. Its standard output goes to the file `output`, if that is given."""
+        # With 120 columns, each device has one line.
+        return self.run("kubectl", "bluetooth", *arguments, columns=120, output=output)
+
+    def run(self, *command: str, columns: int, output: Path | None = None) -> Terminal:
+        """Start any command, such as `kubectl logs`, on a terminal with this number of columns."""
         return Terminal(
-            *("kubectl", "bluetooth", *arguments),
+            *command,
             environment=self._environment,
-            columns=120,  # so that each device has one line
+            columns=columns,
             output=output,
             timeout=_SECONDS,
         )

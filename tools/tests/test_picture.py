@@ -1,0 +1,35 @@
+"""The picture shows what a terminal would show after the commands of a transcript."""
+
+from xml.etree import ElementTree
+
+import pytest
+
+from tools.picture import render, screen_lines
+
+
+@pytest.mark.parametrize(
+    ("output", "lines"),
+    [
+        ("", []),
+        ("one\r\n\r\ntwo\r\n", ["one", "", "two"]),
+        ("Asking ...\r          \rDone\r\n", ["Done"]),
+        ("longer\rab", ["abnger"]),
+        ("\x1b[?25l\x1b[1mbold\x1b[0m\x1b[?25h", ["bold"]),
+        ("stays\r\nlive 1\r\nlive 2\r\x1b[2K\x1b[1A\x1b[2Kend\r\n", ["stays", "end"]),
+    ],
+)
+def test_only_the_text_that_was_not_erased_remains(output: str, lines: list[str]) -> None:
+    assert screen_lines(output) == lines
+
+
+def test_an_unknown_escape_sequence_is_refused() -> None:
+    with pytest.raises(ValueError, match="is unknown"):
+        screen_lines("\x1b[2J")
+
+
+def test_the_picture_contains_the_commands_and_their_output_as_literal_text() -> None:
+    picture = render({"cat <a> & b": "<script>[bold]{x}</script>\r\n", "true": ""})
+    texts = ElementTree.fromstring(picture).iterfind(".//{*}text")
+    shown = "".join(text.text or "" for text in texts).replace("\N{NO-BREAK SPACE}", " ")
+    assert shown.splitlines() == ["$ cat <a> & b", "<script>[bold]{x}</script>", "$ true"]
+    assert "https:" not in picture

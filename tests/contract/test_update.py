@@ -41,7 +41,11 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
-FILTERED = Path("/sys/class/hidraw/hidraw32")
+
+
+def filtered_devices() -> list[Path]:
+    """The filtered hidraw devices, which have Sony's vendor id with bit 16 set."""
+    return list(Path("/sys/bus/hid/devices").glob("0005:1054C:*"))
 
 
 def encrypting(node: Node, product: Path, folder: Path) -> Path:
@@ -205,12 +209,12 @@ async def test_a_rollback_under_a_pod_with_hidraw_evicts_it_and_harms_no_other_c
         await turn_on(scenario)
     await gamepad.start_pod({"discovery": ["hidraw"], "feedback": ["rumble"]})
     await remote.start_pod()
-    assert await asyncio.to_thread(FILTERED.exists)
+    assert len(await asyncio.to_thread(filtered_devices)) == 1
     async with same_descriptors(remote):
         await asyncio.to_thread(install, node_in_guest, *earlier)
         await gamepad.wait_until_gone("the pod is evicted", PODS, "player", gamepad.namespace)
         await turn_on(remote)
-    assert not await asyncio.to_thread(FILTERED.exists)
+    assert await asyncio.to_thread(filtered_devices) == []
 
 
 async def test_a_rollback_to_a_relay_without_rumble_ends_the_mirror_and_evicts_its_pod(

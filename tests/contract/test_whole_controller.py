@@ -36,6 +36,9 @@ pytestmark = [
 ]
 LONG = pytest.mark.long("whole-controller")
 HIDRAW = {"discovery": ["hidraw"], "feedback": ["rumble"]}
+# The relay takes a number from 32 to 63. It is not always the lowest one, because the kernel starts
+# the relay's placeholders and its device in parallel (drivers/hid/uhid.c, uhid_dev_create2).
+FOUND = r"^found /dev/hidraw(3[2-9]|[45]\d|6[0-3])$"
 WEAPON = 0x25
 OFF = 5
 BLUE = {"dualsense": "#000080", "dualshock": "#000040"}
@@ -104,7 +107,7 @@ async def test_a_game_keeps_the_whole_controller_over_a_sleep_a_kill_an_update_a
         await pad.sleep()
         game = ["python3", "/start/whole_controller.py", str(version)]
         await start_program(pad, programs_image, game, HIDRAW)
-        await wait_for_line(pad, "^found /dev/hidraw32$")
+        await wait_for_line(pad, FOUND)
         before = await identity(pad)
         hands = Hands(pad)
 
@@ -143,19 +146,21 @@ async def test_a_pod_whose_hidraw_device_is_lost_is_evicted_and_the_next_one_get
     stage, product, node_in_guest, programs_image
 ):
     game = ["python3", "/start/whole_controller.py", "3"]
-    flood = "exec 3>/dev/hidraw32; while printf x >&3 || [ $((n += 1)) -lt 2000 ]; do :; done 2>&-"
+    flood = (
+        "exec 3>$(ls /dev/hidraw*); while printf x >&3 || [ $((n += 1)) -lt 2000 ]; do :; done 2>&-"
+    )
     async with on_stage(stage, "dualsense") as pad:
         await pad.pair()
         await start_program(pad, programs_image, ["sh", "-c", flood], HIDRAW)
         await pad.wait_until_gone("the flooding pod is evicted", PODS, "player", pad.namespace)
         await pad.end_claim()
         await start_program(pad, programs_image, game, HIDRAW)
-        await wait_for_line(pad, "^found /dev/hidraw32$")
+        await wait_for_line(pad, FOUND)
         await product.kill(RELAY, "relay")
         await pad.wait_until_gone("the pod is evicted", PODS, "player", pad.namespace)
         await pad.end_claim()
         await start_program(pad, programs_image, game, HIDRAW)
-        await wait_for_line(pad, "^found /dev/hidraw32$")
+        await wait_for_line(pad, FOUND)
         await Hands(pad).play()
 
 

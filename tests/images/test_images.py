@@ -19,6 +19,8 @@ from tools.images.container import Container
 
 # The first test builds the images.
 pytestmark = [pytest.mark.images, pytest.mark.timeout(3600)]
+# An emulated processor can need more than an hour to compile BlueZ.
+EMULATED_BUILD = pytest.mark.timeout(4 * 3600)
 
 LARGEST_TOTAL = 58  # MB, compressed
 # Image -> command -> what its output contains.
@@ -87,6 +89,7 @@ def arm64_image(request: pytest.FixtureRequest) -> Iterator[Container]:
 
 
 @pytest.mark.long("arm64")
+@EMULATED_BUILD
 def test_every_program_starts_on_arm64(arm64_image: Container) -> None:
     start_programs(arm64_image)
 
@@ -167,6 +170,7 @@ def test_every_library_that_a_file_needs_is_in_the_image(image: Container) -> No
 
 
 @pytest.mark.long("arm64")
+@EMULATED_BUILD
 def test_every_library_that_a_file_needs_is_in_the_image_for_arm64(arm64_image: Container) -> None:
     assert missing_libraries(arm64_image) == ""
 

@@ -61,7 +61,7 @@ nav:
   - Keep it running:
       - Troubleshooting: docs/how-to/troubleshooting.md
       - What disconnects all devices: docs/how-to/disconnects.md
-      - Back up and move the pairings: docs/how-to/backup.md
+      - Back up the pairings, or move to a new server: docs/how-to/backup.md
       - Encrypt the Bluetooth keys: docs/how-to/encryption.md
       - Settings of bluetoothd: docs/how-to/settings.md
       - Upgrading: docs/how-to/upgrading.md

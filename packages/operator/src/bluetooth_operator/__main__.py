@@ -31,11 +31,11 @@ Publishes this node's paired Bluetooth controllers as devices that pods can clai
 pairing API (Adapter, Peripheral, PairingRequest)."""
 _EPILOG = """\
 exit status:
-  0    the command has succeeded, or SIGTERM has stopped the command run
+  0    the command has succeeded, or SIGTERM or Ctrl-C has stopped the command run
   1    an error has occurred; the last line of the output describes it
   2    the arguments are wrong
   3    doctor has found a problem
-  130  the command was interrupted with Ctrl-C
+  130  Ctrl-C has stopped the command restore or doctor
 """
 
 # Each command imports its module only when it runs, because imports are slow on a Raspberry Pi.

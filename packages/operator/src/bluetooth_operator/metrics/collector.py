@@ -178,7 +178,7 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
     ),
     (
         "bluetooth_node_problem",
-        "1 with the reason why the node has no usable radio",
+        "1 with the reason why the node has no radio, or a radio that cannot be used",
         ("reason",),
         _problem,
     ),

@@ -76,6 +76,7 @@ class Hands:
 
     async def play(self):
         await self.send(turning_and_touched(self.report), "turning=1 touched=1 button=0")
+        await self.wait_until_shown(False, "#00ff00", self.trigger)
         pressed = self.report.having(*modelled(self.pad).model.button[1:])
         await self.send(pressed, "turning=0 touched=0 button=1")
         await self.wait_until_shown(True, "#00ff00", self.trigger)

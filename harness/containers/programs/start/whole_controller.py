@@ -1,8 +1,12 @@
 """A game with SDL 2 or 3 that uses the whole controller: `whole_controller.py 2`.
 
 It prints a line whenever the gyroscope, the touchpad or the lowest button changes. While the button
-is down, the strong motor runs. The first press also makes the light bar green and sets a trigger
+is down, the strong motor runs. The first touch makes the light bar green and sets a trigger
 effect, and the game never repeats that.
+
+The button does not set the light bar, because SDL replaces a report for a DualShock 4 that it has
+not sent yet with the next one (SDL_hidapi_rumble.c, SDL_HIDAPI_SendRumble). In SDL 3.4, the report
+for the motors lacks the colour, which would be lost.
 """
 
 from __future__ import annotations
@@ -73,7 +77,7 @@ def main() -> None:
         time.sleep(0.05)
         _function("Update", "UpdateGamepads")()
         state = _state(pad)
-        if state["button"] and not has_effects:
+        if state["touched"] and not has_effects:
             has_effects = True
             _function("SetLED", "SetGamepadLED")(pad, 0, 255, 0)
             if _function("GetProduct", "GetGamepadProduct", ctypes.c_uint16)(pad) == _DUALSENSE:

@@ -89,7 +89,10 @@ def test_a_handover_has_the_open_device_and_its_effects(samples, inherited) -> N
     with closing(hidraw_devices(store)) as devices:
         assert devices.state(PAD.colons) == replace(HIDRAW, reserved=False)
         requests = devices._served[PAD.colons].mirror._requests
-        assert (requests.is_open, requests.effects) == (True, EFFECTS)
+        # After a restart, lights and triggers return, but the motors (bytes 2 and 3) stay off.
+        without_motors = EFFECTS[:2] + bytes(2) + EFFECTS[4:]
+        assert without_motors != EFFECTS
+        assert (requests.is_open, requests.effects) == (True, without_motors)
     assert store.inherited == {}
 
 

@@ -139,7 +139,8 @@ def expected_attributes() -> Mapping[Address, tuple[str, Attributes]]:
 
 def own_attributes(device: Object) -> Attributes:
     """The attributes from the bond. The fake relay adds those of a DualSense, bluetoothd an icon."""
-    others = ("address", "connected", "addressType", "icon", "inputKind", "joystick", "lights")
+    of_dualsense = ("inputKind", "joystick", "lights", "hidraw")
+    others = ("address", "connected", "addressType", "icon", *of_dualsense)
     return {
         name: next(iter(value.values()))
         for name, value in device["attributes"].items()

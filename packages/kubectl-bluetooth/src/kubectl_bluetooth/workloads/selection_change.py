@@ -25,7 +25,7 @@ def comparison(
     same controllers, only the loss of the hidraw device is reported.
     """
     if before.hidraw and not after.hidraw:
-        yield "Until now it gets the hidraw device. Without --hidraw it loses that device."
+        yield "The workload has the hidraw device. Without --hidraw it loses that device."
     if str(before) == str(after):
         return
     yield f"Until now it gets: {before}. Afterwards it gets: {after}."

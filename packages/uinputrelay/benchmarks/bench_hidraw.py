@@ -1,4 +1,4 @@
-"""Measures the delay of the filtered hidraw device, beside that of the event mirror.
+"""Compare how long a press takes through the filtered hidraw device and through the mirror.
 
 Run it like bench_relay.py. An emulated DualSense with the kernel's driver changes one button. The
 time runs until a reader has that change. The two devices are measured in turn, and only the

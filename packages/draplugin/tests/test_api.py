@@ -28,6 +28,7 @@ from draplugin.kube import (
     key_of,
     reference,
 )
+from draplugin.kube.transport import _encode
 
 from .builders import claim_object, ref
 from .scripted import ScriptedServer, drop_connection, json_reply, status, stream
@@ -394,3 +395,17 @@ async def test_broken_watch_is_resumed(server: ScriptedServer, broken: Any) -> N
         reflector.subscribe(seen.put_nowait)
         assert (await seen.get()).key == "ns/a"
     assert len(server.requests_to("GET", SECRET_LIST)) == 1
+
+
+@pytest.mark.parametrize(
+    ("body", "sent"),
+    [
+        ({"b": [1, 2], "a": None}, b'{"a":null,"b":[1,2]}'),
+        ({"a": "ë<&>"}, '{"a":"ë\\u003c\\u0026\\u003e"}'.encode()),
+        ({"a": 1, 80: 2}, b'{"80":2,"a":1}'),
+        ({"a": "\udc80"}, b'{"a":"\\udc80"}'),
+    ],
+    ids=["order and spaces", "escapes", "keys of two types", "lone surrogate"],
+)
+def test_a_body_is_spelled_as_the_api_server_spells_it(body, sent):
+    assert _encode(body) == sent

@@ -34,7 +34,7 @@ def documented_rules(driver):
 @pytest.fixture
 def prepared(api, kubectl, namespace, driver, kubelet_root, tmp_path):
     @asynccontextmanager
-    async def run(rules):
+    async def run(rules, parameters=None):
         role = {
             "apiVersion": "rbac.authorization.k8s.io/v1",
             "kind": "ClusterRole",
@@ -71,7 +71,7 @@ def prepared(api, kubectl, namespace, driver, kubelet_root, tmp_path):
                 Plugin(replace(node.environment, api=own), driver, handler, store) as plugin,
             ):
                 await node.kubelet.registered(driver)
-                claim = await node.create_claim(driver, ("pool", "a"))
+                claim = await node.create_claim(driver, ("pool", "a"), parameters=parameters)
                 await node.kubelet.prepare(driver, claim)
                 yield plugin, claim
 
@@ -89,6 +89,24 @@ async def test_it_is_written_and_follows_an_update(prepared, driver, client):
             claim.uid, lambda device: replace(device, status={"data": {"tty": 1}})
         )
         await until(data, accept=lambda it: it == [{"tty": 1}])
+
+
+@pytest.mark.parametrize(
+    "parameters",
+    [{"baud": 9600}, {"stop": 1, "baud": 9600}, {"owner": "Zoë & <Bo>\u2028"}],
+    ids=["one key", "unsorted keys", "special characters"],
+)
+async def test_it_is_written_to_a_claim_with_parameters_that_draplugin_has_created(
+    prepared, driver, client, caplog, parameters
+):
+    async def devices():
+        assert "cannot write" not in caplog.text
+        return (await client.get(RESOURCECLAIMS, claim.name, claim.namespace))["status"].get(
+            "devices"
+        )
+
+    async with prepared([*documented_rules(driver)], parameters) as (_, claim):
+        assert [entry["data"] for entry in await until(devices)] == [{"tty": 0}]
 
 
 async def test_the_log_names_a_missing_permission(prepared, driver, caplog):

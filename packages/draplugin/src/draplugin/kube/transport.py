@@ -29,6 +29,8 @@ MAX_CONNECTIONS = 4
 # the renewal of a Lease. The server closes idle connections after 90 s (k8s.io/apiserver
 # pkg/server/secure_serving.go, IdleTimeout).
 _KEEP_OPEN = 30.0  # seconds
+# The printable characters that Go's encoding/json writes as escapes.
+_ESCAPED_BY_GO = re.compile("[<>&\u2028\u2029]")
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +113,7 @@ class Transport:
         """Send a request and return the JSON of a 2xx response, or raise an ApiError."""
         options: dict[str, Any] = {
             "params": query,
-            "data": None if body is None else json.dumps(body).encode(),
+            "data": None if body is None else _encode(body),
             "headers": {"Content-Type": content_type},
             "timeout": aiohttp.ClientTimeout(total=timeout),
         }
@@ -176,6 +178,21 @@ class Transport:
                 response.close()
                 return await send(renewed)
         return response
+
+
+def _encode(body: Any) -> bytes:
+    """Return the JSON of a request's body, spelled as the API server itself would spell it.
+
+    The server stores the opaque parameters of a claim byte for byte, and encodes them again during
+    a patch. If their bytes then differ, it takes the allocation for changed, and refuses every
+    patch of the claim's status.
+    """
+    # This turns all keys into strings. Keys of different types could not be sorted.
+    plain = json.loads(json.dumps(body))
+    text = json.dumps(plain, separators=(",", ":"), sort_keys=True, ensure_ascii=False)
+    text = _ESCAPED_BY_GO.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+    # UTF-8 has no bytes for a lone surrogate, and this handler writes its JSON escape.
+    return text.encode(errors="backslashreplace")
 
 
 def _is_socks(proxy: str | None) -> bool:

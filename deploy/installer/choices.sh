@@ -142,7 +142,8 @@ check_choices() {
         fail "the operator runs in another namespace. Add --with namespace --set namespace.name=${elsewhere%% *}"
     check_encryption
     ! grep -qx -- '--with host-bus' "$work/changes" || say "With host-bus, every local user of a node, and each \
-container that mounts /run/dbus, can call bluetoothd and read what is typed on an LE keyboard."
+container that mounts /run/dbus, can call bluetoothd and read what is typed on an LE keyboard. \
+An attacker who takes over the operator's pod can become root on the node. See docs/start/host-bus.md."
     ! is_on monitoring || has_prometheus ||
         fail "the component monitoring needs the Prometheus Operator. See docs/reference/metrics.md."
     is_on web || return 0

@@ -85,6 +85,7 @@ def test_the_node_keeps_its_service_if_the_import_fails(paired):
 def test_host_bus_is_chosen_with_its_price_and_stays(paired):
     said = paired.succeed("./install --with host-bus --with prepare-node").partition("Building")[0]
     assert ("every local user" in said, "lose Bluetooth" in said) == (True, False)
+    assert "can become root" in said
     paired.succeed("./install")
     pod = paired.kubectl.get("daemonset", "bluetooth-operator", "-n", "bluetooth-system")["spec"][
         "template"

@@ -374,8 +374,9 @@ class Scenario:
         return lines
 
     def cdi_spec(self) -> Mapping[str, Any]:
-        """Return the content of the only CDI file: exactly one claim must be prepared."""
-        (path,) = CDI.glob("bluetooth.liken.sh-*.json")
+        """Return the content of the only CDI file, or else of the one with this controller."""
+        paths = list(CDI.glob("bluetooth.liken.sh-*.json"))
+        (path,) = (path for path in paths if len(paths) == 1 or self.name in path.read_text())
         spec: Mapping[str, Any] = json.loads(path.read_text())
         return spec
 

@@ -31,7 +31,7 @@ from harness.scenario.installation import (
     uninstall,
 )
 from harness.scenario.scenario import KEYS, PHYS_PREFIX, Scenario
-from harness.scenario.steps import button_down, same_descriptors, turn_on
+from harness.scenario.steps import button_down, same_descriptors, start_reader, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
 
@@ -207,12 +207,13 @@ async def test_a_rollback_under_a_pod_with_hidraw_evicts_it_and_harms_no_other_c
     await asyncio.to_thread(install, node_in_guest, *updated)
     for scenario in (gamepad, remote):
         await turn_on(scenario)
-    await gamepad.start_pod({"discovery": ["hidraw"], "feedback": ["rumble"]})
+    parameters = {"discovery": ["hidraw"], "feedback": ["rumble"]}
+    await start_reader(gamepad, gamepad.claim_manifest(parameters, "game"), "game")
     await remote.start_pod()
     assert len(await asyncio.to_thread(filtered_devices)) == 1
     async with same_descriptors(remote):
         await asyncio.to_thread(install, node_in_guest, *earlier)
-        await gamepad.wait_until_gone("the pod is evicted", PODS, "player", gamepad.namespace)
+        await gamepad.wait_until_gone("the pod is evicted", PODS, "game", gamepad.namespace)
         await turn_on(remote)
     assert await asyncio.to_thread(filtered_devices) == []
 

@@ -15,7 +15,7 @@ _CREATE_PRIMARY = b"\xff\x00"  # drivers/bluetooth/hci_vhci.c
 _HEADERS = {b"\x02": (4, 2), b"\x04": (2, 1)}
 # LE Read Remote Features Complete (7.7.65.4) takes a real radio some connection intervals, and btvirt no time.
 # bluetoothd would then answer Connect before it signals Connected, which bleak takes for a disconnection.
-_LE_FEATURES = b"\x04\x3e\x0c\x04"  # seconds
+_LE_FEATURES = b"\x04\x3e\x0c\x04"
 _FEATURES_TAKE = 0.2  # seconds
 
 

@@ -76,9 +76,9 @@ def next_liveness(
         return state if now < state.probed_at + ANSWER_WITHIN else _probe_again(state, now)
     if radio.events != before.radio.events:
         return replace(state, silent_since=now)
-    nothing_found_hint = SILENCE_WITH_DEVICES if has_devices else SILENCE_WHEN_IDLE
+    silence = SILENCE_WITH_DEVICES if has_devices else SILENCE_WHEN_IDLE
     is_command_waiting = radio.commands != before.radio.commands
-    if is_command_waiting or now >= state.silent_since + nothing_found_hint:
+    if is_command_waiting or now >= state.silent_since + silence:
         return replace(state, probed_at=now)
     return state
 

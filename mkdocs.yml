@@ -51,11 +51,13 @@ nav:
       - Convert a privileged Deployment: docs/how-to/from-privileged.md
       - Give controllers to your program: docs/how-to/workloads.md
       - Games, media players and browsers: docs/how-to/programs.md
-      - Motion sensors, touchpad and adaptive triggers: docs/how-to/whole-controller.md
+      - Gyro, motion sensors, touchpad and adaptive triggers: docs/how-to/whole-controller.md
+      - Add a dead zone to a stick that drifts: docs/how-to/dead-zone.md
       - Keyboards and remotes: docs/how-to/keyboards.md
-      - Idle pads, batteries and the cable: docs/how-to/power.md
+      - Idle pads, batteries, charging and wired pads: docs/how-to/power.md
       - Speakers and headphones: docs/how-to/media-bus.md
       - Share a controller, or decide who gets it: docs/how-to/sharing.md
+      - Block, lend, unpair or rename a controller: docs/how-to/block.md
       - Pair from a phone: docs/how-to/web.md
       - Write a claim by hand: docs/how-to/single-pod.md
   - Keep it running:

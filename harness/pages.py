@@ -15,6 +15,10 @@ _FENCED = r"^```(?P<language>\w*)\n(?P<fenced>(?s:.*?))^```$"
 # heading.
 _HEADING = re.compile(rf"{_FENCED}|^(?P<level>#+) (?P<title>.+)$", re.MULTILINE)
 _BLOCK = re.compile(rf"{_FENCED}|\n\n(?P<indented>(?: {{4}}.*\n)+)", re.MULTILINE)
+# The text of a numbered item is indented by three spaces.
+_BLOCK_IN_ITEM = re.compile(
+    r"^ {3}```\w*\n(?P<fenced>(?s:.*?))^ {3}```$|\n\n(?P<indented>(?: {7}.*\n)+)", re.MULTILINE
+)
 
 
 def section(page: str | Path, heading: str) -> str:
@@ -40,3 +44,9 @@ def block(page: str | Path, heading: str, language: str = "sh", *, containing: s
         if (found["language"] if found["fenced"] else "sh") == language and containing in text:
             return text
     raise AssertionError(f"{page} has no such {language} block under {heading}")
+
+
+def steps(page: str | Path, heading: str) -> list[str]:
+    """Return the code blocks inside the items of a section's numbered list, in their order."""
+    found = _BLOCK_IN_ITEM.finditer(section(page, heading))
+    return [textwrap.dedent(block["fenced"] or block["indented"]) for block in found]

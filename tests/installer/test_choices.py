@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from harness.pages import steps
 from harness.scenario.installer import ROOT
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
@@ -211,6 +212,23 @@ def test_microk8s_gets_its_component_unasked(node):
     node.program("microk8s", f'shift; exec {" ".join(node.ctr)} -n k8s.io "$@"')
     node.succeed("./install")
     assert "/var/snap/microk8s" in operator(node)
+
+
+def test_the_choices_move_to_a_new_server_as_the_manual_says(node):
+    blocks = steps("docs/how-to/backup.md", "Move to a new server")
+    save, install = (text.replace("sudo ", "") for text in blocks if "settings.yaml" in text)
+    node.succeed("./install --with host-bus --with web --set web.radios=all")
+    node.succeed(save)
+    before = page(node)
+    node.succeed("./install undo")
+    node.kubectl("delete", "configmap", "bluetooth-installer", SYSTEM)
+    node.kubectl("annotate", "crds", "--all", "bluetooth.liken.sh/installer-namespace-")
+
+    # The namespace still exists, and the plugin's restore would need a running operator.
+    _create_namespace, *commands, _restore = install.splitlines()
+    node.succeed("\n".join(commands))
+    assert "host-bus" in operator(node)
+    assert page(node) == before
 
 
 def test_the_choices_of_a_later_release_are_left_alone(node):

@@ -4,6 +4,7 @@ These tests also guard the way in which hidapi reads the vendor id of the filter
 """
 
 import asyncio
+import re
 import shlex
 
 import pytest
@@ -84,6 +85,12 @@ class Hands:
         await self.wait_until_shown(False, "#00ff00", self.trigger)
 
 
+async def wait_until_found(pad):
+    """The game lists its gamepads once, at its start."""
+    await wait_for_line(pad, "^found")
+    assert any(re.search(FOUND, line) for line in pad.output())
+
+
 async def allow_cable(pad):
     await pad.api.patch(PERIPHERALS, pad.name, {"spec": {"useCable": True}})
 
@@ -108,7 +115,7 @@ async def test_a_game_keeps_the_whole_controller_over_a_sleep_a_kill_an_update_a
         await pad.sleep()
         game = ["python3", "/start/whole_controller.py", str(version)]
         await start_program(pad, programs_image, game, HIDRAW)
-        await wait_for_line(pad, FOUND)
+        await wait_until_found(pad)
         before = await identity(pad)
         hands = Hands(pad)
 
@@ -156,12 +163,12 @@ async def test_a_pod_whose_hidraw_device_is_lost_is_evicted_and_the_next_one_get
         await pad.wait_until_gone("the flooding pod is evicted", PODS, "player", pad.namespace)
         await pad.end_claim()
         await start_program(pad, programs_image, game, HIDRAW)
-        await wait_for_line(pad, FOUND)
+        await wait_until_found(pad)
         await product.kill(RELAY, "relay")
         await pad.wait_until_gone("the pod is evicted", PODS, "player", pad.namespace)
         await pad.end_claim()
         await start_program(pad, programs_image, game, HIDRAW)
-        await wait_for_line(pad, FOUND)
+        await wait_until_found(pad)
         await Hands(pad).play()
 
 

@@ -9,13 +9,13 @@ import struct
 import threading
 import time
 import zlib
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from uinputrelay import Client, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber
-from uinputrelay._hidraw import _device, _kernellog
+from uinputrelay._hidraw import _device, _kernellog, _mirror
 from uinputrelay.inputs._ownership import select_by_address
 
 from harness.bluetooth.cable import RADIO, on_cable, on_radio
@@ -181,6 +181,29 @@ def test_a_program_keeps_its_device_and_its_effects_over_a_sleep(bench, model, p
     pad.send(moving)
     program.wait_for(moving)
     assert not any(any(shown_by([report]).motors) for report in pad.outputs)
+
+
+def test_a_program_that_opens_the_device_does_not_wait_for_the_next_repetition(
+    model, pad, state, monkeypatch
+):
+    """SDL drops a gamepad whose first report takes longer than 16 ms."""
+    monkeypatch.setattr(_mirror, "REPEAT_INTERVAL", 3600.0)
+    moving = turning_and_touched(model.reports[0])
+    with closing(Program(state.path, model)) as first:
+        pad.send(moving)
+        first.wait_for(moving)
+        # Let the repetitions for the first program end.
+        wait_until(lambda: is_silent(first), "the last repetition")
+    with closing(Program(state.path, model)) as second:
+        second.wait_for(moving)
+
+
+def is_silent(program):
+    """Read all waiting reports, and return whether no further one arrives for half a second."""
+    with suppress(BlockingIOError):
+        while True:
+            os.read(program.fd, 128)
+    return not select.select([program.fd], [], [], 0.5)[0]
 
 
 def wait_for_rest(program, model):

@@ -29,6 +29,12 @@ _log = logging.getLogger(__name__)
 WRITE_INTERVAL = 0.01  # s between two reports to the gamepad
 # SDL removes a gamepad that stays silent, so the last report is repeated after this many seconds.
 REPEAT_INTERVAL = 0.25
+# After it has opened the device, SDL waits only 16 ms for the first report (SDL_hidapi_ps5.c,
+# InitDevice). So for _STARTING seconds, reports come as often as those of a real gamepad. A single
+# report could be too early, because the kernel announces a program before it queues reports for it
+# (drivers/hid/hidraw.c, hidraw_open).
+_STARTING = 0.25
+_REPEAT_INTERVAL_WHILE_STARTING = 0.004
 # The driver sets its own lights after it has registered the input nodes, at a time that sysfs does
 # not show. So the effects are set at these seconds after a connection.
 RESTORE_AT = (0.0, 0.5, 1.0, 2.0, 4.0, 8.0)
@@ -66,7 +72,7 @@ class HidrawMirror:
         # Empty until the gamepad has sent a report or is known to sleep. A made-up report would
         # release the buttons that a player holds while the relay restarts.
         self._last_input = b""
-        self._repeat_at = 0.0
+        self._sent_at = -_NEVER
         self._written_at = -_NEVER
         self._write_at: list[float] = []
         self._is_stopped = False
@@ -118,7 +124,7 @@ class HidrawMirror:
         self._close_gamepad()
 
     def _step(self) -> None:
-        repeat_at = self._repeat_at if self._last_input and self._requests.is_open else _NEVER
+        repeat_at = self._repeat_at()
         write_at = max(min(self._write_at, default=_NEVER), self._written_at + WRITE_INTERVAL)
         due = min(repeat_at, write_at)
         for fd, _ in self._epoll.poll(None if due == _NEVER else max(due - time.monotonic(), 0), 2):
@@ -127,11 +133,19 @@ class HidrawMirror:
             elif self._gamepad is not None:
                 self._copy_input(self._gamepad.fd)
         now = time.monotonic()
-        if max(repeat_at, self._repeat_at) <= now:
+        if repeat_at <= now and self._repeat_at() <= now:
             self._send(self._last_input)
         if write_at <= now:
             self._write_at = [later for later in self._write_at if later > now]
             self._write(self._requests.effects)
+
+    def _repeat_at(self) -> float:
+        """Return the time at which the last input report has to be sent again."""
+        if not (self._last_input and self._requests.is_open):
+            return _NEVER
+        if self._sent_at < self._requests.opened_at + _STARTING:
+            return self._sent_at + _REPEAT_INTERVAL_WHILE_STARTING
+        return self._sent_at + REPEAT_INTERVAL
 
     def _wake_up(self) -> None:
         os.eventfd_read(self._wakeup)
@@ -155,7 +169,7 @@ class HidrawMirror:
     def _send(self, report: bytes) -> None:
         os.write(self._fd, _INPUT_HEADER + report)
         self._last_input = report
-        self._repeat_at = time.monotonic() + REPEAT_INTERVAL
+        self._sent_at = time.monotonic()
 
     def _write(self, effects: bytes) -> None:
         self._written_at = time.monotonic()

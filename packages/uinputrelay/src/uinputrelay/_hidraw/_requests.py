@@ -11,6 +11,7 @@ import os
 import select
 import struct
 import threading
+import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 
@@ -30,6 +31,7 @@ class Requests:
     ``is_open`` says whether a program has the device open, and ``effects`` are what programs have
     set. ``on_change`` is called after either was set. Both are stored in the file ``memory``, which
     outlives the process. ``features`` are the copies of the gamepad's feature reports.
+    ``opened_at`` is the monotonic time at which a program has opened the unused device.
     """
 
     def __init__(
@@ -47,6 +49,7 @@ class Requests:
         self._on_change = on_change
         stored = os.pread(memory, 1 + len(model.off), 0)
         self.is_open = stored[:1] == b"\x01"
+        self.opened_at = 0.0
         self.effects = _filter.without_motors(model, stored[1:])
         self.features: Mapping[int, bytes] = {}
         self._changing = threading.Lock()
@@ -94,6 +97,8 @@ class Requests:
             (size,) = struct.unpack_from("<H", event, 4 + _MAX_DATA)
             self.effects = _filter.with_report(self._model, self.effects, event[4 : 4 + size])
             return
+        if kind == _OPEN:
+            self.opened_at = time.monotonic()
         self.is_open = kind == _OPEN
         if kind == _CLOSE and self.effects:
             # A game that has crashed must not leave the motors running.

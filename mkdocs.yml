@@ -38,9 +38,10 @@ nav:
   - What it is: README.md
   - Install:
       - Try the demo: docs/start/demo.md
-      - Install, update and uninstall: docs/start/install.md
+      - Install, update, roll back and uninstall: docs/start/install.md
       - Install with Helm: docs/start/helm.md
       - Install with kubectl or kustomize: docs/start/kubectl.md
+      - Install with Flux or Argo CD: docs/start/gitops.md
       - Kubernetes 1.34 and 1.35: docs/start/older-kubernetes.md
       - Without sudo, or from a laptop: docs/start/access.md
       - Import the pairings of a node: docs/start/import.md
@@ -53,23 +54,24 @@ nav:
       - Games, media players and browsers: docs/how-to/programs.md
       - Gyro, motion sensors, touchpad and adaptive triggers: docs/how-to/whole-controller.md
       - Add a dead zone to a stick that drifts: docs/how-to/dead-zone.md
-      - Keyboards and remotes: docs/how-to/keyboards.md
+      - Keyboards, remotes and remapped keys: docs/how-to/keyboards.md
       - Idle pads, batteries, charging and wired pads: docs/how-to/power.md
       - Speakers and headphones: docs/how-to/media-bus.md
       - Share a controller, or decide who gets it: docs/how-to/sharing.md
       - Block, lend, unpair or rename a controller: docs/how-to/block.md
-      - Pair from a phone: docs/how-to/web.md
+      - Pair from a phone, and manage its logins: docs/how-to/web.md
       - Write a claim by hand: docs/how-to/single-pod.md
   - Keep it running:
       - Troubleshooting: docs/how-to/troubleshooting.md
       - What disconnects all devices: docs/how-to/disconnects.md
       - Back up the pairings, or move to a new server: docs/how-to/backup.md
+      - Move a dongle to another node, or add or replace one: docs/how-to/radios.md
       - Encrypt the Bluetooth keys: docs/how-to/encryption.md
       - Settings of bluetoothd: docs/how-to/settings.md
-      - Upgrading: docs/how-to/upgrading.md
+      - Update, roll back, and what stays compatible: docs/how-to/upgrading.md
       - Steps for each release: packages/UPGRADING.md
-      - Metrics and a dashboard: docs/reference/metrics.md
-      - What to do about each alert: docs/how-to/alerts.md
+      - Alerts, a dashboard, and a warning of low batteries: docs/how-to/alerts.md
+      - Metrics and logs: docs/reference/metrics.md
   - Samples:
       - All samples: deploy/samples/README.md
       - A DeviceClass for all input devices: deploy/samples/bluetooth-input/README.md

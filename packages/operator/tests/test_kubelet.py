@@ -68,6 +68,16 @@ async def test_a_claim_waits_until_the_mirrors_of_the_last_claim_are_replaced(bu
     assert [node.minor for node in answer.device_nodes] == [72]
 
 
+async def test_a_claim_waits_until_udev_has_handled_all_input_nodes(build: Any) -> None:
+    first, second = build.mirror(number=7), build.mirror(build.remote_node, 8)
+    partial = build.observed(first)
+    waiting = replace(partial, peripherals=(replace(partial.peripherals[0], waits_for_udev=True),))
+    states = (waiting, build.observed(first, second))
+    worlds = [build.world(device=build.pad(), relay=state) for state in states]
+    (answer,) = await ControllerHandler(lambda: worlds.pop(0)).prepare(claim())
+    assert [node.minor for node in answer.device_nodes] == [71, 72]
+
+
 async def test_a_claim_is_refused_if_the_relay_does_not_replace_them(build: Any) -> None:
     world = build.world(device=build.pad(), relay=build.observed(build.mirror(reserved=True)))
     worlds = (build.at(world, build.now + second) for second in range(9))

@@ -171,7 +171,8 @@ def test_any_json_is_either_read_or_refused(value: object) -> None:
 def test_idleness_the_cable_and_the_wake_press_survive_the_protocol_and_are_otherwise_left_out():
     pad = DesiredPeripheral("A0:AB:51:33:B7:12", wake_press=False, idle_timeout=900)
     assert DesiredState.from_mapping(DesiredState((pad,)).to_mapping()).peripherals == (pad,)
-    observed = Observed((PeripheralState(pad.address, idle=True, on_usb=True),))
+    state = PeripheralState(pad.address, idle=True, on_usb=True, waits_for_udev=True)
+    observed = Observed((state,))
     assert Observed.from_mapping(observed.to_mapping()) == observed
     plain = DesiredState((DesiredPeripheral(pad.address),)).to_json()
     assert b"idle" not in plain

@@ -251,6 +251,8 @@ class PeripheralState:
     used it for its ``idle_timeout``. ``on_usb`` means that a USB device of the host claims to have
     its address, as a gamepad on a cable does. ``on_cable`` means that this USB device feeds the
     mirrors. ``hidraw`` is None unless a filtered hidraw device exists or has failed.
+    ``waits_for_udev`` means that the device has a new input node which udev has not handled yet, so
+    that ``nodes`` may be incomplete. The relay waits for at most ten seconds.
     """
 
     address: str
@@ -260,6 +262,7 @@ class PeripheralState:
     on_usb: bool = field(default=False, kw_only=True)
     on_cable: bool = field(default=False, kw_only=True)
     hidraw: HidrawState | None = field(default=None, kw_only=True)
+    waits_for_udev: bool = field(default=False, kw_only=True)
 
 
 @with_old_names
@@ -290,6 +293,7 @@ class Observed:
                         on_usb=peripheral.on_usb,
                         on_cable=peripheral.on_cable,
                         hidraw=peripheral.hidraw and asdict(peripheral.hidraw),
+                        waits_for_udev=peripheral.waits_for_udev,
                     ),
                 }
                 for peripheral in self.peripherals
@@ -462,6 +466,7 @@ def _read_peripheral_state(value: object, where: str) -> PeripheralState:
         on_usb=_read_flag(members, "on_usb", where),
         on_cable=_read_flag(members, "on_cable", where),
         hidraw=_read_hidraw(members["hidraw"], f"{where}.hidraw") if "hidraw" in members else None,
+        waits_for_udev=_read_flag(members, "waits_for_udev", where),
     )
 
 

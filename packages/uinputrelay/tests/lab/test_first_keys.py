@@ -53,6 +53,24 @@ def test_a_known_node_is_grabbed_before_udev_even_while_a_key_is_down(bench, plu
     assert not is_announced(source)
 
 
+def test_a_device_waits_for_udev_while_one_of_its_nodes_has_no_mirror_yet(bench, plug, stop_udev):
+    def has(mirrors, *, waiting):
+        def condition(observed):
+            (state,) = observed.peripherals
+            return (len(state.nodes), state.waits_for_udev) == (mirrors, waiting)
+
+        return condition
+
+    bench.apply(desired())
+    plug(gamepad())
+    bench.until(has(1, waiting=False), "the first mirror")
+    stop_udev()
+    plug(keyboard_and_mouse())
+    bench.until(has(1, waiting=True), "the wait for udev")
+    subprocess.run(["udevadm", "control", "--start-exec-queue"], check=True)
+    bench.until(has(2, waiting=False), "both mirrors")
+
+
 def test_udevs_entry_of_a_removed_node_does_not_count_for_the_next_with_its_number(plug, stop_udev):
     with closing(Discovery("")) as discovery:
 

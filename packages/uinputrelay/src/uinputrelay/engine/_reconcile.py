@@ -111,6 +111,7 @@ class Engine:
         kept_mirrors = KeptMirrors(self._store, phys_prefix)
         self._mirrors = MirrorFactory(phys_prefix, uinput, kept_mirrors)
         self._errors: dict[str, str] = {}
+        self._waiting_for_udev: set[str] = set()
         self._failures = 0
         self._discovery = Discovery(f"{phys_prefix}/", hid_record=hid_record, store=self._store)
         self._loop = EventLoop(
@@ -351,6 +352,7 @@ class Engine:
         self._detach_absent(present)
         logged = self._errors
         self._errors = {}
+        self._waiting_for_udev = set()
         wired = self._cables.choose(self._desired.peripherals, input_nodes, self._found)
         known = {mirror_id: node.facts() for mirror_id, node in self._nodes.items()}
         attached = attached_inputs(self._desired, known, self._kept_inputs.attached())
@@ -410,10 +412,13 @@ class Engine:
         """Return the snapshot of an input node, or None while it cannot be read."""
         known = {node.snapshot.fingerprint for node in peripheral.nodes}
         try:
-            return self._snapshots.get(input_node, known)
+            snapshot = self._snapshots.get(input_node, known)
         except (OSError, WrongDeviceError, InvalidValueError) as error:
             self._errors[peripheral.address] = f"{input_node.path}: {error}"
             return None
+        if snapshot is None:
+            self._waiting_for_udev.add(peripheral.address)
+        return snapshot
 
     def _set_nodes(self, planned: Plan) -> bool:
         """Add and remove nodes and their mirrors as planned.
@@ -505,6 +510,7 @@ class Engine:
             on_usb=peripheral.address in self._on_usb,
             on_cable=self._cables.is_used(peripheral.address),
             hidraw=self._hidraw.state(peripheral.address),
+            waits_for_udev=peripheral.address in self._waiting_for_udev,
         )
 
     def _node_state(self, node: MirroredNode) -> NodeState:

@@ -37,6 +37,7 @@ from .udev_file_mounts import deliver
 
 REPLACEMENT_TIMEOUT = 5.0  # seconds; the relay replaces a mirror in less than a second
 HIDRAW_TIMEOUT = 20.0  # seconds; for a hidraw device the relay briefly creates 32 other devices
+UDEV_TIMEOUT = 15.0  # seconds; the relay waits for udev for at most 10
 REPLACEMENT_INTERVAL = 0.05  # seconds
 RECORD_TIMEOUT = 60.0  # seconds; a claim that has no record by then has failed
 
@@ -157,6 +158,14 @@ class ControllerHandler:
             for uid, begun in self._begun.items()
             if world.now < begun.since + RECORD_TIMEOUT
         }
+        # udev handles the input nodes of a newly paired controller one after another, and a
+        # container cannot get a further device file after its start.
+        world = await self._until(
+            world,
+            lambda world: not any(world.relay_state(pad).waits_for_udev for pad in controllers),
+            "The relay is still waiting for udev to handle the controller's device files.",
+            UDEV_TIMEOUT,
+        )
         world = await self._until(
             world,
             lambda world: not any(self._is_used(world, claim, address) for address in controllers),

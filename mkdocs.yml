@@ -63,9 +63,9 @@ nav:
       - Write a claim by hand: docs/how-to/single-pod.md
   - Keep it running:
       - Troubleshooting: docs/how-to/troubleshooting.md
-      - What disconnects all devices: docs/how-to/disconnects.md
-      - Back up the pairings, or move to a new server: docs/how-to/backup.md
-      - Move a dongle to another node, or add or replace one: docs/how-to/radios.md
+      - What disconnects all devices, and reboots: docs/how-to/disconnects.md
+      - Back up, restore, or move to a new server: docs/how-to/backup.md
+      - Move, add or replace a dongle or a node: docs/how-to/radios.md
       - Encrypt the Bluetooth keys: docs/how-to/encryption.md
       - Settings of bluetoothd: docs/how-to/settings.md
       - Update, roll back, and what stays compatible: docs/how-to/upgrading.md

@@ -4,7 +4,6 @@ These tests also guard the way in which hidapi reads the vendor id of the filter
 """
 
 import asyncio
-import re
 import shlex
 
 import pytest
@@ -37,9 +36,6 @@ pytestmark = [
 ]
 LONG = pytest.mark.long("whole-controller")
 HIDRAW = {"discovery": ["hidraw"], "feedback": ["rumble"]}
-# The relay takes a number from 32 to 63. It is not always the lowest one, because the kernel starts
-# the relay's placeholders and its device in parallel (drivers/hid/uhid.c, uhid_dev_create2).
-FOUND = r"^found /dev/hidraw(3[2-9]|[45]\d|6[0-3])$"
 WEAPON = 0x25
 OFF = 5
 BLUE = {"dualsense": "#000080", "dualshock": "#000040"}
@@ -88,7 +84,7 @@ class Hands:
 async def wait_until_found(pad):
     """The game lists its gamepads once, at its start."""
     await wait_for_line(pad, "^found")
-    assert any(re.search(FOUND, line) for line in pad.output())
+    assert "found /dev/hidraw32" in pad.output()
 
 
 async def allow_cable(pad):

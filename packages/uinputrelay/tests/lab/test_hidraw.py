@@ -361,7 +361,7 @@ def test_a_real_device_that_appears_during_the_creation_is_not_taken_for_the_mir
 
     def occupy_and_connect(*arguments):
         occupy(*arguments)
-        wait_until(lambda: hidraw_numbers() >= set(range(32)), "the placeholders")
+        assert hidraw_numbers() == set(range(32))
         emulate(keyboard(OTHER))
         wait_until(lambda: 32 in hidraw_numbers(), "the keyboard")
 

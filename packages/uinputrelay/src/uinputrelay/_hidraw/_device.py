@@ -11,7 +11,6 @@ from __future__ import annotations
 import errno
 import os
 import secrets
-import select
 import struct
 import time
 from contextlib import suppress
@@ -84,18 +83,25 @@ def destroy(fd: int) -> None:
 
 
 def _occupy_low_numbers(prefix: str, temporary: list[int]) -> None:
-    first = len(temporary)
+    """Create a placeholder for each free low number, and wait until all have their numbers.
+
+    The kernel starts uhid devices in parallel (drivers/hid/uhid.c, uhid_dev_create2), and sends
+    UHID_START before it assigns the number. So only sysfs shows that a placeholder is complete.
+    """
     free = [number for number in range(FIRST_NUMBER) if not (_HIDRAW / f"hidraw{number}").exists()]
+    expected = _count_placeholders() + len(free)
     for _ in free:
         ids = (_BUS_VIRTUAL, 0, 0, 0)
         temporary.append(_create(b"placeholder", f"{prefix}/placeholder", "", ids, 1))
     end = time.monotonic() + _TIMEOUT
-    for fd in temporary[first:]:
-        # The first event says that the kernel is starting the device.
-        started = select.poll()
-        started.register(fd, select.POLLIN)
-        if not started.poll(max(end - time.monotonic(), 0) * 1000):
+    while _count_placeholders() < expected:
+        if time.monotonic() > end:
             raise FileNotFoundError(errno.ENOENT, _NO_DEVICE)
+        time.sleep(0.005)
+
+
+def _count_placeholders() -> int:
+    return len(list(_DEVICES.glob(f"{_BUS_VIRTUAL:04X}:0000:0000.*/hidraw/hidraw*")))
 
 
 def _create(name: bytes, phys: str, uniq: str, ids: tuple[int, ...], report_id: int) -> int:

@@ -11,6 +11,10 @@ from uuid import uuid4
 
 from tools.images import build, buildah
 
+# With this processor, QEMU refuses instructions that a Raspberry Pi 4 lacks. It is also much faster
+# than QEMU's default, whose pointer authentication is expensive to emulate.
+_RASPBERRY_PI_4 = "--env=QEMU_CPU=cortex-a72"
+
 
 @dataclass(frozen=True)
 class Container:
@@ -31,7 +35,8 @@ class Container:
 
         `options` are passed to `buildah run`.
         """
-        arguments = (*options, self.name, "--", *command)
+        processor = (_RASPBERRY_PI_4,) if self.architecture == "arm64" else ()
+        arguments = (*processor, *options, self.name, "--", *command)
         return buildah.run("run", *arguments, architecture=self.architecture)
 
 

@@ -144,7 +144,8 @@ def test_the_tier_full_has_every_default_session() -> None:
 @pytest.mark.parametrize("name", shards())
 def test_each_shard_has_a_test_and_needs_what_dev_can_install(name, sources) -> None:
     shard = shards()[name]
-    assert f'mark.long("{name}")' in sources or "--tier=quick" in shard.options
+    # The session `long` passes "-m long", so a shard of other tests needs a selection of its own.
+    assert f'mark.long("{name}")' in sources or {"--tier=quick", "-m"} <= set(shard.options)
     assert set(shard.needs) <= EXTRAS.keys()
     assert shard.uses in ("lab", "qemu", "one core", "all cores")
 

@@ -19,7 +19,7 @@ from tools.images.container import Container
 
 # The first test builds the images.
 pytestmark = [pytest.mark.images, pytest.mark.timeout(3600)]
-# An emulated processor can need more than an hour to compile BlueZ.
+# On a slow machine, the first build for an emulated processor takes most of an hour.
 EMULATED_BUILD = pytest.mark.timeout(4 * 3600)
 
 LARGEST_TOTAL = 58  # MB, compressed

@@ -96,6 +96,7 @@ async def test_it_is_written_and_follows_an_update(prepared, driver, client):
     [{"baud": 9600}, {"stop": 1, "baud": 9600}, {"owner": "Zoë & <Bo>\u2028"}],
     ids=["one key", "unsorted keys", "special characters"],
 )
+@pytest.mark.quick
 async def test_it_is_written_to_a_claim_with_parameters_that_draplugin_has_created(
     prepared, driver, client, caplog, parameters
 ):

@@ -183,6 +183,7 @@ def test_a_program_keeps_its_device_and_its_effects_over_a_sleep(bench, model, p
     assert not any(any(shown_by([report]).motors) for report in pad.outputs)
 
 
+@pytest.mark.quick
 def test_a_program_that_opens_the_device_does_not_wait_for_the_next_repetition(
     model, pad, state, monkeypatch
 ):

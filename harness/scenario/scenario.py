@@ -374,7 +374,10 @@ class Scenario:
         return lines
 
     def cdi_spec(self) -> Mapping[str, Any]:
-        """Return the content of the only CDI file, or else of the one with this controller."""
+        """Return the content of the CDI file of the prepared claim.
+
+        If several claims are prepared, exactly one must have this controller, and that one is used.
+        """
         paths = list(CDI.glob("bluetooth.liken.sh-*.json"))
         (path,) = (path for path in paths if len(paths) == 1 or self.name in path.read_text())
         spec: Mapping[str, Any] = json.loads(path.read_text())

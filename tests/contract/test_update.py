@@ -221,7 +221,7 @@ async def test_a_rollback_under_a_pod_with_hidraw_evicts_it_and_harms_no_other_c
 async def test_a_rollback_to_a_relay_without_rumble_ends_the_mirror_and_evicts_its_pod(
     gamepad: Scenario, node_in_guest: Node, earlier: tuple[Path, Path], updated: tuple[Path, Path]
 ) -> None:
-    """That relay would never answer an upload, and so block the game."""
+    """A relay without rumble would never answer when a game uploads an effect, blocking it."""
     if has_rumble(earlier):
         pytest.skip("needs a release without rumble: ./dev nox -s update-test -- 9ec6a35")
     await asyncio.to_thread(install, node_in_guest, *updated)

@@ -159,6 +159,11 @@ def peripheral_object(deleting: bool = False, **spec: Any) -> Object:
     return {"metadata": metadata, "spec": {"trusted": True, **spec}}
 
 
+def paired_peripheral() -> Object:
+    """The pad's Peripheral once its status shows the pairing."""
+    return peripheral_object() | {"status": {"pairedAt": "2027-01-15T08:00:00Z"}}
+
+
 def request_object(
     device: str = "",
     adapter: str = RADIO.dashes,
@@ -244,6 +249,7 @@ class Build:
     prepared_claim = staticmethod(prepared_claim)
     adapter_object = staticmethod(adapter_object)
     peripheral_object = staticmethod(peripheral_object)
+    paired_peripheral = staticmethod(paired_peripheral)
     request_object = staticmethod(request_object)
     recorded_approval = staticmethod(recorded_approval)
     cluster = staticmethod(cluster)

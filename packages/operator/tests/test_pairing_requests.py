@@ -650,7 +650,9 @@ def test_how_a_request_ends(
     request, bond = open_request(build, device, closes=closes), build.stored()
     world = build.world(
         device=build.pad(bonded="paired" in window),
-        cluster=build.cluster(requests=[request], bonds=[bond]),
+        cluster=build.cluster(
+            requests=[request], bonds=[bond], peripherals=[build.paired_peripheral()]
+        ),
         windows=build.window(**window),
         bond_files={(RADIO, PAD): bond.files},
     )
@@ -671,7 +673,9 @@ def test_a_bond_made_before_the_operator_was_killed_counts_for_its_request(build
     request, bond = open_request(build, PAD.colons, peripheral=PAD.dashes), build.stored()
     world = build.world(
         device=build.pad(),
-        cluster=build.cluster(requests=[request], bonds=[bond]),
+        cluster=build.cluster(
+            requests=[request], bonds=[bond], peripherals=[build.paired_peripheral()]
+        ),
         bond_files={(RADIO, PAD): bond.files},
     )
     assert short(status_of(world))[:2] == ("Paired", "Paired")
@@ -750,6 +754,26 @@ def test_a_request_is_not_paired_before_its_bond_is_saved(
     status = status_of(world)
     assert short(status)[:2] == ("Open", "SavingBond")
     assert status.peripheral == "a0-ab-51-33-b7-12"
+
+
+@pytest.mark.parametrize(
+    ("shown", "expected"),
+    [({}, ("Open", "SavingBond")), ({"pairedAt": EARLIER}, ("Paired", "Paired"))],
+)
+def test_a_request_ends_only_when_the_peripheral_shows_the_pairing(build, shown, expected):
+    """The request may be deleted at once, and the order of the players depends on `pairedAt`."""
+    cluster = build.cluster(
+        requests=[open_request(build, PAD.colons)],
+        peripherals=[build.peripheral_object() | {"status": shown}],
+        bonds=[build.stored(files=keys("1"))],
+    )
+    world = build.world(
+        device=build.pad(),
+        cluster=cluster,
+        windows=build.window(paired=PAD),
+        bond_files={(RADIO, PAD): keys("1")},
+    )
+    assert short(status_of(world))[:2] == expected
 
 
 # What keeps a new bond from being saved, and how the request names it.

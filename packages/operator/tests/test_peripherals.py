@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import names
+from bluetooth_operator.kinds.conditions import rfc3339
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.kinds.peripheral import LastBattery, PeripheralStatus
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
@@ -121,6 +122,30 @@ def test_the_status_has_everything_that_is_known(build: Any) -> None:
 def test_a_device_that_no_request_paired_has_no_time_of_pairing(build: Any) -> None:
     world = build.world(device=build.pad(), cluster=build.cluster(bonds=[build.stored()]))
     assert status_of(world).paired_at == ""
+
+
+EARLIER, FINISHED = "2026-05-01T10:00:00Z", "2027-01-15T07:30:00Z"
+# The status of the request, or None if it is deleted; `pairedAt` before; `pairedAt` afterwards.
+TIMES_OF_PAIRING = {
+    "a first pairing is recorded before its request ends": ({"phase": "Open"}, "", rfc3339(NOW)),
+    "the time does not follow the clock": ({"phase": "Open"}, EARLIER, EARLIER),
+    "the end of the request counts": ({"phase": "Paired", "finishedAt": FINISHED}, EARLIER, FINISHED),
+    "the time outlasts the request": (None, EARLIER, EARLIER),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("request_status", "before", "after"), TIMES_OF_PAIRING.values(), ids=TIMES_OF_PAIRING
+)
+def test_the_time_of_a_pairing(build, request_status, before, after):
+    cluster = build.cluster(
+        bonds=[build.stored()],
+        requests=[build.request_object(**request_status)] if request_status else [],
+        peripherals=[
+            build.peripheral_object() | {"status": {"pairedAt": before} if before else {}}
+        ],
+    )
+    assert status_of(build.world(device=build.pad(), cluster=cluster)).paired_at == after
 
 
 def test_the_name_that_the_device_reports_stays_beside_the_name_of_the_user(build: Any) -> None:

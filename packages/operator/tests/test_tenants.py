@@ -95,7 +95,11 @@ def test_a_pairing_completes_a_second_request_only_in_its_own_namespace(
     }
     first = build.request_object(PAD.colons, **status)
     second = build.request_object(PAD.colons, name="second", namespace=namespace, **status)
-    cluster = build.cluster(requests=[first, second], bonds=[build.stored(files=ON_DISK)])
+    cluster = build.cluster(
+        requests=[first, second],
+        bonds=[build.stored(files=ON_DISK)],
+        peripherals=[build.paired_peripheral()],
+    )
     world = build.world(device=build.pad(), cluster=cluster, bond_files={KEY: ON_DISK})
     phases = [
         action.status.phase

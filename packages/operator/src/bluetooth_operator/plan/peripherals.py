@@ -14,7 +14,7 @@ from bluezclient import Link, readable
 
 from .. import names
 from ..kinds.bond_secret import secret_name
-from ..kinds.conditions import Condition, condition, settle
+from ..kinds.conditions import Condition, condition, rfc3339, settle
 from ..kinds.peripheral import Peripheral, PeripheralStatus
 from ..kinds.reasons import Reason
 from ..kinds.resources import PAIRINGREQUESTS, PERIPHERALS
@@ -188,7 +188,7 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
     known = peripheral.status
     prepared = world.claims_on(controller.address)
     claims = tuple(sorted(str(claimed.claim) for claimed in prepared))
-    paired_at, request = _pairing(world, controller)
+    paired_at, request = _pairing(world, controller, known)
     return PeripheralStatus(
         address=controller.address.colons,
         device_name=(device.name if device else None) or known.device_name,
@@ -207,8 +207,8 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         ),
         last_connected_at=last_connected_at(world, controller),
         secret=secret_name(controller.address) if controller.stored else "",
-        paired_at=paired_at or known.paired_at,
-        request=request or known.request,
+        paired_at=paired_at,
+        request=request,
     )
 
 
@@ -224,18 +224,18 @@ def _pods(world: World, claims: tuple[str, ...], known: PeripheralStatus) -> tup
     return tuple(sorted(pods)[:MAX_PODS])
 
 
-def _pairing(world: World, controller: Controller) -> tuple[str, str]:
+def _pairing(world: World, controller: Controller, known: PeripheralStatus) -> tuple[str, str]:
     """Return when the device was last paired, and the namespace/name of its PairingRequest.
 
-    Both strings are empty unless that request still exists and has finished.
+    A first pairing is recorded as soon as its bond is saved, because the request can be deleted the
+    moment it has finished. Without that request, the values of the current status are kept.
     """
     made_for = controller.stored.request if controller.stored else None
-    pairings = (
-        (request.status.finished_at, request.metadata.key)
-        for request in world.objects.requests
-        if request.metadata.uid == made_for and request.finished
-    )
-    return next(pairings, ("", ""))
+    for request in world.objects.requests:
+        if request.metadata.uid == made_for:
+            paired_at = request.status.finished_at or known.paired_at or rfc3339(world.now)
+            return paired_at, request.metadata.key
+    return known.paired_at, known.request
 
 
 def conditions_of(

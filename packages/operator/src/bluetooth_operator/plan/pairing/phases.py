@@ -211,17 +211,22 @@ def _paired(
 ) -> _Outcome:
     """Return the next state of a request whose device has been paired.
 
-    The request stays Open until the bond is saved, and then becomes Paired. It fails if the bond
-    still cannot be saved when the window expires. It also stays Open until the other requests that
-    approved the same device have ended. They can thus recognise the pairing by this open request,
-    without comparing times.
+    The request stays Open until the bond is saved and the Peripheral shows the pairing, and then
+    becomes Paired. It fails if the bond still cannot be saved when the window expires. It also
+    stays Open until the other requests that approved the same device have ended. They can thus
+    recognise the pairing by this open request, without comparing times.
     """
     if problem := saving_problem(world, request.adapter or Address.ZERO, device):
         message = f"{device} is paired, but its bond cannot be saved: {problem}."
         if (expires_at(request) or 0) <= world.now:
             return _finish(world, status, "Failed", Reason.BOND_NOT_SAVED, message)
         return _Outcome("Open", Reason.BOND_NOT_SAVED, message, pairing=True, status=status)
-    if not _is_saved(world, request, device) or _approving_too(world, request):
+    # A finished request can be deleted at once. A Peripheral that lacks `pairedAt` by then never
+    # gets it, and would take the place of player 1 like an imported gamepad.
+    is_recorded = (
+        _is_saved(world, request, device) and world.objects.peripherals[device].status.paired_at
+    )
+    if not is_recorded or _approving_too(world, request):
         message = f"{device} is paired. Its bond is being saved."
         return _Outcome("Open", Reason.SAVING_BOND, message, pairing=True, status=status)
     message = f'{device} is paired. To see its state, run "kubectl get peripheral {device.dashes}".'

@@ -92,3 +92,27 @@ def test_a_node_is_read_again_when_udev_has_finished_with_it(
     assert (recorder.snapshots.get(NODE), recorder.delays) == (first, [_snapshots.SETTLE])
     recorder.now = _snapshots.SETTLE
     assert (recorder.snapshots.get(NODE), recorder.snapshots.take_changed()) == (expected, changed)
+
+
+WITH_RUMBLE = replace(PAD, types={21: (80,)})
+# The age of the node, what a second reading finds, and the snapshot that counts afterwards.
+SECOND_READINGS = {
+    "the driver has added rumble": (2.0, WITH_RUMBLE, WITH_RUMBLE),
+    "udev is still changing its keys": (2.0, replace(PAD, types={1: (30,)}), PAD),
+    "an old node is left alone": (UDEV_TIMEOUT, WITH_RUMBLE, PAD),
+}
+
+
+@pytest.mark.parametrize(
+    ("age", "later", "expected"), SECOND_READINGS.values(), ids=SECOND_READINGS
+)
+def test_an_unknown_node_is_read_again_in_case_it_was_incomplete(
+    recorder, monkeypatch, age, later, expected
+):
+    known = {WITH_RUMBLE.fingerprint}
+    recorder.snapshots.set_existing([NODE])
+    assert recorder.snapshots.get(NODE, known) == PAD
+    recorder.now = age
+    monkeypatch.setattr(_snapshots, "snapshot_of", lambda *_: later)
+    assert recorder.snapshots.get(NODE, known) == expected
+    assert bool(recorder.snapshots.take_changed()) == (expected != PAD)

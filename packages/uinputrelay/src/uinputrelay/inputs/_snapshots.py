@@ -68,7 +68,24 @@ class InputSnapshots:
                 self._changed.add(path)
         elif path in self._due:
             self._refresh(node)
+        if known and self._snapshots[path].fingerprint not in known:
+            self._look_for_known(node, known)
         return self._snapshots[path]
+
+    def _look_for_known(self, node: InputNode, known: Collection[str]) -> None:
+        """Read a young node again, and keep the result if it now has a known fingerprint.
+
+        The first snapshot can be incomplete, because hid-microsoft adds EV_FF after it has
+        registered the node (ms_probe). Such a node would count as another device and replace the
+        mirror that a pod is using.
+        """
+        if self.age(node) >= UDEV_TIMEOUT:
+            return
+        path = node.sysfs_path
+        found = snapshot_of(node.path, node.identity)
+        if found.fingerprint in known:
+            self._snapshots[path] = _as_first_reported(found, self._snapshots[path])
+            self._changed.add(path)
 
     def _refresh(self, node: InputNode) -> None:
         path = node.sysfs_path

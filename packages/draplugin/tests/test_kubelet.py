@@ -246,6 +246,26 @@ async def test_a_call_fails_after_its_timeout(plugin: ScriptedPlugin, kubelet_ro
             await kubelet.prepare(DRIVER, ref())
 
 
+async def remove_the_socket(kubelet: FakeKubelet) -> None:
+    (kubelet.registry_dir / f"{DRIVER}-reg.sock").unlink()
+
+
+@pytest.mark.parametrize("disconnect", [remove_the_socket, FakeKubelet.restart])
+async def test_a_call_fails_if_its_plugin_is_unregistered_before_it_answers(
+    plugin: ScriptedPlugin, kubelet_root: Path, disconnect: Callable[[FakeKubelet], Any]
+) -> None:
+    plugin.gate = asyncio.Event()
+    async with FakeKubelet(kubelet_root, timings=QUICK) as kubelet, plugin.serving():
+        await kubelet.registered(DRIVER)
+        call = asyncio.ensure_future(kubelet.prepare(DRIVER, ref()))
+        await until(lambda: plugin.prepared)
+        await disconnect(kubelet)
+        await asyncio.wait({call})
+    assert not call.cancelled()
+    with pytest.raises(PrepareFailed, match="NodePrepareResources: CANCELLED"):
+        call.result()
+
+
 async def test_a_prepared_claim_is_sent_again_only_after_a_restart(
     plugin: ScriptedPlugin, kubelet_root: Path
 ) -> None:

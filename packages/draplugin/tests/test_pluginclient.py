@@ -1,4 +1,4 @@
-"""A gRPC call that is cancelled at the moment when it ends must raise CancelledError."""
+"""A call of PluginClient raises CancelledError if its task is cancelled, and only then."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class Channel:
 
 
 async def call_once(client: PluginClient) -> None:
-    await client.get_info()
+    await client.get_info(timeout=30)
 
 
 async def watch(client: PluginClient) -> None:
@@ -68,6 +68,26 @@ async def test_a_cancellation_at_the_end_of_a_call_raises_cancelled_error(
     task.cancel()
     await asyncio.wait({task})
     assert task.cancelled()
+
+
+@pytest.mark.parametrize("call", [call_once, watch])
+@pytest.mark.parametrize("is_cancelled", [False, True])
+async def test_closing_the_client_fails_a_call_unless_its_task_is_cancelled_too(
+    kubelet_root: Path, call: Callable[[PluginClient], Any], is_cancelled: bool
+) -> None:
+    path = kubelet_root / "mute.sock"
+    connections: asyncio.Queue[asyncio.StreamWriter] = asyncio.Queue()
+    async with await asyncio.start_unix_server(lambda _, out: connections.put_nowait(out), path):
+        async with PluginClient(path) as real:
+            task = asyncio.ensure_future(call(real))
+            connection = await connections.get()
+            if is_cancelled:
+                task.cancel()
+        await asyncio.wait({task})
+        connection.close()
+    assert task.cancelled() == is_cancelled
+    if not is_cancelled:
+        assert task.exception().code() == grpc.StatusCode.CANCELLED
 
 
 @pytest.mark.parametrize("call", [call_once, watch])

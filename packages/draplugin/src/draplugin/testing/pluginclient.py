@@ -36,6 +36,7 @@ class PluginClient:
     def __init__(self, path: Path | str) -> None:
         self.path = Path(path)
         self._channel: Any = grpc.aio.insecure_channel(f"unix:{path}")
+        self._is_closed = False
 
     async def __aenter__(self) -> PluginClient:
         return self
@@ -44,7 +45,8 @@ class PluginClient:
         await self.close()
 
     async def close(self) -> None:
-        """Close the connection."""
+        """Close the connection. Calls that are still running fail with the code CANCELLED."""
+        self._is_closed = True
         await self._channel.close()
 
     async def get_info(self, timeout: float = 1.0) -> PluginInfo:
@@ -103,7 +105,7 @@ class PluginClient:
             request_serializer=health_pb2.NodeWatchResourcesRequest.SerializeToString,
             response_deserializer=health_pb2.NodeWatchResourcesResponse.FromString,
         )
-        with _cancellable():
+        with self._cancellable():
             async for reply in call(health_pb2.NodeWatchResourcesRequest()):
                 yield [_health(device) for device in reply.devices]
 
@@ -113,25 +115,39 @@ class PluginClient:
             request_serializer=type(request).SerializeToString,
             response_deserializer=reply.FromString,
         )
-        with _cancellable():
+        with self._cancellable():
             return await call(request, timeout=timeout)
 
+    @contextmanager
+    def _cancellable(self) -> Iterator[None]:
+        """Raise CancelledError if the task is cancelled, and AioRpcError if only its call ends.
 
-@contextmanager
-def _cancellable() -> Iterator[None]:
-    """Raise CancelledError if the task is cancelled at the moment when its gRPC call ends.
+        grpcio confuses the two in both directions. If the task is cancelled at the moment when its
+        call ends, grpcio raises the error of the call (grpc/aio/_call.py: `_read` in 1.51, unary
+        calls also in 1.85), and the task would continue as after a failed call. If another task
+        closes the channel, grpcio raises CancelledError in a task that nobody has cancelled.
+        """
+        task = asyncio.current_task()
+        before = task.cancelling() if task else 0
 
-    grpcio then raises the error of the call instead (grpc/aio/_call.py: `_read` in 1.51, unary
-    calls also in 1.85), and the cancelled task would continue as after a failed call.
-    """
-    task = asyncio.current_task()
-    before = task.cancelling() if task else 0
-    try:
-        yield
-    except grpc.aio.AioRpcError:
-        if task is not None and task.cancelling() > before:
-            raise asyncio.CancelledError from None
-        raise
+        def is_cancelled() -> bool:
+            return task is not None and task.cancelling() > before
+
+        try:
+            yield
+        except grpc.aio.AioRpcError:
+            if is_cancelled():
+                raise asyncio.CancelledError from None
+            raise
+        except asyncio.CancelledError:
+            if is_cancelled() or not self._is_closed:
+                raise
+            raise grpc.aio.AioRpcError(
+                grpc.StatusCode.CANCELLED,
+                grpc.aio.Metadata(),
+                grpc.aio.Metadata(),
+                details="the connection to the plugin was closed during the call",
+            ) from None
 
 
 def _claims(refs: Sequence[ClaimRef]) -> list[dra_pb2.Claim]:

@@ -126,6 +126,9 @@ class _Decoder:
     problems: list[DecodeProblem] = field(default_factory=list)
 
     def value(self, annotation: Any, value: Any, path: str) -> Any:
+        # Most values are plain strings or numbers, so they skip the slower questions below.
+        if annotation is str or annotation is int or annotation is bool:
+            return self._scalar(annotation, value, path)
         if annotation is RawJson and isinstance(value, RawJson):
             return value
         if annotation is RawJson:
@@ -346,6 +349,8 @@ def _join(path: str, name: str) -> str:
 
 def encode(value: Any) -> Any:
     """Convert a dataclass to a JSON object, without its empty fields."""
+    if type(value) in (str, int, bool):
+        return value
     if isinstance(value, RawJson):
         return value.parsed()
     if dataclasses.is_dataclass(value):
@@ -363,7 +368,10 @@ def _encode_object(value: Any) -> dict[str, Any]:
     for item in fields_of(cls).values():
         content = getattr(value, item.name)
         empty = content in ("", (), {}) or (type(content) is int and not content)
-        is_optional = type(None) in typing.get_args(item.type)
-        if content is not None and (item.required or is_optional or not empty):
+        if content is not None and (not empty or item.required or _is_optional(item.type)):
             encoded[item.json] = encode(content)
     return encoded
+
+
+def _is_optional(annotation: Any) -> bool:
+    return type(None) in typing.get_args(annotation)

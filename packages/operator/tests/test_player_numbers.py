@@ -4,10 +4,12 @@ import json
 from dataclasses import replace
 
 import pytest
+from bluetooth_operator.act.kubelet import prepare as kubelet_calls
 from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.parameters import Lights, Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.plan.claims.resource_slice import devices as published
+from bluetooth_operator.plan.controllers import descriptions
 from bluezclient import Address
 from draplugin import Allocation, Claim, ClaimRef, OpaqueConfig, PreparedClaim
 from draplugin.api import ResourceClaim, codec
@@ -61,6 +63,14 @@ async def test_only_with_the_parameter_the_pad_that_is_on_is_player_1(build, ord
     assert [device.env for device in devices] == [
         {"SDL_JOYSTICK_DEVICE": paths} if order else {}
     ] * 2
+
+
+async def test_a_claim_on_one_pad_spends_no_time_on_the_other_pads(build, monkeypatch):
+    classified = []
+    monkeypatch.setattr(descriptions, "detected_kind", lambda nodes, _: classified.append(nodes))
+    monkeypatch.setattr(kubelet_calls, "_places", lambda *_: pytest.fail("the pads were ranked"))
+    await prepare(home(build, on=HIGH), NAMED, HIGH)
+    assert len(classified) == 1
 
 
 def both_on(build, dates):

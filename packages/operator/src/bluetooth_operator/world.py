@@ -7,7 +7,7 @@ relay, and `cluster` is None until the Kubernetes objects have been listed.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import wraps
 from typing import Any, TypeVar, cast
@@ -201,17 +201,18 @@ _Function = TypeVar("_Function", bound=Callable[..., object])
 
 
 def derived(function: _Function) -> _Function:
-    """Decorate a function whose only argument is a `World`, so that it caches its result.
+    """Decorate a function whose first argument is a `World`, so that it caches its result.
 
     A World is the immutable state that the operator has observed at one instant. The function runs
-    once for each World.
+    once for each World and each combination of its other arguments, which must be hashable.
     """
 
     @wraps(function)
-    def once(world: World) -> object:
-        if function not in world._derived:
-            world._derived[function] = function(world)
-        return world._derived[function]
+    def once(world: World, *arguments: Hashable) -> object:
+        key = function, arguments
+        if key not in world._derived:
+            world._derived[key] = function(world, *arguments)
+        return world._derived[key]
 
     return cast("_Function", once)
 

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 import inputid
 from uinputrelay import Snapshot
 
-from .input_kind import GAMEPAD
+from .input_kind import GAMEPAD, udev_classes
 
 
 def node_classes(snapshot: Snapshot, kind: str) -> frozenset[str]:
@@ -22,7 +22,7 @@ def node_classes(snapshot: Snapshot, kind: str) -> frozenset[str]:
     `kind` is the kind of the whole device. If it is "gamepad", a node with the buttons and a stick
     of a gamepad is also a `joystick`, even if udev would not say so.
     """
-    classes = frozenset(inputid.classes(snapshot.capabilities))
+    classes = udev_classes(snapshot.capabilities)
     return classes | {"joystick"} if kind == GAMEPAD and snapshot.has_gamepad_controls else classes
 
 

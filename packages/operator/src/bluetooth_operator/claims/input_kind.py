@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence, Set
+from functools import lru_cache
 
 import inputid
 from bluezclient import DeviceDescription, classify
@@ -40,6 +41,13 @@ _NAME_OF_GAMEPAD = re.compile("game ?pad|joy ?pad|joystick|game ?controller", re
 _NAME_OF_OTHERS = re.compile("keyboard|remote", re.IGNORECASE)
 
 
+# Each pass and each prepare call asks about the same few input nodes many times.
+@lru_cache(maxsize=256)
+def udev_classes(capabilities: inputid.Capabilities) -> frozenset[str]:
+    """Return the classes that udev's rules give an input node, such as "joystick"."""
+    return frozenset(inputid.classes(capabilities))
+
+
 def detected_kind(snapshots: Sequence[Snapshot], device: DeviceDescription) -> str:
     """Return the kind of an input device, such as "gamepad", from its controls and description.
 
@@ -47,7 +55,7 @@ def detected_kind(snapshots: Sequence[Snapshot], device: DeviceDescription) -> s
     """
     if not snapshots:
         return ""
-    classes = {name for snapshot in snapshots for name in inputid.classes(snapshot.capabilities)}
+    classes = {name for snapshot in snapshots for name in udev_classes(snapshot.capabilities)}
     if _is_gamepad(snapshots, classes, device):
         return GAMEPAD
     if "audioSink" in classify.profile_flags(device.uuids):
@@ -83,7 +91,7 @@ def _is_gamepad(
 def _has_game_buttons(snapshot: Snapshot) -> bool:
     """Return whether a node has the buttons of a gamepad, a wheel or a flight stick."""
     buttons = _GAME_BUTTONS.intersection(snapshot.codes(codes.EV_KEY))
-    is_joystick = "joystick" in inputid.classes(snapshot.capabilities)
+    is_joystick = "joystick" in udev_classes(snapshot.capabilities)
     return snapshot.has_gamepad_controls or (is_joystick and len(buttons) > 1)
 
 

@@ -28,6 +28,8 @@ def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Cl
 
     def key(allocation: Allocation) -> tuple[int, int]:
         request = requests.index(allocation.request)
+        if requests.count(allocation.request) == 1:
+            return request, 0
         if allocation.device.endswith(MEDIA_SUFFIX):  # a media bus takes no parameters
             return request, 0
         ranked = [*ranking(parameters_for(claim, allocation, Parameters).order), allocation.device]

@@ -20,19 +20,17 @@ def description_of(controller: Controller) -> DeviceDescription:
     return DeviceDescription()
 
 
-def input_kind_of(world: World, address: Address) -> str:
+@derived
+def input_kind_of(world: World, address: Address, /) -> str:
     """Return the input kind of a controller, such as "gamepad"; empty if it is unknown."""
-    return _input_kinds(world).get(address, "")
+    # Only this controller is classified, because the kubelet waits for that in each prepare call.
+    found = (controller for controller in controllers(world) if controller.address == address)
+    return next((_input_kind(world, controller) for controller in found), "")
 
 
 def classes_of(world: World, controller: Controller) -> tuple[str, ...]:
     """Return the input classes of a controller, such as "joystick", from its input nodes."""
     return input_classes(snapshots_of(world, controller), input_kind_of(world, controller.address))
-
-
-@derived
-def _input_kinds(world: World) -> dict[Address, str]:
-    return {controller.address: _input_kind(world, controller) for controller in controllers(world)}
 
 
 def _input_kind(world: World, controller: Controller) -> str:

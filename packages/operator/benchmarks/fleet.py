@@ -28,6 +28,7 @@ from draplugin.testing import FakeKubelet
 from uinputrelay.daemon import Daemon
 
 from harness.cluster.controlplane import ControlPlane, start
+from harness.cpu_time import cpu_nanoseconds
 from harness.scenario import load
 from harness.scenario.system import NAMESPACE, account_token, install
 
@@ -108,8 +109,7 @@ async def node(plane: ControlPlane, api: Api, port: int = 0) -> AsyncIterator[No
 
 
 def cpu_seconds(pid: int) -> float:
-    threads = Path(f"/proc/{pid}/task").glob("*/schedstat")
-    return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
+    return cpu_nanoseconds(pid) / 1e9
 
 
 async def measure(plane: ControlPlane, api: Api, is_leader: bool) -> Cost:

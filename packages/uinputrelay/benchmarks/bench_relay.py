@@ -31,6 +31,8 @@ from uinputrelay.inputs._ownership import Selection
 from uinputrelay.mirrors._spec import mirror_spec
 from uinputrelay.mirrors._uinput import Mirror
 
+from harness.cpu_time import cpu_nanoseconds
+
 RATES = (1000, 8000)  # events/s; a frame has four
 SECONDS = 2
 ROUNDS = 7  # on a busy host the result of a single round can be wrong by half
@@ -179,9 +181,8 @@ def _measure_disturbed(program: Path, name: str, relay: Relay) -> Run:
 
 
 def _cpu(pid: int) -> int:
-    """Return the CPU time of a process in ns (Documentation/scheduler/sched-stats.rst)."""
-    threads = Path(f"/proc/{pid}/task").glob("*/schedstat") if pid else ()
-    return sum(int(thread.read_text().split()[0]) for thread in threads)
+    """Return the CPU time of a process in ns, or 0 for the path without a relay."""
+    return cpu_nanoseconds(pid) if pid else 0
 
 
 def _print(title: str, rounds: Sequence[Mapping[str, Run]]) -> None:

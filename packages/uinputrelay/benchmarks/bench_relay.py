@@ -207,7 +207,10 @@ def _verdict(rounds: Sequence[Mapping[str, Run]]) -> str:
 
 
 def _added(rounds: Sequence[Mapping[str, Run]], name: str, percentile: str) -> tuple[float, float]:
-    """Return the latency (ns) beyond that of reading the source directly, here and in C."""
+    """Return the delay that the named relay adds, and the delay that the relay in C adds.
+
+    Both are in nanoseconds, and are compared with reading the source device without a relay.
+    """
     latency, in_c = (
         median(
             getattr(runs[relay], percentile) - getattr(runs["direct"], percentile)

@@ -120,12 +120,16 @@ class PluginClient:
 
     @contextmanager
     def _cancellable(self) -> Iterator[None]:
-        """Raise CancelledError if the task is cancelled, and AioRpcError if only its call ends.
+        """Make a gRPC call raise CancelledError only if its task is cancelled.
 
-        grpcio confuses the two in both directions. If the task is cancelled at the moment when its
-        call ends, grpcio raises the error of the call (grpc/aio/_call.py: `_read` in 1.51, unary
-        calls also in 1.85), and the task would continue as after a failed call. If another task
-        closes the channel, grpcio raises CancelledError in a task that nobody has cancelled.
+        grpcio raises the wrong exception in two cases, which this corrects.
+
+        If the task is cancelled at the moment when its call ends, grpcio raises the error of the
+        call (grpc/aio/_call.py: `_read` in 1.51, unary calls also in 1.85). The task would then
+        continue as after a failed call.
+
+        If another task closes the channel, grpcio raises CancelledError in a task that nobody has
+        cancelled. That task gets an AioRpcError instead.
         """
         task = asyncio.current_task()
         before = task.cancelling() if task else 0

@@ -391,7 +391,7 @@ def _run_until_stopped(engine: Engine, desired: DesiredState, *, print_path: boo
 
 
 def _status(options: argparse.Namespace) -> int:
-    observed = asyncio.run(asyncio.wait_for(_read_state(options.socket), RESPONSE_TIMEOUT))
+    observed = asyncio.run(_read_state_in_time(options.socket))
     if options.json:
         print(json.dumps(observed.to_mapping(), separators=(",", ":")))
         return 0
@@ -421,6 +421,12 @@ def _describe(node: NodeState) -> str:
     if node.error:
         parts.append(f"error: {node.error}")
     return ", ".join(parts)
+
+
+async def _read_state_in_time(path: str) -> Observed:
+    """Return the state of a relay. Raises TimeoutError if the relay does not send it."""
+    async with asyncio.timeout(RESPONSE_TIMEOUT):
+        return await _read_state(path)
 
 
 async def _read_state(path: str) -> Observed:

@@ -10,6 +10,7 @@ from types import TracebackType
 
 from . import protocol
 from ._deprecated import with_old_names
+from ._tasks import cancel_and_wait
 from .model import DesiredState, Observed
 
 _log = logging.getLogger(__name__)
@@ -71,9 +72,7 @@ class Client:
         trace: TracebackType | None,
     ) -> None:
         if self._task is not None:
-            self._task.cancel()
-            with suppress(asyncio.CancelledError):
-                await self._task
+            await cancel_and_wait(self._task)
 
     async def __aiter__(self) -> AsyncIterator[Observed | None]:
         while True:
@@ -116,10 +115,9 @@ class Client:
         except (OSError, protocol.MessageError, asyncio.LimitOverrunError) as error:
             _log.warning("relay at %s: %s", self.path, error)
         finally:
-            sending.cancel()
-            with suppress(asyncio.CancelledError, OSError):
-                await sending
             writer.close()
+            with suppress(OSError):
+                await cancel_and_wait(sending)
 
     async def _send(self, writer: asyncio.StreamWriter) -> None:
         """Send each new desired state, and a ping after PING_INTERVAL without a new state."""

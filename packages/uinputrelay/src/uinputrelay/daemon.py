@@ -20,6 +20,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from . import protocol
+from ._tasks import cancel_and_wait
 from .engine import Engine
 from .model import Observed
 
@@ -153,11 +154,10 @@ class Daemon:
         except OSError:  # the peer has disconnected
             pass
         finally:
-            if sending is not None:
-                sending.cancel()
-                with suppress(asyncio.CancelledError, OSError):
-                    await sending
             self._remove(connection)
+            if sending is not None:
+                with suppress(OSError):
+                    await cancel_and_wait(sending)
 
     def _check_user(self, writer: asyncio.StreamWriter) -> None:
         uid = peer_uid(writer.get_extra_info("socket"))

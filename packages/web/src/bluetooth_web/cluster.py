@@ -93,7 +93,8 @@ class Cluster:
     async def changed(self, timeout: float) -> None:
         """Wait until any cached object changes, or until `timeout` seconds have passed."""
         with suppress(TimeoutError):
-            await asyncio.wait_for(self._changed.wait(), timeout)
+            async with asyncio.timeout(timeout):
+                await self._changed.wait()
 
     async def until(self, is_reached: Callable[[], object]) -> None:
         """Wait until `is_reached()` is true, but at most two seconds. A timeout raises nothing.
@@ -120,7 +121,8 @@ class Cluster:
         while True:
             await asyncio.sleep(_HEALTH_CHECK_INTERVAL)
             try:
-                await asyncio.wait_for(self.api.server_version(), _HEALTH_CHECK_INTERVAL)
+                async with asyncio.timeout(_HEALTH_CHECK_INTERVAL):
+                    await self.api.server_version()
             except (ApiError, TimeoutError):
                 self._is_silent = True
                 continue

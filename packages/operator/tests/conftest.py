@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import random
 from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -331,6 +332,12 @@ class Build:
 def build() -> Build:
     """The builders."""
     return Build()
+
+
+@pytest.fixture
+def longest_waits(monkeypatch):
+    """Each back-off chooses the longest of its random waits."""
+    monkeypatch.setattr(random.Random, "uniform", lambda _, shortest, longest: longest)
 
 
 @pytest.fixture

@@ -374,3 +374,18 @@ async def test_one_of_two_radios_that_appear_together_with_one_address_is_served
     (served,) = {found["status"]["node"] for found in versions if "status" in found}
     assert len(versions) <= 4
     assert [n.name for n in (s.home, s.other) if is_powered(n, radio)] == [served]
+
+
+@pytest.mark.parametrize("absent", [10, 22, 45])
+async def test_an_open_request_searches_again_as_soon_as_its_radio_is_back(
+    story, longest_waits, absent
+):
+    s = await story()
+    s.fleet.request(s.radio, None, seconds=180)
+    await asyncio.sleep(5)
+    s.fleet.move(s.radio, None)
+    await asyncio.sleep(absent)
+    s.fleet.move(s.radio, s.home)
+    await asyncio.sleep(2)
+    bluetoothd = s.home.bluetoothd
+    assert bluetoothd.objects[bluetoothd.path_of(s.radio)]["org.bluez.Adapter1"]["Discovering"]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import random
 from collections.abc import Callable
 from itertools import pairwise
 from types import SimpleNamespace
@@ -91,12 +90,6 @@ async def test_a_pass_that_fails_is_logged_and_repeated(
     passes = Passes(world)
     assert await passes.run(70, 20.0) == [0, 20.05]
     assert "a source failed" in caplog.text
-
-
-@pytest.fixture
-def longest_waits(monkeypatch):
-    """Each back-off chooses the longest of its random waits."""
-    monkeypatch.setattr(random.Random, "uniform", lambda _, shortest, longest: longest)
 
 
 async def test_a_service_that_fails_or_ends_is_started_again(longest_waits) -> None:

@@ -308,16 +308,17 @@ async def test_a_window_that_is_no_longer_desired_stops_listening(
     assert fake_bluez.objects[HCI0]["org.bluez.Adapter1"]["Discovering"] is False
 
 
-async def test_a_window_without_its_radio_is_opened_when_the_radio_is_back(
-    windows: PairingWindows, client: Client, fake_bluez: FakeBluez
+@pytest.mark.parametrize("absent", [10, 22, 300])
+async def test_a_window_without_its_radio_is_tried_again_at_least_every_twenty_seconds(
+    windows: PairingWindows, client: Client, fake_bluez: FakeBluez, longest_waits, absent: int
 ) -> None:
     fake_bluez.unplug(HCI0)
     await client.until(lambda state: not state.adapters, 1)
     windows.set_desired([OPEN])
-    await asyncio.sleep(10)
+    await asyncio.sleep(absent)
     fake_bluez.add_adapter(RADIO)
-    fake_bluez.peers.append(Peer(PAD))
-    await asyncio.sleep(10)
+    fake_bluez.peers.append(Peer(PAD, seen_after=0.5))
+    await asyncio.sleep(20.5)
     assert [seen.address for seen in windows.states()["uid-1"].seen] == [PAD]
 
 

@@ -8,6 +8,7 @@ from harness.vm import IN_GUEST
 
 pytest_plugins: list[str] = [
     "harness.tiers",
+    "harness.random_waits",
     "harness.vm.plugin",
     "harness.cluster.plugin",
     "harness.scenario.guest_programs",

@@ -26,6 +26,7 @@ from bluezclient._connection import reconnect
 from bluezclient.storage import KernelAdapter
 from bluezclient.testing import LoopbackBroker
 from draplugin.driver.claimservice import ClaimService
+from draplugin.driver.slices import _cleanup
 from draplugin.kube import SECRETS, Api, reflector
 
 from .bluetoothd import Bluetoothd
@@ -120,8 +121,9 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
     def open_bus(_: object, **keywords: Any) -> Any:
         return open_client(connect=PROCESS.get().connect_bus, **keywords)
 
-    # Reflectors spread their requests at random, and a walk has to be repeatable.
+    # Reflectors and the cleanup of slices wait for random times, and a walk has to be repeatable.
     patch.setattr(reflector, "random", SimpleNamespace(Random=lambda: random.Random(now())))
+    patch.setattr(_cleanup, "random", SimpleNamespace(uniform=_uniform_for_node))
     patch.setattr(Api, "connect", connect_api)
     patch.setattr(run, "Client", SimpleNamespace(open=open_bus))
     patch.setattr(components, "Plugin", _Plugin)
@@ -138,6 +140,11 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(Path, "write_text", write)
     patch.setattr(os, "statvfs", statvfs)
     patch.setattr(os, "fsync", lambda _: None)
+
+
+def _uniform_for_node(lowest: float, highest: float) -> float:
+    """Return a number that differs between nodes, even if they start at the same time."""
+    return random.Random(f"{PROCESS.get().node.name} {now()}").uniform(lowest, highest)
 
 
 def _kernel_adapters() -> list[KernelAdapter]:

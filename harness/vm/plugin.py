@@ -289,9 +289,14 @@ class HostSession:
         """Wait in a thread until the guest's pytest has ended, and then close the receiver."""
         try:
             self._pytest_result = running.wait()
-            pipe.wait(30)  # the last reports may still be in the pipe
         except machines.GuestDiedError as error:
             self._error = error
+        # The last reports may still be on their way, even if the guest has died. Without them, a
+        # test that has passed would get the blame for the death.
+        try:
+            pipe.wait(30)
+        except machines.GuestDiedError as error:
+            self._error = self._error or error
         self._receiver.close()
 
     def _report_without_result(self, item: pytest.Item) -> pytest.TestReport:

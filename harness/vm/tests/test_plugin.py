@@ -33,13 +33,17 @@ class Program:
             argv, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
         )
         self.output = b""
-        self.thread = threading.Thread(target=self.pump, args=(sink,))
+        self.awaited = threading.Event()
+        self.thread = threading.Thread(target=self.pump, args=(sink,), daemon=True)
         self.thread.start()
     def pump(self, sink):
+        if os.environ.get("LATE_OUTPUT"):  # as late as a busy host can deliver it
+            self.awaited.wait()
         while chunk := self.process.stdout.read1():
             self.output += chunk
             sink("stdout", chunk)
     def wait(self, timeout=None):
+        self.awaited.set()
         status = self.process.wait(timeout)
         self.thread.join()
         self.process.stdout.close()
@@ -184,9 +188,11 @@ def test_the_option_lab_root_selects_the_root_file_system(
 
 
 @pytest.mark.timeout(60)
+@pytest.mark.parametrize("late", ["", "1"], ids=["reports at once", "reports after the death"])
 def test_if_the_guest_dies_the_running_test_fails_and_the_others_are_skipped(
-    run: pytest.Pytester,
+    run: pytest.Pytester, monkeypatch: pytest.MonkeyPatch, late: str
 ) -> None:
+    monkeypatch.setenv("LATE_OUTPUT", late)
     run.makepyfile(DYING)
     result = run.runpytest_subprocess("-rs")
     result.assert_outcomes(passed=1, failed=1, skipped=1)

@@ -19,6 +19,7 @@ from harness.vm.recipe import RECIPES
 
 pytest_plugins = ["harness.tiers", "harness.vm.plugin"]
 HERE = Path(__file__).parent
+DIED = threading.Event()
 reports.PIPE = str(HERE / "pipe")
 machines.REPOSITORY = HERE
 guest_pytest.compile_repository = lambda tree, tests: None
@@ -48,6 +49,8 @@ class Program:
         self.thread.join()
         self.process.stdout.close()
         if status == 99:
+            DIED.set()
+        if DIED.is_set():  # a real guest takes all its programs with it
             raise machines.GuestDiedError("the guest exited", "Kernel panic - not syncing", HERE)
         return machines.CompletedProgram(tuple(self.argv), status, self.output.decode(), "")
 

@@ -8,6 +8,8 @@ from kubectl_bluetooth.__main__ import parser
 
 from tools.compatibility import commands, listing
 
+from .conftest import VERSIONS
+
 HERE = Path(__file__).parent
 PLUGIN = commands._subcommands(parser())
 
@@ -37,9 +39,11 @@ def meaning(command, start, flags):
     return [start] if start in flags else [flag for flag in flags if flag.startswith(start)]
 
 
-def test_each_abbreviation_of_the_newest_release_still_means_the_same_flag():
+# An abbreviation that is ambiguous in 0.4.0 can still have a meaning from 0.3.0.
+@pytest.mark.parametrize("release", [version for version in VERSIONS if version != "0.2.0"])
+def test_each_abbreviation_of_a_release_still_means_the_same_flag(release):
     today = flags_by_command(commands.commands(HERE.parents[1]))
-    released = flags_by_command(listing.read(HERE / "0.3.0/api.txt").promised)
+    released = flags_by_command(listing.read(HERE / release / "api.txt").promised)
     assert "--player" in released["kubectl-bluetooth claim"]
     changed = [
         f"{command} {start} meant {flag}"

@@ -239,6 +239,7 @@ DIGESTS = {
     "9ec6a35": ("desired_digest", "264cde40b319470b"),
     "0.2.0": ("desired_digest", "264cde40b319470b"),
     "0.3.0": ("desired_digest", "264cde40b319470b"),
+    "0.4.0": ("desired_digest", "264cde40b319470b"),
 }
 
 

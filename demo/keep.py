@@ -92,6 +92,7 @@ def _remove_product(demo: Demo) -> None:
     # The pods are first, because a controller that a pod holds is not unpaired.
     for objects in (
         ("deployments,daemonsets,statefulsets,jobs,pods,resourceclaims,pairingrequests", *of_users),
+        ("resourceclaimtemplates", *of_users),
         ("peripherals", "--all"),
         ("--filename=deploy/install.yaml",),
         ("pods", "--all", "--all-namespaces"),

@@ -6,9 +6,6 @@ import time
 
 import yaml
 
-# The guest prints this when the story has succeeded. It is one byte, so it arrives in one piece.
-END_OF_STORY = b"\x1e"
-
 
 class StepPrinter:
     """Prints steps with the time since the start and the objects that prove them.

@@ -395,13 +395,14 @@ def _run(command: list[str], timeout: float = 60.0) -> None:
 
 
 def main() -> int:
-    """Run a node until SIGTERM or SIGINT. Prints `ready NAME` when the node is Ready."""
+    """Run a node until SIGTERM or SIGINT, and print its progress unless `--quiet` is given."""
+    log: Log = (lambda _: None) if "--quiet" in sys.argv[1:] else to_stderr
     stopped = threading.Event()
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: stopped.set())
     try:
-        with start() as node:
-            print(f"ready {node.name}", flush=True)
+        with start(log=log) as node:
+            log(f"ready {node.name}")
             while not stopped.wait(1.0):
                 node.check()
     except (NodeError, ComponentDiedError) as error:

@@ -34,10 +34,15 @@ _ROLLOUT_SECONDS = 400.0
 
 def install(node: Node, product: Path = PRODUCT, crds: Path = CRDS) -> None:
     """Install the product as deploy/README.md says, and wait for the rollout of both DaemonSets."""
+    apply(node, product, crds)
+    wait_until_rolled_out(node)
+
+
+def apply(node: Node, product: Path = PRODUCT, crds: Path = CRDS) -> None:
+    """Label the node and apply the manifests, without waiting for the pods."""
     node.kubectl("label", "node", node.name, RADIO_LABEL, "--overwrite")
     files = [f"--filename={path}" for path in (crds, product, DEVICE_CLASS)]
     node.kubectl("apply", "--server-side", *files, timeout=120)
-    wait_until_rolled_out(node)
 
 
 def wait_until_rolled_out(node: Node) -> None:

@@ -6,6 +6,7 @@ import asyncio
 import os
 import re
 import sys
+import tempfile
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
@@ -34,6 +35,8 @@ class Plugin:
             **os.environ,
             "PATH": os.pathsep.join(map(str, (folder, node.folders.binaries, os.environ["PATH"]))),
             "HOME": str(folder),
+            # HOME is shared with the host, and each of kubectl's many small files is slow there.
+            "KUBECACHEDIR": str(Path(tempfile.gettempdir(), "kubectl-cache")),
             "KUBECONFIG": str(node.kubeconfig),
         }
 

@@ -93,7 +93,8 @@ async def adapter(product: Installation, client: Api) -> str:
         of_node = (item for item in adapters if item.get("status", {}).get("node") == product.node)
         return [item["metadata"]["name"] for item in of_node]
 
-    (name,) = await until("one Adapter", read_names, bool, logs=product.logs)
+    # The time includes the start of the operator's pod, if the module has not waited for it.
+    (name,) = await until("one Adapter", read_names, bool, logs=product.logs, seconds=400)
     return name
 
 

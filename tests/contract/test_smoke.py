@@ -11,6 +11,7 @@ import yaml
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from draplugin.kube import PODS, SECRETS, Object
 
+from harness.scenario import installation
 from harness.scenario.installation import OPERATOR, RELAY, Installation
 from harness.scenario.plugin import Plugin
 from harness.scenario.scenario import DOMAIN, Scenario
@@ -24,6 +25,18 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(900),
 ]
+
+
+@pytest.fixture(scope="module")
+def installed(node_in_guest, dongle):
+    """The manifests are applied. The last test, and not this fixture, waits for the rollout.
+
+    A kubelet that has just started delays the first run of each probe by a random part of its
+    period (pkg/kubelet/prober/worker.go). The pods then work up to two minutes before they are ready.
+    """
+    installation.apply(node_in_guest)
+    yield
+    installation.uninstall(node_in_guest)
 
 
 @pytest.fixture(scope="module")
@@ -45,6 +58,7 @@ async def player(stage: Stage, the_gamepad: Scenario, plugin: Plugin, claim: Obj
 
     async def pair(scenario: Scenario) -> None:
         await stage.without_pods()
+        await scenario.wait_for_adapter()
         claim.update(yaml.safe_load(await plugin.pair(scenario)))
 
     await stage.connected(the_gamepad, pair)
@@ -124,3 +138,9 @@ async def test_unpairing_evicts_the_pod_and_deletes_the_keys_and_the_device(
     secret = f"bluetooth-bond-{player.name}"
     await player.wait_until_gone("the Secret is gone", SECRETS, secret, NAMESPACE)
     await player.wait_for_device("the device is gone from the slice", lambda device: not device)
+
+
+async def test_both_daemonsets_become_ready(product: Installation, node_in_guest) -> None:
+    await asyncio.to_thread(installation.wait_until_rolled_out, node_in_guest)
+    pods = [*await product.pods(OPERATOR), *await product.pods(RELAY)]
+    assert [installation.is_ready(pod) for pod in pods] == [True, True]

@@ -29,7 +29,9 @@ def files(path: Path) -> list[Path]:
 
 def documents(path: Path) -> list[Manifest]:
     """Return the YAML documents of one file."""
-    return [document for document in yaml.safe_load_all(path.read_text()) if document is not None]
+    # PyYAML's loader in C is ten times as fast, and hundreds of tests read the manifests.
+    parsed = yaml.load_all(path.read_text(), yaml.CSafeLoader)
+    return [document for document in parsed if document is not None]
 
 
 def objects(path: Path) -> Iterator[Manifest]:

@@ -25,9 +25,17 @@ class Samples:
         return json.loads((self.folder / f"{name}.json").read_bytes())
 
 
+@pytest.fixture(scope="session")
+def samples_of_today(tmp_path_factory) -> Path:
+    """The folder with the samples that today's code has written. Only for copying."""
+    folder = tmp_path_factory.mktemp("today")
+    samples.write(folder)
+    return folder
+
+
 @pytest.fixture
-def written_today(tmp_path) -> Samples:
-    samples.write(tmp_path)
+def written_today(samples_of_today, tmp_path) -> Samples:
+    shutil.copytree(samples_of_today, tmp_path, dirs_exist_ok=True)
     return Samples(tmp_path)
 
 

@@ -80,27 +80,25 @@ class Data:
         return DesiredState((pad,), (ReservedNumber(13, 73, PAD.colons, FINGERPRINT),))
 
 
-def _data(release: str, folder: Path) -> Data:
-    if release == "today":
-        samples.write(folder)
-    else:
-        shutil.copytree(HERE / release / "data", folder, dirs_exist_ok=True)
+def _data(release: str, folder: Path, samples_of_today: Path) -> Data:
+    source = samples_of_today if release == "today" else HERE / release / "data"
+    shutil.copytree(source, folder, dirs_exist_ok=True)
     return Data(folder, release)
 
 
 @pytest.fixture(params=[*RELEASES, "today"])
-def data(request, tmp_path) -> Data:
-    return _data(request.param, tmp_path)
+def data(request, tmp_path, samples_of_today) -> Data:
+    return _data(request.param, tmp_path, samples_of_today)
 
 
 @pytest.fixture(params=[*(name for name in RELEASES if name != "beb849b"), "today"])
-def since_format_2(request, tmp_path) -> Data:
-    return _data(request.param, tmp_path)
+def since_format_2(request, tmp_path, samples_of_today) -> Data:
+    return _data(request.param, tmp_path, samples_of_today)
 
 
 @pytest.fixture
-def today(tmp_path) -> Data:
-    return _data("today", tmp_path)
+def today(tmp_path, samples_of_today) -> Data:
+    return _data("today", tmp_path, samples_of_today)
 
 
 def world_with(store: cdi.Store, **mirror):

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator
+from functools import cache
 from itertools import accumulate
 
 from .python_names import public_modules
@@ -44,10 +45,15 @@ def objection(path: str, exports: Collection[str], pages: Iterable[str]) -> str:
     for depth, module in enumerate(accumulate(parts, "{}.{}".format), 1):
         words = parts[depth:]
         if f"{module}:{''.join(words[:1])}" in exports:
-            shown = (" ".join(_CODE.findall(page)) for page in pages)
+            shown = map(_code_of, pages)
             is_shown = any(all(_has(code, word) for word in words or [path]) for code in shown)
             return "" if is_shown else "no page of the manual shows it"
     return "no `__all__` has it or its class"
+
+
+@cache
+def _code_of(page: str) -> str:
+    return " ".join(_CODE.findall(page))
 
 
 def _has(code: str, word: str) -> bool:

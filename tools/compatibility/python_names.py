@@ -68,6 +68,7 @@ def resolve(path: str) -> Any:
     return module
 
 
+@cache
 def _import(path: str) -> ModuleType | None:
     try:
         return importlib.import_module(path)
@@ -132,12 +133,14 @@ def _members(owner: type) -> frozenset[str]:
     names: set[str] = set()
     for base in owner.__mro__:
         if base.__module__.partition(".")[0] in LIBRARIES:
-            names |= {*vars(base), *inspect.get_annotations(base), *_assigned_to_self(base)}
+            names |= {*vars(base), *inspect.get_annotations(base)}
+            names |= _assigned_to_self(base.__module__, base.__name__)
     return frozenset(name for name in names if not name.startswith("_") or name in _PROTOCOLS)
 
 
-def _assigned_to_self(owner: type) -> set[str]:
-    trees = _classes(owner.__module__).get(owner.__name__, ())
+@cache
+def _assigned_to_self(module: str, name: str) -> set[str]:
+    trees = _classes(module).get(name, ())
     return {
         node.attr
         for tree in trees

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 
 from harness.vm import IN_GUEST
 
 pytest_plugins: list[str] = [
     "harness.tiers",
+    "harness.collection",
+    "harness.seeds",
     "harness.random_waits",
     "harness.vm.plugin",
     "harness.cluster.plugin",
@@ -23,6 +26,10 @@ if not IN_GUEST:
     hypothesis.settings.register_profile(
         "repository",
         deadline=None,
+        # Hypothesis sets this in CI, and then ignores the seed of harness/seeds.py.
+        derandomize=False,
+        # Otherwise a run would first repeat the examples that failed in earlier runs.
+        database=None,
         print_blob=True,
         suppress_health_check=[hypothesis.HealthCheck.too_slow],
     )
@@ -32,3 +39,14 @@ if not IN_GUEST:
 def pytest_configure() -> None:
     """Keep looptime from creating an event loop for synchronous tests, which would stay open."""
     asyncio.set_event_loop(None)
+
+
+def pytest_collection() -> None:
+    """Pause the garbage collector, because nearly all that the imports create stays in use."""
+    gc.disable()
+
+
+def pytest_collection_finish() -> None:
+    """Start the garbage collector again, and let it ignore the imported modules and the tests."""
+    gc.freeze()
+    gc.enable()

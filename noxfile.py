@@ -52,8 +52,8 @@ SHARED = ROOT / ".nox" / "shared"
 DEPTRY_IGNORES = "DEP002=pytest-asyncio|pytest-timeout"
 UNIT = "not lab and not api and not cluster and not vm and not oracles and not images and not long"
 SLOWEST = ("--durations=20", "--durations-min=5")
-# The unit tests wait for about half of their time.
-PARALLEL = (f"--numprocesses={min(2 * (os.cpu_count() or 1), 8)}", "--dist=worksteal")
+# Each worker imports all tests, so more workers than cores only add work.
+PARALLEL = (f"--numprocesses={min(os.cpu_count() or 1, 8)}", "--dist=worksteal")
 
 
 def group(name: str) -> list[str]:
@@ -215,9 +215,12 @@ def tests_oldest(session: nox.Session) -> None:
     _test_alone(session, venv, "draplugin", "api_values", "cel", "explain")
 
 
-def _run_marked(session: nox.Session, marks: str) -> None:
-    """Run the tests with these marks. The plugins of the harness build what these tests need."""
-    run(session, "pytest", "-v", "-m", marks, "--lab=require", *SLOWEST, *session.posargs)
+def _run_marked(session: nox.Session, *markers: str, with_long: bool = False) -> None:
+    """Run the tests that have one of these markers. The harness builds what these tests need."""
+    any_marker = " or ".join(markers)
+    selection = ("-m", any_marker if with_long else f"({any_marker}) and not long")
+    files = [f"--files-with={marker}" for marker in markers]
+    run(session, "pytest", "-v", *selection, *files, "--lab=require", *SLOWEST, *session.posargs)
 
 
 @nox.session(venv_backend="none", tags=["builds"])
@@ -266,31 +269,32 @@ def docs(session: nox.Session) -> None:
 @nox.session(venv_backend="none", tags=["api"])
 def api(session: nox.Session) -> None:
     """Run the tests that need a Kubernetes control plane and no virtual machine."""
-    _run_marked(session, "(api or oracles) and not long")
+    _run_marked(session, "api", "oracles")
 
 
 @nox.session(venv_backend="none", tags=["vm"])
 def e2e(session: nox.Session) -> None:
     """Run the tests that need the virtual machine, except the long ones."""
-    _run_marked(session, "(lab or cluster or vm) and not long")
+    _run_marked(session, "lab", "cluster", "vm")
 
 
 @nox.session(venv_backend="none", default=False)
 def lab(session: nox.Session) -> None:
     """Run the tests that need the virtual machine and no Kubernetes, except the long ones."""
-    _run_marked(session, "(lab or vm) and not long")
+    _run_marked(session, "lab", "vm")
 
 
 @nox.session(venv_backend="none", default=False)
 def cluster(session: nox.Session) -> None:
     """Run the tests that need a Kubernetes node in the virtual machine, except the long ones."""
-    _run_marked(session, "cluster and not long")
+    _run_marked(session, "cluster")
 
 
 @nox.session(venv_backend="none", default=False)
 def long(session: nox.Session) -> None:
     """Run the tests marked `long`, or one shard of them: `-- --tier=restarts`."""
-    _run_marked(session, "long")
+    # Some shards select tests without this marker, so all files have to be collected.
+    run(session, "pytest", "-v", "-m", "long", "--lab=require", *SLOWEST, *session.posargs)
 
 
 @nox.session(name="update-test", venv_backend="none", default=False)
@@ -303,7 +307,7 @@ def update_test(session: nox.Session) -> None:
 @nox.session(venv_backend="none", default=False)
 def oracles(session: nox.Session) -> None:
     """Compare draplugin with Kubernetes' own code, which takes minutes to build the first time."""
-    _run_marked(session, "oracles")
+    _run_marked(session, "oracles", with_long=True)
 
 
 @nox.session(name="follow-kubernetes", venv_backend="none", default=False)
@@ -335,7 +339,7 @@ def sbom(session: nox.Session) -> None:
 @nox.session(name="image-tests", venv_backend="none", default=False)
 def image_tests(session: nox.Session) -> None:
     """Start the programs of the built images, check their content, and build each a second time."""
-    _run_marked(session, "images")
+    _run_marked(session, "images", with_long=True)
 
 
 # Names of this repository's packages, which are not on PyPI.

@@ -14,13 +14,15 @@ from types import SimpleNamespace
 
 import pytest
 
+from harness import seeds
+
 _MODULES = ("draplugin.kube.reflector", "draplugin.driver.slices._cleanup")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the option `--wait-seed`."""
-    text = "the seed of draplugin's random waits; the default is %(default)s"
-    parser.addoption("--wait-seed", type=int, default=0, help=text)
+    text = "the seed of draplugin's random waits; the default is the variable TEST_SEED, or 0"
+    parser.addoption("--wait-seed", type=int, help=text)
 
 
 @pytest.fixture(autouse=True)
@@ -28,6 +30,8 @@ def _seeded_waits(request: pytest.FixtureRequest) -> Iterator[None]:
     # The tests of other packages run without draplugin, so this must not import it.
     modules = [sys.modules[name] for name in _MODULES if name in sys.modules]
     seed = request.config.getoption("wait_seed")
+    if seed is None:
+        seed = seeds.seed()
     if modules:
         request.node.add_report_section("setup", "seed", f"--wait-seed={seed}")
     numbers = random.Random(seed)

@@ -6,7 +6,7 @@ for.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Literal
 
 import pytest
@@ -15,15 +15,18 @@ from tools.dev.shards import QEMU, Shard
 from tools.dev.shards import shards as read_shards
 
 QUICK = "quick"
+CI = "ci"
 FULL = "full"
 # A test without any of these markers is a unit test.
 NEEDS = frozenset({"api", "cluster", "images", "lab", "oracles", "vm"})
+# The tests with these markers need no virtual machine and no images, so CI runs all of them.
+_ON_THE_HOST = frozenset({"api", "oracles"})
 # The argument of this marker says what the test needs that User-Mode Linux lacks.
 QEMU_MARKER = "qemu"
 
 
 def tier(markers: Mapping[str, Sequence[object]], shards: Mapping[str, Shard]) -> str:
-    """Return the tier of a test: `QUICK`, `FULL` or the name of a shard.
+    """Return the tier of a test: `QUICK`, `CI`, `FULL` or the name of a shard.
 
     `markers` maps each marker of the test to its arguments. Raises ValueError if no command would
     run the test.
@@ -31,7 +34,7 @@ def tier(markers: Mapping[str, Sequence[object]], shards: Mapping[str, Shard]) -
     if QEMU_MARKER in markers and len(markers[QEMU_MARKER]) != 1:
         raise ValueError("the marker qemu needs one argument: what User-Mode Linux lacks")
     if "long" not in markers:
-        return QUICK if QUICK in markers or NEEDS.isdisjoint(markers) else FULL
+        return _short_tier(markers)
     match markers["long"]:
         case [str(shard)] if shard in shards:
             # Other shards run two at a time, which is too slow for a guest in QEMU.
@@ -39,6 +42,23 @@ def tier(markers: Mapping[str, Sequence[object]], shards: Mapping[str, Shard]) -
                 raise ValueError(f'the marker qemu needs a shard with uses = "{QEMU}"')
             return shard
     raise ValueError(f"the marker long needs one of these shards: {', '.join(shards)}")
+
+
+def _short_tier(markers: Collection[str]) -> str:
+    # The marker ci comes first, so that it can take one test out of a module that is quick.
+    if CI in markers:
+        if not (NEEDS - _ON_THE_HOST).isdisjoint(markers):
+            raise ValueError("the tier ci has no virtual machine and no images")
+        return CI
+    if QUICK in markers or NEEDS.isdisjoint(markers):
+        return QUICK
+    return FULL if _ON_THE_HOST.isdisjoint(markers) else CI
+
+
+def first_is_quick(values: Iterable[object]) -> list[object]:
+    """Return values for `parametrize`. The first runs in `./dev test`, and the others in CI."""
+    first, *others = values
+    return [first, *(pytest.param(value, marks=pytest.mark.ci) for value in others)]
 
 
 def require_release(
@@ -65,7 +85,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--tier",
         action="append",
         default=[],
-        help="run only the tests of this tier: quick, full, or a shard of long; can be repeated",
+        help="run only the tests of this tier: quick, ci, full, or a shard of long; can be repeated",
     )
 
 
@@ -74,7 +94,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     """Deselect the tests of other tiers. A test without a tier ends every run that collects it."""
     shards = read_shards()
     selected = config.getoption("tier")
-    known = (QUICK, FULL, *shards)
+    known = (QUICK, CI, FULL, *shards)
     if unknown := set(selected).difference(known):
         raise pytest.UsageError(f"unknown tier {min(unknown)}; accepted: {', '.join(known)}")
     tiers = {item: _tier_of(item, shards) for item in items}

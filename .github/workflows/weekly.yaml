@@ -5,6 +5,9 @@ on:
     - cron: 17 3 * * 1
   workflow_dispatch:
 permissions: {}
+env:
+  # Each job makes other random choices than ./dev test, and prints how to repeat them.
+  TEST_SEED: new
 jobs:
   shards:
     runs-on: ubuntu-24.04
@@ -36,7 +39,7 @@ jobs:
           # The shard update builds the last release.
           fetch-depth: 0
           persist-credentials: false
-      - run: sudo --preserve-env=CI ./dev test long "$SHARD"
+      - run: sudo --preserve-env=CI,TEST_SEED ./dev test long "$SHARD"
         env:
           SHARD: ${{ matrix.shard }}
   full:
@@ -55,6 +58,6 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - run: sudo --preserve-env=CI,UNLOCKED ./dev test full
+      - run: sudo --preserve-env=CI,TEST_SEED,UNLOCKED ./dev test full
         env:
           UNLOCKED: ${{ matrix.unlocked }}

@@ -28,8 +28,9 @@ MARKS = ("lab", "cluster")
 # A guest under TCG is about ten times slower than the host.
 TEST_SECONDS = 300
 
-# The environment variables that turn on more logs. The host passes them on to the guest.
-PASSED_ON = ("LAB_BTMON", "LAB_PEER_LOG")
+# The environment variables that turn on more logs, or choose the seed. The host passes them on to
+# the guest.
+PASSED_ON = ("LAB_BTMON", "LAB_PEER_LOG", "TEST_SEED")
 
 # The variable LAB_CONTROLLERS is set in the guest if a test uses one of `_CONTROLLER_FIXTURES`.
 CONTROLLERS = "LAB_CONTROLLERS"

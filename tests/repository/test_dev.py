@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tools import needs, shell_scripts
-from tools.dev import apt, jobs, main, plan, steps
+from tools.dev import apt, main, plan, steps
 from tools.needs import Need
 
 ROOT = Path(__file__).parents[2]
@@ -131,6 +131,7 @@ def test_a_program_in_the_path_counts_wherever_it_is_from(tmp_path, monkeypatch)
     apt.install([TOOL])
 
 
+@pytest.mark.ci
 def test_a_user_without_root_gets_the_command_that_installs_what_is_missing(monkeypatch):
     monkeypatch.setattr(apt, "root_prefix", lambda: None)
     with pytest.raises(
@@ -157,12 +158,6 @@ def test_a_cache_that_cannot_be_made_gets_a_sentence(tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "argv", ["dev", "test", "units"])
     with pytest.raises(SystemExit, match=r"cannot set up: .*Not a directory.*XDG_CACHE_HOME"):
         main.main()
-
-
-def test_the_end_of_a_job_that_failed_beside_others_is_printed_last(capsys):
-    stage = plan.Stage({"bad": ["-c", "echo why; exit 1"], "good": ["-c", "echo fine"]})
-    assert jobs.run_stages(Path("/bin/sh"), [stage]) == ["bad"]
-    assert capsys.readouterr().out.splitlines()[2:] == ["bad    | why"]
 
 
 def test_shellcheck_gets_each_script_whatever_its_name(tmp_path):

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import os
-import subprocess
 from pathlib import Path
 
 import pytest
 
 from tools import needs
-from tools.dev import apt, jobs, lab, main, passes, plan, steps
+from tools.dev import apt, git, jobs, lab, main, passes, plan, steps
 
 ROOT = Path(__file__).parents[2]
 
@@ -66,23 +65,7 @@ def test_the_tests_go_on_if_the_tools_for_user_mode_linux_cannot_be_installed(
 
 def test_continuous_integration_gets_the_newest_kubernetes_before_its_tests():
     commands = [line for line in (ROOT / ".ci/run").read_text().splitlines() if line[:2] == "./"]
-    assert commands[:2] == ["./dev nox -s kubernetes", "./dev test"]
-
-
-@pytest.fixture
-def commit(tmp_path, monkeypatch):
-    """Return a function that adds a commit to a new repository, which has an empty cache."""
-    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
-    monkeypatch.setattr(passes, "ROOT", tmp_path / "repository")
-    subprocess.run(["git", "init", "--quiet", passes.ROOT], check=True)
-
-    def add(*options):
-        author = ("-c", "user.name=Test", "-c", "user.email=test@example.com")
-        command = ["git", *author, "commit", "--quiet", "--allow-empty", "-m", "Change", *options]
-        subprocess.run(command, cwd=passes.ROOT, check=True)
-        return passes.source().commit[:8]
-
-    return add
+    assert commands == ["./dev nox -s kubernetes", "./dev test", "./dev test ci"]
 
 
 def run_shard(script):
@@ -107,7 +90,7 @@ def test_a_shard_shows_the_commit_of_its_last_pass_and_how_old_that_is(commit):
 @pytest.mark.parametrize("during_the_run", [False, True])
 def test_a_pass_with_edited_files_is_not_credited_to_the_commit_alone(commit, during_the_run):
     commit()
-    edited = passes.ROOT / "edited"
+    edited = git.ROOT / "edited"
     if not during_the_run:
         edited.touch()
     assert "with uncommitted changes" in run_shard(f"touch {edited}")

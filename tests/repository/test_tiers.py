@@ -50,7 +50,10 @@ def test_the_folder_tests_has_only_tests() -> None:
     [
         ({}, "quick"),
         ({"timeout": (5,)}, "quick"),
-        *(({need: ()}, "full") for need in sorted(NEEDS)),
+        *(({need: ()}, "full") for need in ("cluster", "images", "lab", "vm")),
+        *(({need: ()}, "ci") for need in ("api", "oracles")),
+        ({"ci": ()}, "ci"),
+        ({"api": (), "quick": (), "ci": ()}, "ci"),
         ({"cluster": (), "quick": ()}, "quick"),
         ({"cluster": (), "quick": (), "long": ("restarts",)}, "restarts"),
         ({"lab": (), "qemu": ("a console",)}, "full"),
@@ -136,6 +139,39 @@ def test_the_tier_full_runs_the_tests_of_each_marker(marker, uml, monkeypatch) -
     assert any(eval(selection, markers) for selection in selections)
 
 
+@pytest.mark.parametrize(
+    "markers",
+    [
+        "",
+        "ci",
+        "api",
+        "api quick",
+        "api quick ci",
+        "oracles",
+        "lab quick",
+        "cluster quick",
+        "vm quick",
+    ],
+)
+def test_one_of_the_two_commands_of_ci_runs_a_test_with_these_markers(markers, monkeypatch) -> None:
+    names = markers.split()
+    values = {name: name in names for name in (*NEEDS, "long")}
+    wanted = f"--tier={tier(dict.fromkeys(names, ()), shards())}"
+    session, known = Recorder(monkeypatch), nox.registry.get()
+    for stage in (*stages("quick"), *stages("ci")):
+        for job in stage.jobs.values():
+            if wanted in job:
+                known[job[1]](session)
+    selections = [command[command.index("-m") + 1] for command in session.commands]
+    assert [bool(eval(selection, values)) for selection in selections].count(True) == 1
+
+
+@pytest.mark.parametrize("marker", ["cluster", "images", "lab", "vm"])
+def test_a_test_that_the_tier_ci_would_not_run_cannot_join_it(marker) -> None:
+    with pytest.raises(ValueError, match="the tier ci has no virtual machine"):
+        tier({marker: (), "ci": ()}, shards())
+
+
 def test_the_tier_full_has_every_default_session() -> None:
     default = {name for name, session in nox.registry.get().items() if session.default}
     assert {"lint", "e2e"} <= default <= sessions("full")
@@ -200,7 +236,7 @@ def test_the_tier_full_runs_the_tests_that_need_qemu_after_the_others_and_alone(
         ("-- -x", "-s pytest -- --tier=quick -x"),
         ("units -- -k window", "-s units -- -k window"),
         ("quick -- -k window", "-s pytest -- --tier=quick -k window"),
-        ("full -- -k window", "-s pytest -- --tier=quick --tier=full -k window"),
+        ("full -- -k window", "-s pytest -- --tier=quick --tier=ci --tier=full -k window"),
         ("long nodes -- -k radio", "-s long -- --tier=nodes -k radio"),
         ("long old-kernel -- -x", "-s long -- --tier=old-kernel --lab-root=linux-5.10 -x"),
         ("long nodes --verbose", "--verbose -s long -- --tier=nodes"),
@@ -215,7 +251,9 @@ def test_a_test_that_is_named_is_found_in_any_tier_unless_a_tier_is_named_too(
 
 @pytest.mark.parametrize("arguments", ["fast", "long nothing", "quick full"])
 def test_an_unknown_tier_is_refused_with_the_known_ones(arguments: str) -> None:
-    with pytest.raises(SystemExit, match=r"unknown tier.*units, quick, full, long.*restarts"):
+    with pytest.raises(
+        SystemExit, match=r"unknown tier.*units, quick, ci, full, changed, long.*restarts"
+    ):
         stages(arguments)
 
 

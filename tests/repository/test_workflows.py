@@ -10,7 +10,8 @@ import yaml
 from tools.dev.shards import shards
 
 ROOT = Path(__file__).parents[2]
-WEEKLY = yaml.safe_load((ROOT / ".github/workflows/weekly.yaml").read_text())["jobs"]
+WORKFLOW = yaml.safe_load((ROOT / ".github/workflows/weekly.yaml").read_text())
+WEEKLY = WORKFLOW["jobs"]
 
 
 def test_each_week_runs_every_shard(tmp_path):
@@ -25,3 +26,9 @@ def test_each_week_runs_every_shard(tmp_path):
 def test_each_week_runs_the_full_tier_with_and_without_the_lock_file():
     assert WEEKLY["full"]["strategy"]["matrix"] == {"unlocked": ["", "1"]}
     assert WEEKLY["full"]["steps"][-1]["run"].endswith("UNLOCKED ./dev test full")
+
+
+def test_each_week_uses_new_seeds_and_sudo_passes_that_setting_on():
+    assert WORKFLOW["env"]["TEST_SEED"] == "new"
+    for job in ("long", "full"):
+        assert "--preserve-env=CI,TEST_SEED" in WEEKLY[job]["steps"][-1]["run"]

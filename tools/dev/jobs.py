@@ -1,75 +1,139 @@
-"""Run the stages of `./dev test`, and print the result of each job."""
+"""Run the stages of `./dev test`, and print the progress and the result of each job."""
 
 from __future__ import annotations
 
+import os
 import subprocess
+import sys
 import time
-from collections import deque
 from collections.abc import Collection
-from concurrent.futures import ThreadPoolExecutor
-from functools import partial
+from concurrent.futures import ThreadPoolExecutor, as_completed
+from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 
-from . import passes
+from tools.progress import elapsed
+
+from . import logs, passes
 from .plan import Stage
 from .steps import log
 
-_REPEATED_LINES = 80
+# Seconds between two lines of progress. On a terminal, each line replaces the previous one.
+_INTERVAL = 60.0
+_TERMINAL_INTERVAL = 2.0
+_ERASE_LINE = "\r\x1b[K"
 
 
-def _run_job(nox: Path, label: str, arguments: list[str], last_lines: deque[str] | None) -> bool:
-    """Run nox with these arguments, and return whether it passed.
+@dataclass
+class _Job:
+    """One run of nox. If `file` is None, its output goes to this program's own output."""
 
-    If `last_lines` is given, each line of output is printed with `label` and appended to it.
-    """
-    if last_lines is None:
-        return subprocess.run([nox, *arguments], check=False).returncode == 0
-    with subprocess.Popen(
-        [nox, *arguments],
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        errors="replace",
-    ) as process:
-        for line in process.stdout or ():
-            last_lines.append(f"{label:6} | {line}")
-            print(last_lines[-1], end="", flush=True)
-    return process.returncode == 0
+    label: str
+    command: list[str]
+    file: Path | None
+    is_whole_shard: bool
+    is_running: bool = False
+    passed: bool = False
+    seconds: float = 0.0
+
+    def run(self) -> _Job:
+        """Run the job to its end, and return it."""
+        source = passes.source()
+        start = time.monotonic()
+        self.is_running = True
+        self.passed = self._call() == 0
+        self.is_running = False
+        self.seconds = time.monotonic() - start
+        if self.passed and self.is_whole_shard:
+            passes.record(self.label, source)
+        return self
+
+    def _call(self) -> int:
+        if self.file is None:
+            return subprocess.call(self.command)
+        with self.file.open("ab") as file:
+            return subprocess.call(self.command, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
+
+    def output(self) -> str:
+        """Return what the job has written to its file so far."""
+        if self.file is None or not self.file.exists():
+            return ""
+        return self.file.read_text(errors="replace")
 
 
-def run_stages(nox: Path, stages: list[Stage], shards: Collection[str] = ()) -> list[str]:
+def run_stages(
+    nox: Path, stages: list[Stage], shards: Collection[str] = (), *, show_output: bool = False
+) -> list[str]:
     """Run all stages, print the result and the time of each job, and return the failed jobs.
 
-    A pass is recorded for each job whose label is one of `shards`.
+    A pass is recorded for each job whose label is one of `shards`. With `show_output`, the jobs
+    print their output themselves, instead of writing it to log files.
     """
-    results: list[tuple[str, bool, float]] = []
     began = time.monotonic()
-    # The end of a failed job is printed again, because the output of other jobs has buried it.
-    failures: list[str] = []
-
-    def run_timed(label: str, stage: Stage) -> None:
-        start = time.monotonic()
-        last_lines: deque[str] | None = (
-            deque(maxlen=_REPEATED_LINES) if len(stage.jobs) > 1 else None
-        )
-        source = passes.source()
-        passed = _run_job(nox, label, stage.jobs[label], last_lines)
-        if passed and label in shards:
-            passes.record(label, source)
-        if last_lines and not passed:
-            failures.extend(last_lines)
-        results.append((label, passed, time.monotonic() - start))
-
+    folder = None if show_output else logs.new_folder()
+    if folder:
+        log(f"the complete logs are in {folder}")
+    all_jobs = []
     for stage in stages:
-        pool = ThreadPoolExecutor(stage.at_once or len(stage.jobs))
-        try:
-            list(pool.map(partial(run_timed, stage=stage), stage.jobs))
-        finally:
-            # After Ctrl-C, the jobs that still wait must not start.
-            pool.shutdown(cancel_futures=True)
-    print(*failures, sep="", end="", flush=True)
-    for label, passed, seconds in results:
-        log(f"{label:16} {'passed' if passed else 'FAILED'} {seconds:5.0f} s")
-    log(f"{'together':23} {time.monotonic() - began:5.0f} s")
-    return [label for label, passed, _ in results if not passed]
+        jobs = []
+        for label, arguments in stage.jobs.items():
+            file = folder / f"{label}.log" if folder else None
+            jobs.append(_Job(label, [str(nox), *arguments], file, label in shards))
+        _run_stage(jobs, stage.at_once or len(jobs), began)
+        all_jobs += jobs
+    _print_totals("".join(job.output() for job in all_jobs))
+    log(f"{'together':23} {elapsed(time.monotonic() - began):>6}")
+    return [job.label for job in all_jobs if not job.passed]
+
+
+def _run_stage(jobs: list[_Job], at_once: int, began: float) -> None:
+    """Run the jobs, and print each result as soon as it is known."""
+    pool = ThreadPoolExecutor(at_once)
+    try:
+        waiting = {pool.submit(job.run) for job in jobs}
+        while waiting:
+            with suppress(TimeoutError):
+                interval = _TERMINAL_INTERVAL if _is_terminal() else _INTERVAL
+                for future in as_completed(waiting, interval):
+                    waiting.remove(future)
+                    _print_result(future.result())
+            _print_progress(jobs, time.monotonic() - began)
+    finally:
+        # After Ctrl-C, the jobs that still wait must not start.
+        pool.shutdown(cancel_futures=True)
+
+
+def _is_terminal() -> bool:
+    return sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
+
+
+def _print_progress(jobs: list[_Job], seconds: float) -> None:
+    running = [job for job in jobs if job.is_running and job.file]
+    if not running:
+        return
+    parts = "; ".join(f"{job.label}: {logs.progress(job.output())}" for job in running)
+    text = f"[{elapsed(seconds)}] {parts}"
+    if _is_terminal():
+        # A line that wraps could not be replaced. A terminal without a size reports 0 columns.
+        columns = os.get_terminal_size(sys.stderr.fileno()).columns or 80
+        print(_ERASE_LINE + f"dev: {text}"[: columns - 1], end="", file=sys.stderr, flush=True)
+    else:
+        log(text)
+
+
+def _print_result(job: _Job) -> None:
+    if _is_terminal():
+        print(_ERASE_LINE, end="", file=sys.stderr, flush=True)
+    if job.file and not job.passed:
+        print(logs.failure(job.output()), flush=True)
+    result = f"{job.label:16} {'passed' if job.passed else 'FAILED'} {elapsed(job.seconds):>6}"
+    log(f"{result}  {job.file}" if job.file and not job.passed else result)
+
+
+def _print_totals(output: str) -> None:
+    for reason, count in logs.skips(output).items():
+        log(f"{count} skipped: {reason}")
+    totals = logs.totals(output)
+    if totals:
+        counts = (f"{totals[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped"))
+        log(", ".join(counts))

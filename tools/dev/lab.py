@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -46,6 +47,13 @@ def _ask(nox: Path, session: str) -> list[str]:
     """Run a session that writes its answer to a file, and return the lines of the answer."""
     with TemporaryDirectory() as folder:
         answer = Path(folder, "answer")
-        if subprocess.run([nox, "-s", session, "--", answer], check=False).returncode:
+        # nox's own lines only say that the session starts and ends. What the session prints, such
+        # as the progress of a build, stays visible.
+        command = [str(nox), "-s", session, "--", str(answer)]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
+            for line in process.stderr or ():
+                if not line.startswith("nox > "):
+                    print(line, end="", file=sys.stderr, flush=True)
+        if process.returncode:
             fail(f"the session {session} has failed")
         return answer.read_text().splitlines()

@@ -11,22 +11,25 @@ from pathlib import Path
 
 from tools import cache, lock, needs
 
-from . import apt, jobs, lab, passes, plan
+from . import apt, changed, jobs, lab, passes, plan, seed
 from .shards import shards
 from .steps import fail, log, run
 
 _EXAMPLES = """examples:
-  ./dev test units              style, types and the unit tests; needs no root
-  ./dev test                    also the main path on real components
-  ./dev test full               also all other tests that take less than a minute each
+  ./dev test                    style, types, the cheap unit tests, and the main path
+  ./dev test units              style, types and all unit tests; needs no root
+  ./dev test ci                 the tests that CI runs after ./dev test
+  ./dev test full               both, and all other tests that take less than a minute each
   ./dev test long [SHARD ...]   the remaining tests: restarts, updates, several nodes, arm64
+  ./dev test changed [COMMIT]   the shards that a change can affect; --dry-run only lists them
+  TEST_SEED=new ./dev test      with other random choices than the usual ones
   LAB_ACCEL=qemu ./dev test long SHARD   a shard on Debian's kernel, not under User-Mode Linux
   ./dev test -- -k window       only the tests with this word in their name, from any tier
   ./dev demo -- --keep          stay up after the demo, for kubectl and your own pods
 
 Arguments after the command are passed to nox, and those after -- to pytest or the demo."""
 _COMMANDS = {
-    "test": "run a tier of the tests: units, quick (the default), full or long",
+    "test": "run a tier of the tests: units, quick (the default), ci, full, long or changed",
     "demo": "pair an emulated gamepad and read it in a pod; print each step",
     "control-plane": "run a Kubernetes control plane until Ctrl-C",
     "nox": "run nox, which has a session for each check; ./dev nox -l lists them",
@@ -42,6 +45,11 @@ def main() -> int:
     if command == "shards":
         _list_shards(as_json="--json" in options)
         return 0
+    if command == "test" and options[:1] == ["changed"]:
+        names = changed.shards_to_run(options[1:])
+        if not names:
+            return 0
+        options = ["long", *names]
     request = plan.parse(options) if command == "test" else None
     try:
         nox = _set_up(command, options, request)
@@ -59,10 +67,12 @@ def main() -> int:
 
 def _test(nox: Path, request: plan.Request) -> None:
     """Run the tests, and print their results and what was left out; exit if a job has failed."""
+    seed.choose()
     remarks = lab.prepare(nox, request)
     uml = os.environ.get(lab.ACCEL) == lab.UML
     stages = plan.stages(request, uml=uml, cores=len(os.sched_getaffinity(0)))
-    failed = jobs.run_stages(nox, stages, request.whole_shards)
+    # A developer who passes options, such as -s or --list, wants to see their effect.
+    failed = jobs.run_stages(nox, stages, request.whole_shards, show_output=request.has_options)
     if not failed:
         remarks += lab.untested(nox, request)
     for line in remarks:
@@ -91,6 +101,7 @@ def _list_shards(*, as_json: bool) -> None:
         return
     for name, shard in shards().items():
         print(f"{name:17} {shard.minutes:3} min  {shard.runs}")
+        print(f"{'':27}proves: {', '.join(shard.proves) or 'only its own tests'}")
         print(f"{'':27}{passes.describe(name)}")
 
 

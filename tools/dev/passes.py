@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import json
-import subprocess
 import time
 from pathlib import Path
 from typing import NamedTuple
 
 from tools import cache
 
-ROOT = Path(__file__).parents[2]
+from . import git
 
 
 class Source(NamedTuple):
@@ -30,7 +29,7 @@ class Pass(NamedTuple):
 
 def source() -> Source:
     """Return the current commit, and whether files differ from it."""
-    return Source(_git("rev-parse", "HEAD"), bool(_git("status", "--porcelain")))
+    return Source(git.output("rev-parse", "HEAD"), bool(git.output("status", "--porcelain")))
 
 
 def record(shard: str, at_start: Source) -> None:
@@ -42,11 +41,18 @@ def record(shard: str, at_start: Source) -> None:
     _file(shard).write_text(json.dumps(passed._asdict()))
 
 
+def last(shard: str) -> Pass | None:
+    """Return the last pass of a shard, or None if there is no readable record."""
+    try:
+        return Pass(**json.loads(_file(shard).read_text()))
+    except (OSError, ValueError, TypeError):
+        return None
+
+
 def describe(shard: str) -> str:
     """Return a sentence that says when a shard last passed, and how old that commit is."""
-    try:
-        passed = Pass(**json.loads(_file(shard).read_text()))
-    except (OSError, ValueError, TypeError):
+    passed = last(shard)
+    if passed is None:
         return "no pass is recorded on this machine"
     if not passed.commit:
         return f"passed on {passed.day}, outside a git repository"
@@ -56,7 +62,7 @@ def describe(shard: str) -> str:
 
 def _distance(commit: str) -> str:
     # The counts of the commits that only `commit` contains, and that only HEAD contains.
-    match _git("rev-list", "--count", "--left-right", f"{commit}...HEAD").split():
+    match git.output("rev-list", "--count", "--left-right", f"{commit}...HEAD").split():
         case ["0", "0"]:
             return "the current commit"
         case ["0", "1"]:
@@ -68,14 +74,3 @@ def _distance(commit: str) -> str:
 
 def _file(shard: str) -> Path:
     return cache.home() / "passed-shards" / f"{shard}.json"
-
-
-def _git(*arguments: str) -> str:
-    """Return the output of git, or an empty text if it fails."""
-    # The tests run as root, and git does not read another user's repository without this setting.
-    command = ["git", "-c", f"safe.directory={ROOT}", "--no-optional-locks", *arguments]
-    try:
-        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True)
-    except (OSError, subprocess.CalledProcessError):
-        return ""
-    return done.stdout.strip()

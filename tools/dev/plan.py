@@ -26,7 +26,7 @@ class Stage(NamedTuple):
 class Request(NamedTuple):
     """The parsed arguments of `./dev test`: [TIER] [FOR NOX] [-- FOR PYTEST]."""
 
-    # units, quick, full or long; or ANY_TIER if tests are selected only by name or path.
+    # units, quick, ci, full or long; or ANY_TIER if tests are selected only by name or path.
     tier: str
     # The shards to run, if the tier is long.
     shards: list[str]
@@ -39,23 +39,39 @@ class Request(NamedTuple):
         return self.tier == "full" or any(shards()[name].uses == LAB for name in self.shards)
 
     @property
+    def has_options(self) -> bool:
+        """Whether there are further arguments for nox or pytest."""
+        return bool(self.for_nox or self.for_pytest)
+
+    @property
     def whole_shards(self) -> list[str]:
         """The shards whose tests will all run; empty if further arguments might skip tests."""
-        return [] if self.for_nox or self.for_pytest else self.shards
+        return [] if self.has_options else self.shards
 
 
 ANY_TIER = "any"
-_UNITS = {"checks": ["-s", "lint", "types"], "units": ["-s", "units"]}
+_CHECKS = ["-s", "lint", "types"]
 # The API tests mostly wait, so they run in parallel. Each worker starts its own control plane, and
 # gets whole files, because the tests of a file share expensive fixtures.
 _API_WORKERS = ("--numprocesses=3", "--dist=loadfile")
 # The virtual machine runs in a stage of its own, because the guest is too slow on a busy host: its
 # kernel gives up on a Bluetooth radio that does not answer within 2 s.
 _STAGES = {
-    "units": [Stage(_UNITS)],
+    "units": [Stage({"checks": _CHECKS, "units": ["-s", "units"]})],
     "quick": [
-        Stage({"builds": ["-s", "builds"], **_UNITS, "api": ["-s", "api", "--", "--tier=quick"]}),
+        Stage(
+            {
+                "builds": ["-s", "builds"],
+                "checks": _CHECKS,
+                "units": ["-s", "units", "--", "--tier=quick", "--files-with=units"],
+                "api": ["-s", "api", "--", "--tier=quick"],
+            }
+        ),
         Stage({"vm": ["-s", "e2e", "--", "--tier=quick"]}),
+    ],
+    "ci": [
+        Stage({"units": ["-s", "units", "--", "--tier=ci"]}),
+        Stage({"api": ["-s", "api", "--", "--tier=ci", *_API_WORKERS]}),
     ],
     "full": [
         Stage(
@@ -75,6 +91,11 @@ _FULL_UNDER_UML = [
     Stage({name: ["-s", name, "--", "--qemu-tests=without"] for name in ("lab", "cluster")}),
     Stage({"qemu": ["-s", "e2e", "--", "--qemu-tests=only"]}),
 ]
+# The tier of a request -> the values for pytest's option --tier.
+_TIERS_OF_PYTEST = {ANY_TIER: [], "quick": ["quick"], "ci": ["ci"], "full": ["quick", "ci", "full"]}
+# Under User-Mode Linux a shard runs this many times as fast as in QEMU, on average over the three
+# shards that docs/contributing/testing.md compares.
+_UML_GAIN = 1.5
 # The end of an argument for nox or pytest -> the key of `needs.EXTRAS` for it.
 _EXTRAS = {"arm64": "arm64", "image-tests": "arm64", "package": "arm64", "web": "browser"}
 
@@ -98,7 +119,7 @@ def parse(arguments: list[str]) -> Request:
             )
         case ["long", *names] if set(names) <= shards().keys():
             return Request("long", list(dict.fromkeys(names or shards())), for_nox, for_pytest)
-    accepted = f"{', '.join(_STAGES)}, long, or long with any of: {', '.join(shards())}"
+    accepted = f"{', '.join(_STAGES)}, changed, long, or long with any of: {', '.join(shards())}"
     raise SystemExit(
         f"dev: unknown tier: {' '.join(words)}. Accepted: {accepted}. Options of pytest follow --."
     )
@@ -115,8 +136,7 @@ def stages(request: Request, *, uml: bool = False, cores: int = 2) -> list[Stage
     elif request.tier == "units":
         planned = [Stage({"units": ["-s", "units", "--", *request.for_pytest]})]
     else:
-        tiers = {ANY_TIER: [], "quick": ["quick"], "full": ["quick", "full"]}[request.tier]
-        selection = [f"--tier={tier}" for tier in tiers]
+        selection = [f"--tier={tier}" for tier in _TIERS_OF_PYTEST[request.tier]]
         planned = [Stage({"pytest": ["-s", "pytest", "--", *selection, *request.for_pytest]})]
     return [
         Stage({label: [*request.for_nox, *job] for label, job in stage.jobs.items()}, stage.at_once)
@@ -142,6 +162,19 @@ def _shard_stages(request: Request, *, uml: bool, cores: int) -> list[Stage]:
         # Otherwise one shard would compile Kubernetes on all cores beside the guest of another.
         planned.insert(0, Stage({"builds": ["-s", "builds"]}))
     return planned
+
+
+def minutes(names: list[str], *, uml: bool, cores: int) -> float:
+    """Return roughly how long these shards take together, with warm caches."""
+    known = shards()
+    total = 0.0
+    for stage in _shard_stages(Request("long", names, [], []), uml=uml, cores=cores):
+        busy_until = [0.0] * (stage.at_once or 1)
+        for shard in (known[name] for name in stage.jobs if name in known):
+            gain = _UML_GAIN if uml and shard.uses == LAB else 1
+            busy_until[busy_until.index(min(busy_until))] += shard.minutes / gain
+        total += max(busy_until)
+    return total
 
 
 def boots_a_guest(request: Request) -> bool:

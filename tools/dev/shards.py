@@ -20,6 +20,7 @@ class Shard(NamedTuple):
 
     runs: str
     minutes: int
+    proves: Sequence[str]
     uses: str = LAB
     options: Sequence[str] = ()
     needs: Sequence[str] = ()

@@ -31,6 +31,7 @@ from tools.images import earlier
 
 if TYPE_CHECKING:
     from harness.cluster.controlplane import ControlPlane
+    from harness.cluster.reuse import ReusedControlPlane
 
 # Marker -> timeout in seconds. The first test of a run also waits for the control plane, or for the
 # node in an emulated machine.
@@ -151,6 +152,24 @@ def control_plane(pytestconfig: pytest.Config) -> ControlPlane:
     if IN_GUEST:
         pytest.fail("the control plane is on the host; in the guest use the fixtures node and api")
     return shared_control_plane(pytestconfig)
+
+
+@pytest.fixture(scope="session")
+def reused_control_plane(pytestconfig: pytest.Config) -> Iterator[ReusedControlPlane]:
+    """A second control plane on the host, whose method `lend` gives an empty cluster."""
+    from harness.cluster import controlplane
+    from harness.cluster.reuse import ReusedControlPlane
+
+    reused = ReusedControlPlane(lambda: controlplane.start(binaries=binaries(pytestconfig)))
+    yield reused
+    reused.stop()
+
+
+@pytest.fixture
+def empty_cluster(reused_control_plane: ReusedControlPlane) -> Iterator[ControlPlane]:
+    """A control plane that only this test uses, and on which nothing is installed."""
+    with reused_control_plane.lend() as cluster:
+        yield cluster
 
 
 @pytest.fixture(scope="session")

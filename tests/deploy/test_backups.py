@@ -8,7 +8,6 @@ from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluezclient import Address
 
-from harness.cluster import controlplane
 from tools.manifests import CRDS, INSTALL
 from tools.render_manifests import CHART
 
@@ -35,17 +34,16 @@ def secret(digit, keyring=NO_KEYS, **facts):
 
 
 @pytest.fixture
-def kubectl():
+def kubectl(empty_cluster):
     """A cluster with a blocked pad."""
-    with controlplane.start() as running:
-        kubectl = running.kubectl
-        kubectl(*APPLY, "-f", str(CRDS), "-f", str(INSTALL))
-        kubectl("wait", "--for=condition=Established", "crd", "--all")
-        for (kind, spec), name in zip(SPECS.items(), (RADIO, PAD), strict=True):
-            body = {"apiVersion": "bluetooth.liken.sh/v1alpha1", "kind": kind, "spec": spec}
-            kubectl.apply(body | {"metadata": {"name": name}})
-        kubectl.apply(secret("1"))
-        yield kubectl
+    kubectl = empty_cluster.kubectl
+    kubectl(*APPLY, "-f", str(CRDS), "-f", str(INSTALL))
+    kubectl("wait", "--for=condition=Established", "crd", "--all")
+    for (kind, spec), name in zip(SPECS.items(), (RADIO, PAD), strict=True):
+        body = {"apiVersion": "bluetooth.liken.sh/v1alpha1", "kind": kind, "spec": spec}
+        kubectl.apply(body | {"metadata": {"name": name}})
+    kubectl.apply(secret("1"))
+    return kubectl
 
 
 def items(kubectl, *arguments):
@@ -60,7 +58,6 @@ def check_restored(kubectl, namespace):
     assert key["metadata"]["annotations"]["bluetooth.liken.sh/blocked"] == "true"
 
 
-@pytest.mark.quick
 def test_a_restore_reads_the_files_of_kubectl_and_ends_after_any_interruption(
     kubectl, plugin, tmp_path
 ):

@@ -9,7 +9,6 @@ from functools import partial, reduce
 import pytest
 import yaml
 
-from harness.cluster import controlplane
 from harness.pages import block
 from tools import conda, manifests
 from tools.images import build
@@ -114,6 +113,7 @@ def test_the_chart_renders_what_kustomize_builds(
     assert comparable(rendered({**values, "crds": False, "deviceClass": False})) == built
 
 
+@pytest.mark.quick
 def test_it_adds_the_crds_which_helm_keeps_and_the_class_but_no_namespace():
     whole, bare = (comparable(rendered({"crds": on, "deviceClass": on})) for on in (True, False))
     expected = comparable(
@@ -278,13 +278,6 @@ def test_the_chart_has_the_version_of_the_images_and_passes_helms_lint():
     helm("lint", "--strict", "--kube-version=1.36.0", CHART)
 
 
-@pytest.fixture
-def empty_cluster():
-    with controlplane.start() as running:
-        yield running
-
-
-@pytest.mark.quick
 def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
     kubectl = empty_cluster.kubectl
     where = (f"--kubeconfig={empty_cluster.kubeconfig}", f"--namespace={NAMESPACE}")

@@ -14,7 +14,6 @@ from bluezclient import Address
 from bluezclient.storage import Bond, reason_to_refuse
 from kubectl_bluetooth.keys import bluez_info
 
-from harness.cluster import controlplane
 from harness.vm.terminal import Terminal
 from tools.manifests import CRDS, INSTALL
 
@@ -65,11 +64,10 @@ def test_the_plugin_skips_exactly_the_bonds_that_the_operator_would_refuse(info,
 
 
 @pytest.fixture
-def kubectl():
-    with controlplane.start() as running:
-        running.kubectl(*APPLY, "-f", str(CRDS), "-f", str(INSTALL))
-        running.kubectl("wait", "--for=condition=Established", "crd", "--all")
-        yield running.kubectl
+def kubectl(empty_cluster):
+    empty_cluster.kubectl(*APPLY, "-f", str(CRDS), "-f", str(INSTALL))
+    empty_cluster.kubectl("wait", "--for=condition=Established", "crd", "--all")
+    return empty_cluster.kubectl
 
 
 @pytest.fixture
@@ -96,7 +94,6 @@ def state(folder):
 
 
 @pytest.mark.api
-@pytest.mark.quick
 def test_an_import_ends_after_any_interruption_and_replaces_no_key(
     kubectl, plugin, folder, tmp_path
 ):

@@ -7,11 +7,9 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterator
 
 import pytest
 
-from harness.cluster import controlplane
 from harness.cluster.kubectl import Kubectl
 from harness.pages import ROOT, block
 from tools.manifests import KUBECTL_PAGE
@@ -30,12 +28,11 @@ def commands(heading: str) -> list[list[str]]:
 
 
 @pytest.fixture
-def kubectl(monkeypatch: pytest.MonkeyPatch) -> Iterator[Kubectl]:
+def kubectl(empty_cluster, monkeypatch: pytest.MonkeyPatch) -> Kubectl:
     """kubectl for an empty cluster with one node, in the root folder of the repository."""
     monkeypatch.chdir(ROOT)
-    with controlplane.start() as running:
-        running.kubectl.apply({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "here"}})
-        yield running.kubectl
+    empty_cluster.kubectl.apply({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "here"}})
+    return empty_cluster.kubectl
 
 
 def install(kubectl: Kubectl) -> None:

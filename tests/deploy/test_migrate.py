@@ -107,7 +107,6 @@ def assert_migrated(kubectl):
     assert snapshot.absinfo == NODE.absinfo
 
 
-@pytest.mark.quick
 def test_it_prints_its_plan_saves_a_backup_and_copies_each_layout(kubectl, plugin, tmp_path):
     before, originals = versions(kubectl), entries(kubectl, go_operator.NAMESPACE)
     assert f"Copy the key of {PAD} to Secret bluetooth-system/" in plugin("migrate", "--dry-run")

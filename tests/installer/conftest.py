@@ -4,17 +4,16 @@ import subprocess
 
 import pytest
 
-from harness.cluster import controlplane
 from harness.cluster.node import store
 from harness.scenario.installer import InstallerNode
 from harness.vm import root
 
 
 @pytest.fixture(scope="module")
-def kubectl():
+def kubectl(reused_control_plane):
     if subprocess.run(["unshare", "--mount", "true"], check=False).returncode:
         pytest.skip("only root can make the mount namespace that protects this computer")
-    with controlplane.start() as running:
+    with reused_control_plane.lend() as running:
         yield running.kubectl
 
 

@@ -177,6 +177,16 @@ def test_the_policy_for_the_annotation_is_installed_unless_the_user_has_removed_
 
 
 @pytest.mark.quick
+def test_encrypted_keys_are_not_installed_without_their_component(node):
+    node.kubectl.apply(
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "bluetooth-system"}}
+    )
+    node.kubectl("create", "secret", "generic", "bond", "--type=bluetooth.liken.sh/bond", SYSTEM)
+    node.kubectl("label", "secret", "bond", "bluetooth.liken.sh/key=first", SYSTEM)
+    assert "keys are encrypted" in node.fail("./install")
+    assert node.running() == set()
+
+
 def test_the_key_that_decrypts_the_bonds_is_not_taken_away(node):
     node.write(KEYS)
     node.succeed("./install --with encrypted-keys")

@@ -54,6 +54,11 @@ def test_the_user_decides_on_a_terminal(paired, answers, imported):
 
 
 @pytest.mark.quick
+def test_yes_does_not_choose_the_import(paired):
+    paired.program("docker", '[ "$1" != build ]')  # ends the installation right after its questions
+    assert "With --import, this script would import" in paired.run("./install --yes").stdout
+
+
 def test_no_update_imports_and_so_none_brings_an_unpaired_device_back(paired):
     assert "With --import" in paired.succeed("./install --yes")
     assert keys(paired) == set()

@@ -25,6 +25,12 @@ def allocate(kubectl: Kubectl, name: str, driver: str, pool: str) -> None:
 
 
 @pytest.mark.quick
+def test_undo_changes_nothing_while_a_pod_uses_a_controller(node):
+    allocate(node.kubectl, "pad", "bluetooth.liken.sh", NAME)
+    assert "these claims: default/pad." in node.fail("./install undo")
+    assert not (node.folder / MARK).exists()
+
+
 def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
     assert "sudo ./install undo" in INSTALL_PAGE.read_text()
     node.succeed("./install")

@@ -62,7 +62,6 @@ async def test_the_radios_of_the_go_operator_are_left_alone_here_and_on_other_no
     assert "Go operator" in kubectl("get", "events", "-A", "--field-selector=reason=NotMigrated")
 
 
-@pytest.mark.quick
 async def test_the_shape_of_a_status_follows_the_setting_in_both_directions(system, kubectl):
     def read_as_go():
         listed = kubectl("get", "--raw=/apis/bluetooth.liken.sh/v1alpha1/peripherals")

@@ -9,8 +9,11 @@ import sys
 import pytest
 
 CLASS = "apiVersion: resource.k8s.io/v1\nkind: DeviceClass\nmetadata: {name: x}\n"
-LIST = str(list(range(15)))
-COSTLY = f"{LIST}.all(a, {LIST}.all(b, {LIST}.all(c, {LIST}.all(d, a + b + c + d >= 0))))"
+
+
+def costly(size):
+    items = list(range(size))
+    return f"{items}.all(a, {items}.all(b, {items}.all(c, {items}.all(d, a + b + c + d >= 0))))"
 
 
 def with_selector(expression):
@@ -100,6 +103,7 @@ class RecordedMeter(matching.Meter):
         meters.append(self)
 
 matching.Meter = RecordedMeter
+SETTING
 try:
     sys.exit(main())
 finally:
@@ -108,16 +112,26 @@ finally:
 
 
 @pytest.mark.timeout(600)
-def test_lint_evaluates_no_selector_after_the_limit_for_all_steps(tmp_path):
+@pytest.mark.parametrize(
+    ("setting", "limit", "size"),
+    [
+        ("matching.MAX_TOTAL_COST = 30_000", 30_000, 5),
+        pytest.param("", 3_000_000, 15, marks=pytest.mark.ci),
+    ],
+    ids=["a small limit", "the real limit"],
+)
+def test_lint_evaluates_no_selector_after_the_limit_for_all_steps(tmp_path, setting, limit, size):
     devices = [{"name": f"d{n}"} for n in range(128)]
-    (tmp_path / "file").write_text(with_selector(COSTLY) + "\n---\n" + slice_with(devices))
-    status, output = run_python("-c", COUNT_STEPS, "lint", tmp_path / "file")
+    (tmp_path / "file").write_text(with_selector(costly(size)) + "\n---\n" + slice_with(devices))
+    status, output = run_python(
+        "-c", COUNT_STEPS.replace("SETTING", setting), "lint", tmp_path / "file"
+    )
     assert status in (1, 2)
     assert "steps in all" in output[:2000]
     (line,) = (line for line in output.splitlines() if line.startswith("steps:"))
     # The first 300 steps of each evaluation are not counted.
     counted = [max(int(steps) - 300, 0) for steps in line.split()[1:]]
-    assert sum(counted[:-1]) <= 3_000_000 < sum(counted)
+    assert 0 < sum(counted[:-1]) <= limit < sum(counted)
 
 
 @pytest.mark.parametrize(

@@ -170,6 +170,7 @@ def test_the_host_reports_every_kind_of_result_with_its_output(run: pytest.Pytes
 
 
 @pytest.mark.timeout(60)
+@pytest.mark.ci
 def test_no_guest_is_booted_if_no_test_needs_one(run: pytest.Pytester) -> None:
     run.makepyfile(MIXED)
     run.runpytest_subprocess("-m", "not lab and not cluster").assert_outcomes(
@@ -182,6 +183,7 @@ def test_no_guest_is_booted_if_no_test_needs_one(run: pytest.Pytester) -> None:
 @pytest.mark.parametrize(
     ("options", "root"), [([], "forky"), (["--lab-root=bookworm"], "bookworm")]
 )
+@pytest.mark.ci
 def test_the_option_lab_root_selects_the_root_file_system(
     run: pytest.Pytester, options: list[str], root: str
 ) -> None:
@@ -210,6 +212,7 @@ def test_if_the_guest_dies_the_running_test_fails_and_the_others_are_skipped(
 
 @pytest.mark.timeout(60)
 @pytest.mark.parametrize(("option", "outcome"), [("auto", "skipped"), ("require", "failed")])
+@pytest.mark.ci
 def test_without_a_guest_the_tests_are_skipped_or_fail_with_the_reason(
     run: pytest.Pytester, option: str, outcome: str
 ) -> None:
@@ -231,6 +234,7 @@ def test_a_guest_that_does_not_boot_is_a_failure_and_not_a_skip(run: pytest.Pyte
 
 
 @pytest.mark.timeout(60)
+@pytest.mark.ci
 def test_an_import_error_in_the_guest_fails_the_tests_of_the_module(
     run: pytest.Pytester,
 ) -> None:
@@ -267,6 +271,7 @@ def test_with_a_console():
         (["-k", "anywhere", "--lab-root=linux-5.10"], 1, False),
     ],
 )
+@pytest.mark.ci
 def test_a_test_that_needs_qemu_gets_it_although_user_mode_linux_was_chosen(
     run, monkeypatch, options, passed, under_uml
 ):
@@ -276,6 +281,7 @@ def test_a_test_that_needs_qemu_gets_it_although_user_mode_linux_was_chosen(
     assert ((run.path / "accel").read_text() == "uml") is under_uml
 
 
+@pytest.mark.ci
 def test_a_shard_fails_on_another_kernel_than_the_one_that_it_is_about(run):
     marks = '@pytest.mark.lab\n@pytest.mark.long("old-kernel")'
     run.makepyfile(f"import pytest\n{marks}\ndef test_x(): ...")

@@ -71,6 +71,7 @@ def count_instructions(client: Client, messages: list[Message]) -> int:
 
 
 @pytest.mark.parametrize("advertisement", [known_device_is_heard, new_device_is_heard])
+@pytest.mark.ci
 async def test_an_advertisement_costs_the_same_however_many_devices_are_known(
     client: Client, fake_bluez: FakeBluez, hci0: str, advertisement: Callable[[int], Message]
 ) -> None:

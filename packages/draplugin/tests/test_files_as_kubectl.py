@@ -96,6 +96,7 @@ def of_kubectl(program, file):
     [*(text.encode() for text in TEXTS), *ENCODED, *JOINED, HEAD.encode() + b"v: \xe9 # \xff"],
     ids=lambda data: ascii(data.removeprefix(HEAD.encode())[-40:]),
 )
+@pytest.mark.ci
 def test_a_file_has_the_values_that_kubectl_reads(data, real_kubectl, tmp_path):
     (tmp_path / "file").write_bytes(data)
     assert own(data) == of_kubectl(real_kubectl, tmp_path / "file")

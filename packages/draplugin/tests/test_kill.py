@@ -122,7 +122,7 @@ async def test_prepare_returns_the_same_devices_after_kill_at_any_point(
 
 
 @pytest.mark.timeout(240)
-@pytest.mark.parametrize("operation", ["prepare", "unprepare"])
+@pytest.mark.parametrize("operation", [pytest.param("prepare", marks=pytest.mark.ci), "unprepare"])
 async def test_unprepare_leaves_no_files_after_kill_at_any_point(
     kubelet_root: Path, server: ScriptedServer, processes: DriverProcesses, operation: str
 ) -> None:

@@ -63,10 +63,20 @@ async def force(room):
     room.home.start()
 
 
-@pytest.mark.parametrize("end", [switch_off, end_the_game, force])
-@pytest.mark.parametrize(
-    "cause", [unblock_a_remote, pair_again_in_vain, change_the_privacy, plug_in_a_radio_with_a_bond]
-)
+def combinations():
+    """Yield each cause with each end. `./dev test` has each cause and each end at least once."""
+    ends = {
+        unblock_a_remote: switch_off,
+        pair_again_in_vain: switch_off,
+        change_the_privacy: end_the_game,
+        plug_in_a_radio_with_a_bond: force,
+    }
+    for cause, quick_end in ends.items():
+        for end in (switch_off, end_the_game, force):
+            yield pytest.param(cause, end, marks=[] if end is quick_end else [pytest.mark.ci])
+
+
+@pytest.mark.parametrize(("cause", "end"), list(combinations()))
 async def test_a_restart_waits_for_the_player_and_says_so(story, cause, end):
     room = await with_a_player(story)
 
@@ -86,6 +96,7 @@ async def test_a_restart_waits_for_the_player_and_says_so(story, cause, end):
     assert room.fleet.is_usable(room.pad)
 
 
+@pytest.mark.ci
 async def test_devices_are_paired_and_unpaired_while_a_restart_waits(story):
     room = await with_a_player(story)
     await pair_again_in_vain(room)

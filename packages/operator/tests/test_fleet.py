@@ -12,6 +12,8 @@ from bluezclient import Address
 from bluezclient.testing import Peer
 from draplugin.kube import SECRETS
 
+from harness.tiers import first_is_quick
+
 from .simulation import bluetoothd
 from .simulation.bluetoothd import ADAPTER, DEVICE
 from .simulation.fleet import Pad, secret_of, until
@@ -195,7 +197,7 @@ async def test_a_pad_stays_unpaired_while_another_program_holds_its_secret(story
     assert not any(node.bluetoothd.key_files() for node in s.fleet.nodes)
 
 
-@pytest.mark.parametrize("seconds", range(120, 135, 3))
+@pytest.mark.parametrize("seconds", first_is_quick(range(120, 135, 3)))
 async def test_a_node_that_returns_is_not_declared_gone_again(story, seconds: int) -> None:
     s = await story()
     await s.home.kill()
@@ -205,7 +207,7 @@ async def test_a_node_that_returns_is_not_declared_gone_again(story, seconds: in
     assert s.adapter_reasons() == ["Powered", "OperatorGone", "Powered"]
 
 
-@pytest.mark.parametrize("seconds", range(60, 80, 4))
+@pytest.mark.parametrize("seconds", first_is_quick(range(60, 80, 4)))
 async def test_operators_notice_within_30_s_that_the_api_server_has_power_again(story, seconds):
     s = await story()
     for node in s.fleet.nodes:
@@ -376,7 +378,7 @@ async def test_one_of_two_radios_that_appear_together_with_one_address_is_served
     assert [n.name for n in (s.home, s.other) if is_powered(n, radio)] == [served]
 
 
-@pytest.mark.parametrize("absent", [10, 22, 45])
+@pytest.mark.parametrize("absent", first_is_quick([10, 22, 45]))
 async def test_an_open_request_searches_again_as_soon_as_its_radio_is_back(
     story, longest_waits, absent
 ):

@@ -26,6 +26,10 @@ REQUEST = "bluetooth.liken.sh/request"
 LONGEST = 25.0  # seconds; each scenario is over by then
 # There is one kill at a random time in each part. To try more, set the variable KILLS.
 PARTS = int(os.environ.get("KILLS", "10"))
+# ./dev test kills the operator in every fourth part, and CI in the others too.
+NUMBERS_OF_PARTS = [
+    pytest.param(part, marks=[] if part % 4 == 1 else [pytest.mark.ci]) for part in range(PARTS)
+]
 User = Callable[[Node], Awaitable[None]]
 
 
@@ -119,7 +123,7 @@ SCENARIOS: dict[str, tuple[bool, User, tuple[Callable[[Node], None], ...]]] = {
 
 
 @pytest.mark.parametrize(("paired", "user", "checks"), SCENARIOS.values(), ids=SCENARIOS)
-@pytest.mark.parametrize("part", range(PARTS))
+@pytest.mark.parametrize("part", NUMBERS_OF_PARTS)
 async def test_a_kill_at_any_time_loses_nothing(
     node: Node, paired: bool, user: User, checks: Any, part: int
 ) -> None:
@@ -133,6 +137,7 @@ async def test_a_kill_at_any_time_loses_nothing(
         check(node)
 
 
+@pytest.mark.ci
 async def test_a_pairing_is_recorded_although_the_api_server_is_away_for_five_minutes(
     node: Node,
 ) -> None:

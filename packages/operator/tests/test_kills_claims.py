@@ -24,6 +24,10 @@ FIRST, SECOND = (ClaimRef("games", name, f"uid-{name}") for name in ("first", "s
 # What the pods do takes that long. To try more kills, set the variable KILLS.
 LONGEST = 4.0  # seconds
 PARTS = int(os.environ.get("KILLS", "20"))
+# ./dev test kills the operator in every fourth part, and CI in the others too.
+NUMBERS_OF_PARTS = [
+    pytest.param(part, marks=[] if part % 4 == 1 else [pytest.mark.ci]) for part in range(PARTS)
+]
 
 
 def delivered(node: Node) -> dict[str, list[str]]:
@@ -59,7 +63,7 @@ async def use_the_pad_in_two_pods(node: Node) -> None:
     await asyncio.sleep(120)
 
 
-@pytest.mark.parametrize("part", range(PARTS))
+@pytest.mark.parametrize("part", NUMBERS_OF_PARTS)
 async def test_a_kill_at_any_time_leaves_the_claims_as_the_kubelet_knows_them(
     node: Node, build: Any, part: int
 ) -> None:

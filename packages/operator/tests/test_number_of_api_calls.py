@@ -48,6 +48,7 @@ async def test_twenty_requests_for_one_radio_share_one_agent_and_one_discovery(n
     assert {count for name, count in writes(node).items() if name.startswith("Pairing")} == {2}
 
 
+@pytest.mark.ci
 async def test_a_pad_that_reconnects_five_times_a_second_is_written_every_few_seconds(
     node: Node,
 ) -> None:
@@ -68,6 +69,7 @@ async def test_a_pad_that_reconnects_five_times_a_second_is_written_every_few_se
     assert 10 < writes(node)[f"Peripheral {PAD.dashes}"] <= most + 2
 
 
+@pytest.mark.ci
 async def test_a_request_lists_a_few_of_a_thousand_neighbours_and_is_written_every_few_seconds(
     node: Node,
 ) -> None:

@@ -7,6 +7,8 @@ import pytest
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from draplugin.kube import SECRETS
 
+from harness.tiers import first_is_quick
+
 from .simulation.fleet import until
 from .simulation.server import Server
 
@@ -17,7 +19,7 @@ def message(s, type_, radio=None):
     return s.fleet.condition("Adapter", (radio or s.radio).dashes, type_).get("message", "")
 
 
-@pytest.mark.parametrize("lag", [0.12, 0.15, 1, 5])
+@pytest.mark.parametrize("lag", first_is_quick([0.15, 0.12, 1, 5]))
 async def test_a_late_watch_neither_removes_nor_blocks_a_new_bond(story, lag):
     s = await story()
     s.other.network.lag = lambda query: lag * ("labelSelector" in query)
@@ -29,7 +31,7 @@ async def test_a_late_watch_neither_removes_nor_blocks_a_new_bond(story, lag):
     assert (s.other.bluetoothd.restarts, s.fleet.held()) == (0, {})
 
 
-@pytest.mark.parametrize("bump", [0, 10_000])
+@pytest.mark.parametrize("bump", first_is_quick([0, 10_000]))
 async def test_a_restored_datastore_loses_no_key_and_says_what_it_has_revived(story, bump):
     s = await story()
     again, new, revoked = s.fleet.pads
@@ -143,7 +145,7 @@ async def test_a_request_says_that_a_pad_is_in_use_on_another_node_before_it_is_
     assert f"A pod on node {s.home.name} is using {s.pad.address}." in status["message"]
 
 
-@pytest.mark.parametrize("lag", [4, 5, 6, 7, 8])
+@pytest.mark.parametrize("lag", first_is_quick([6, 4, 5, 7, 8]))
 async def test_a_late_watch_does_not_lift_the_block_of_a_pad_that_has_just_moved(story, lag):
     s = await story()
     s.other.network.lag = lambda query: lag * ("labelSelector" in query)
@@ -232,7 +234,7 @@ async def test_the_right_snapshot_after_a_wrong_one_leaves_nothing_held(story, i
     assert (*map(s.fleet.is_usable, s.fleet.pads[:2]), s.fleet.held()) == (True, True, {})
 
 
-@pytest.mark.parametrize("lag", [0, 0.15, 3])
+@pytest.mark.parametrize("lag", first_is_quick([0, 0.15, 3]))
 async def test_restores_out_of_order_keep_a_pad_that_has_changed_between_two_radios(story, lag):
     s = await story()
     s.fleet.move(s.other_radio, s.home)

@@ -16,6 +16,8 @@ from pathlib import Path
 import looptime
 import pytest
 
+from harness.tiers import first_is_quick
+
 from .simulation.fleet import Fleet
 from .simulation.walk import Walk
 
@@ -46,7 +48,10 @@ def walk(models, caplog: pytest.LogCaptureFixture, capsys: pytest.CaptureFixture
     return run_alone
 
 
-@pytest.mark.parametrize("seed", [int(os.environ["WALK"])] if "WALK" in os.environ else range(6))
+FIXED_SEEDS = first_is_quick(range(6))
+
+
+@pytest.mark.parametrize("seed", [int(os.environ["WALK"])] if "WALK" in os.environ else FIXED_SEEDS)
 def test_a_few_quick_walks_lose_nothing(walk, seed: int) -> None:
     walk(seed)
 

@@ -20,7 +20,13 @@ def device_class(expression):
     return {**head, "spec": {"selectors": [{"cel": {"expression": expression}}]}}
 
 
-@pytest.mark.parametrize("row", CHAINS, ids=lambda row: row[0])
+def as_parameter(row):
+    # The longest selectors take seconds. Of those, "1,700 times and" runs before each commit.
+    is_costly = len(row[1]) > 7000 and row[0] != "1,700 times and"
+    return pytest.param(row, id=row[0], marks=[pytest.mark.ci] if is_costly else [])
+
+
+@pytest.mark.parametrize("row", [as_parameter(row) for row in CHAINS])
 def test_a_long_selector_gets_the_verdict_of_kubernetes(row):
     name, expression, stored, created = row
     assert own_verdict(expression, DEVICE) == Verdict(stored, created)

@@ -21,7 +21,13 @@ from . import verdicts
 from .rows import DEVICE, POSITIONS, ROWS, expand
 
 
-@pytest.mark.parametrize(("short", "stored", "accepted"), ROWS, ids=[row[0] for row in ROWS])
+def as_parameter(row):
+    # These selectors take seconds, because they run until they reach Kubernetes' limit of the cost.
+    marks = [pytest.mark.ci] if row[0].startswith("lists.range(1000).all") else []
+    return pytest.param(*row, id=row[0], marks=marks)
+
+
+@pytest.mark.parametrize(("short", "stored", "accepted"), [as_parameter(row) for row in ROWS])
 def test_selector_gives_same_result_as_kubernetes(short: str, stored: str, accepted: bool) -> None:
     verdict = verdicts.own_verdict(expand(short), DEVICE)
     assert (verdict.stored, verdict.created) == (stored, accepted)
@@ -41,7 +47,8 @@ def test_invalid_version_makes_every_expression_fail() -> None:
 
 
 def test_exceeded_cost_limit_is_never_ignored() -> None:
-    loop = "lists.range(1000).all(x, lists.range(1000).exists(y, x == y)) || true"
+    # The first list uses up most of the limit in one step, and the loop then exceeds it.
+    loop = "lists.range(990000).size() > 0 && lists.range(9000).all(x, x >= 0) || true"
     with pytest.raises(CostExceededError, match="1000000"):
         compile_stored(loop).matches(DEVICE)
 

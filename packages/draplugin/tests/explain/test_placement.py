@@ -132,6 +132,7 @@ def test_the_stored_block_of_a_class_is_shown_for_the_requests_of_that_class():
     assert block.requests == ("r",)
 
 
+@pytest.mark.ci
 def test_the_work_grows_like_the_number_of_nodes(tmp_path, capsys):
     """Counted in calls, which do not depend on the machine."""
 

@@ -189,6 +189,7 @@ def random_objects(rng):
     return [CLASS, obj, *(with_counter(resource_slice, 3) if has_counter else [resource_slice])]
 
 
+@pytest.mark.ci
 def test_the_proof_changes_no_outcome(monkeypatch):
     def outcome(seed):
         cluster = read_cluster(random_objects(random.Random(seed)))

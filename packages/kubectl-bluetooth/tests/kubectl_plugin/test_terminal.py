@@ -16,6 +16,8 @@ import pytest
 from kubectl_bluetooth import problem
 from kubectl_bluetooth.kubectl import Object
 
+from harness.tiers import first_is_quick
+
 from .conftest import objects
 
 if sys.platform == "win32":
@@ -122,7 +124,7 @@ def test_the_first_output_comes_before_any_slow_import(start: Start) -> None:
     assert len(own) <= MOST_OWN_MODULES, own
 
 
-@pytest.mark.parametrize("columns", [60, 80, 200])
+@pytest.mark.parametrize("columns", first_is_quick([60, 80, 200]))
 def test_one_key_pairs_a_device(start: Start, columns: int) -> None:
     scenario = [after("create", SEEN), after(PAD, REQUESTS["Open Pairing"], PAIRED), *END]
     session = start(scenario, "pair", columns=columns)

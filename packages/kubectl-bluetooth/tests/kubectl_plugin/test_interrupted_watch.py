@@ -1,5 +1,6 @@
 """Ctrl-C can arrive between any two steps of a watch."""
 
+import gc
 import itertools
 import os
 import sys
@@ -18,6 +19,9 @@ def wait_once(step, results):
 
     watch = Kubectl().watch("pods", tick=0)
     next(watch)
+    # A garbage collection can start at any step. Its callbacks and finalizers would then get the
+    # exception, and Python ignores exceptions there.
+    gc.disable()
     try:
         sys.setprofile(interrupt)
         next(watch)
@@ -26,6 +30,8 @@ def wait_once(step, results):
         results.append("interrupted")
     else:
         results.append("finished")
+    finally:
+        gc.enable()
     watch.close()
 
 

@@ -122,9 +122,11 @@ def test_the_output_has_the_reasons_the_time_and_each_file_without_a_subject(com
 def test_a_shard_is_left_out_only_while_its_files_are_as_at_its_last_pass(commit):
     first = commit()
     write(CEL, "a = 1")
-    passes.record("oracles", passes.source())
-    assert changed.shards_to_run([first]) == CEL_SHARDS, "nobody knows what that run has tested"
     commit()
+    write(CEL, "a = 3")
+    passes.record("oracles", passes.source())
+    write(CEL, "a = 1")
+    assert changed.shards_to_run([first]) == CEL_SHARDS, "that run has tested an uncommitted edit"
     passes.record("oracles", passes.source())
     write("mkdocs.yml", "")
     assert changed.shards_to_run([first]) == ["draplugin-1.34"]

@@ -33,7 +33,7 @@ def empty_cache(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
 
 
-@pytest.mark.parametrize("verbosity", ["-q", "-v"])
+@pytest.mark.parametrize("verbosity", ["-q", "-v", "-v -pxdist.plugin --numprocesses=1"])
 def test_of_a_real_pytest_it_shows_the_failures_the_skips_and_the_totals(
     tmp_path, capsys, verbosity
 ):

@@ -18,7 +18,8 @@ from tools import cache
 _KEPT_FOLDERS = 20
 _MOST_LINES = 150
 _SESSION = re.compile(r"^nox > Running session (\S+)$", re.MULTILINE)
-_PERCENT = re.compile(r"\[ *(\d+)%\]$", re.MULTILINE)
+# The percentage is at the end of a line, but before the test's name if -v and workers are used.
+_PERCENT = re.compile(r"\[ *(\d+)%\]")
 # pytest's last line, such as "=== 1 failed, 2 passed in 0.12s ===". With -q it has no "=".
 _TOTALS = re.compile(r"^=* ?((?:\d+ \w+,? )+)in [\d.]+s\b", re.MULTILINE)
 _SKIPPED = re.compile(r"^SKIPPED \[(\d+)\] \S+ (?:Skipped: )?(.*)$", re.MULTILINE)

@@ -38,7 +38,9 @@ def test_of_a_real_pytest_it_shows_the_failures_the_skips_and_the_totals(
     tmp_path, capsys, verbosity
 ):
     (tmp_path / "test_x.py").write_text(TESTS)
-    options = f"{verbosity} -ra --durations=9 --disable-plugin-autoload"
+    # Without --basetemp, this pytest would delete the temporary folders of the machine's earlier
+    # runs before it exits, which can take minutes.
+    options = f"{verbosity} -ra --durations=9 --disable-plugin-autoload --basetemp=temporary"
     failing = ["-c", f"cd {tmp_path} && {sys.executable} -m pytest {options}"]
     stage = plan.Stage({"bad": failing, "good": ["-c", "echo fine"]})
     assert jobs.run_stages(Path("/bin/sh"), [stage]) == ["bad"]

@@ -361,7 +361,7 @@ def lock(session: nox.Session) -> None:
         *pin, *every_python, *groups, f"--output-file={lock_file.FILE}", packages, env=header
     )
     # The platform only selects the dependencies; the hashes are those of all platforms.
-    target = ("--python-version=3.14", "--python-platform=linux", "--generate-hashes")
+    target = ("--python-version=3.13", "--python-platform=linux", "--generate-hashes")
     for source in sorted(Path("deploy/images").rglob("requirements.in")):
         excludes = [f"--excludes={path}" for path in source.parent.glob("excludes.txt")]
         output = f"--output-file={source.with_suffix('.txt')}"

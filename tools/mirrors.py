@@ -29,17 +29,22 @@ _PROXIES = ("http_proxy", "https_proxy", "no_proxy")
 
 def debian_mirror(apt: Path = Path("/etc/apt")) -> str:
     """Return the Debian mirror that apt uses here, or `DEBIAN` (on Ubuntu there is none)."""
-    return next(_archives(apt), DEBIAN)
+    return next(_archives(apt, "debian"), DEBIAN)
 
 
-def _archives(apt: Path) -> Iterator[str]:
+def security_mirror(apt: Path = Path("/etc/apt")) -> str:
+    """Return the mirror of Debian's security updates that apt uses here, or Debian's own."""
+    return next(_archives(apt, "debian-security"), f"{DEBIAN}-security")
+
+
+def _archives(apt: Path, folder: str) -> Iterator[str]:
     files = [apt / "sources.list", *sorted((apt / "sources.list.d").glob("*"))]
     for file in files:
         if file.suffix not in {".list", ".sources"} or not file.is_file():
             continue
         for line in file.read_text(errors="replace").splitlines():
             match = re.match(r"(?:deb\s+(?:\[.*?\]\s+)?|URIs:\s*)(\S+)", line)
-            if match and re.fullmatch(r"https?://.*/debian/?", match[1]):
+            if match and re.fullmatch(rf"https?://.*/{folder}/?", match[1]):
                 yield match[1].rstrip("/")
 
 

@@ -69,6 +69,8 @@ LAB = (
     # This package creates the user messagebus, under which the image's dbus-daemon runs.
     Need("/usr/share/dbus-1/system.conf", ("dbus-system-bus-common", "dbus")),
     Need("xdg-dbus-proxy"),
+    # The tests of BlueZ's build sign a Debian archive, and compile a package from it.
+    *(Need(name) for name in ("gpg", "gpg-agent", "make", "bzip2")),
 )
 # To run programs for a Raspberry Pi on a PC.
 EMULATOR = (

@@ -30,10 +30,11 @@ def archive(stage: str) -> Path:
 
 def _build(stage: str, folder: Path) -> None:
     buildah.check_host(buildah.NATIVE)
-    base.provide(buildah.NATIVE)
+    suite = base.suite_of(CONTEXT / "Containerfile")
+    base.provide(suite)
     name = reference(stage)
     options = ("--layers", "--pull-never", "--network=host", f"--target={stage}", f"--tag={name}")
-    with host.volumes() as volumes:
+    with host.volumes(suite) as volumes:
         buildah.run("build", *options, *volumes, CONTEXT)
     target = f"oci-archive:{folder}/image.tar:{name}"
     buildah.run("push", "--quiet", "--disable-compression", name, target)

@@ -21,10 +21,11 @@ def build(sample: str) -> Path:
 
 def _build(context: Path, folder: Path) -> None:
     buildah.check_host(buildah.NATIVE)
-    base.provide(buildah.NATIVE)
+    suite = base.suite_of(context / "Containerfile")
+    base.provide(suite)
     root = folder / "root"
     options = ("--layers", "--pull-never", "--network=host", f"--output=type=local,dest={root}")
-    with host.volumes() as volumes:
+    with host.volumes(suite) as volumes:
         buildah.run("build", *options, *volumes, context)
     # buildah lets only root enter this folder, but the containers run as another user.
     root.chmod(0o755)

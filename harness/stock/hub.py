@@ -1,4 +1,4 @@
-"""The registry that replaces Docker Hub for the node: Debian's base image, busybox and pause."""
+"""The registry that replaces Docker Hub for the node: Debian's base images, busybox and pause."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from harness.cluster.components import HOST_FROM_GUEST
 from tools import cache, mirrors
 from tools.images import base, buildah, host
 
+_SUITES = (base.STABLE, base.TESTING)
 # Process 1 ignores a signal without a handler, and systemd would wait 90 s for it at a shutdown.
 _PAUSE = ["/bin/sh", "-c", "trap exit TERM; sleep infinity & wait"]
 
@@ -20,7 +21,9 @@ _PAUSE = ["/bin/sh", "-c", "trap exit TERM; sleep infinity & wait"]
 def running() -> Iterator[str]:
     """Yield the URL under which the node reaches the registry."""
     settings = (mirrors.debian_mirror(), mirrors.apt_options(), mirrors.pip_environment())
-    key = cache.key(Path(__file__), base.NAME, json.dumps(settings, sort_keys=True))
+    key = cache.key(
+        Path(__file__), Path(host.__file__), *_SUITES, json.dumps(settings, sort_keys=True)
+    )
     with registry.running(cache.entry(f"stock-hub-{key}", _fill)) as address:
         yield f"http://{address.replace('localhost', HOST_FROM_GUEST)}"
 
@@ -28,17 +31,19 @@ def running() -> Iterator[str]:
 def _fill(storage: Path) -> None:
     buildah.check_host()
     with cache.lock(cache.home() / f".buildah-{buildah.NATIVE}.lock"):
-        base.provide()
+        for suite in _SUITES:
+            base.provide(suite)
     with registry.running(storage) as address:
-        _push(_debian(), ["bash"], base.NAME.replace("docker.io", address))
+        for suite in _SUITES:
+            _push(_debian(suite), ["bash"], base.name(suite).replace("docker.io", address))
         _push(_busybox(), ["sh"], f"{address}/library/busybox")
         _push(_busybox(), _PAUSE, f"{address}/library/pause")
 
 
-def _debian() -> str:
+def _debian(suite: str) -> str:
     """Return a container with this machine's mirrors, because `./install` passes none to Docker."""
-    container = buildah.run("from", "--pull-never", base.NAME)
-    with host.files() as files:
+    container = buildah.run("from", "--pull-never", base.name(suite))
+    with host.files(suite) as files:
         for target, source in files.items():
             buildah.run("copy", container, source, target)
     return container

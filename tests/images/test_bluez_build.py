@@ -1,35 +1,176 @@
-"""The script that compiles bluetoothd asks for a version of the source that Debian has."""
+"""The build of BlueZ on later days, with the real apt and signed archives of a tiny BlueZ."""
 
+import hashlib
 import os
+import re
 import shutil
 import subprocess
+import tempfile
+from pathlib import Path
 
 import pytest
 
 from tools.images import build
 
-pytestmark = pytest.mark.skipif(not shutil.which("dpkg-query"), reason="needs dpkg-query")
+PROGRAMS = ("apt-get", "bzip2", "gcc", "gpg", "gpg-agent", "make")
+pytestmark = pytest.mark.skipif(
+    not all(map(shutil.which, PROGRAMS)), reason=f"needs {', '.join(PROGRAMS)}"
+)
 
-SCRIPT = build.RECIPES / "bluetooth-bluetoothd/bluez/build"
-INSTALLED = """Package: bluez
-Status: install ok installed
-Architecture: all
-Maintainer: none
-Description: none
-"""
+SCRIPTS = build.RECIPES / "bluetooth-bluetoothd/bluez"
+TESTED = re.search("^TESTED_PACKAGE=(.*)", (SCRIPTS / "build").read_text(), re.MULTILINE)[1]
+TODAY = "2030-01-01"
+FAULT = "timeout_remove(dev->auth_retry_id); dev->auth_retry_id = 0; dev->auth_failures = 0; }"
+MAKEFILE = "src/builtin.h:\nsrc/bluetoothd monitor/btmon:\n\tgcc -o $@ main.c\n"
+
+
+def write(folder, files):
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+        (folder / name).chmod(0o755)
+
+
+def gpg(keys, *arguments):
+    subprocess.run(["gpg", "--batch", "--quiet", f"--homedir={keys}", *arguments], check=True)
+
+
+@pytest.fixture(scope="module")
+def keys():
+    """A folder with the keys "debian" and "stranger". Its keyring.gpg contains only the first."""
+    # The user _apt reads the keyring, and cannot enter pytest's temporary folders.
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        for owner in ("debian", "stranger"):
+            gpg(folder, "--passphrase=", "--quick-generate-key", owner, "ed25519")
+        gpg(folder, f"--output={folder}/keyring.gpg", "--export", "debian")
+        (folder / "keyring.gpg").chmod(0o644)
+        folder.chmod(0o755)
+        yield folder
+        subprocess.run(["gpgconf", f"--homedir={folder}", "--kill", "gpg-agent"], check=True)
+
+
+def add_package(folder, version=TESTED, *, name="bluez-source", device=FAULT, code=""):
+    """Write source.deb, whose programs print the version, and return its entry for apt."""
+    source = {
+        "configure": "#!/bin/sh",
+        "Makefile": MAKEFILE,
+        "main.c": f'#include <stdio.h>\nint main(void) {{ puts("{version}"); {code} }}',
+        "src/adapter.c": "",
+        "src/device.c": device,
+        "src/bluetoothd": "Debian's program for amd64",
+        "monitor/btmon": "Debian's program for amd64",
+    }
+    control = (
+        f"Package: {name}\nSource: bluez\nVersion: {version}\nArchitecture: all\n"
+        "Maintainer: none\nDescription: none\n"
+    )
+    write(folder / "bluez", source)
+    tree = folder / "tree"
+    write(tree, {"DEBIAN/control": control, "usr/share/doc/bluez-source/copyright": "GPL"})
+    shutil.make_archive(tree / "usr/src/bluez", "bztar", folder, "bluez")
+    subprocess.run(
+        ["dpkg-deb", "--nocheck", "-Znone", "-b", tree, folder / "source.deb"], check=True
+    )
+    data = (folder / "source.deb").read_bytes()
+    digest = hashlib.sha256(data).hexdigest()
+    return f"{control}Filename: source.deb\nSize: {len(data)}\nSHA256: {digest}\n"
+
+
+def archive(folder, keys, *, signer="debian", expires=2999, is_altered=False, **package):
+    """Write a Debian archive with one package, and return its URL."""
+    index = add_package(folder, **package)
+    release = (
+        "Codename: forky\nComponents: main\nArchitectures: amd64 all\n"
+        f"Date: Thu, 01 Jan 2015 00:00:00 UTC\nValid-Until: Fri, 01 Jan {expires} 00:00:00 UTC\n"
+        f"SHA256:\n {hashlib.sha256(index.encode()).hexdigest()} {len(index)}"
+        " main/binary-all/Packages\n"
+    )
+    suite = folder / "dists/forky"
+    write(suite, {"main/binary-all/Packages": index, "Release": release})
+    gpg(keys, "-u", signer, f"--output={suite}/InRelease", "--clearsign", suite / "Release")
+    if is_altered:
+        add_package(folder, code="/* altered */", **package)
+    return f"copy:{folder}"
+
+
+@pytest.fixture
+def run_build(tmp_path, keys):
+    def run(mirror, snapshot):
+        # The machine's own settings could switch a check of apt off.
+        write(tmp_path, {"apt.conf": 'Dir::Etc::Parts "/dev/null"; Dir::Etc::Main "/dev/null";'})
+        environment = {
+            "PATH": os.environ["PATH"],
+            "APT_CONFIG": str(tmp_path / "apt.conf"),
+            "DEBIAN_KEYRING": str(keys / "keyring.gpg"),
+            "PACKAGES_DAY": TODAY,
+            "BLUEZ_MIRROR": archive(tmp_path / "mirror", keys, **mirror),
+            "BLUEZ_SNAPSHOT": archive(tmp_path / "snapshot", keys, expires=2016, **snapshot),
+        }
+        command = ["sh", SCRIPTS / "build", tmp_path / "image"]
+        return subprocess.run(command, env=environment, stderr=subprocess.PIPE, text=True)
+
+    return run
+
+
+def versions(image):
+    """Return the versions that the programs, doctor and the bill of materials would show."""
+    programs = ("usr/libexec/bluetooth/bluetoothd", "usr/bin/btmon")
+    return {
+        *(subprocess.check_output(image / program, text=True).strip() for program in programs),
+        (image / "etc/bluetooth/image").read_text().split()[0],
+        re.search("Version: (.*)", (image / "var/lib/dpkg/status.d/bluez").read_text())[1],
+    }
 
 
 @pytest.mark.parametrize(
-    "fields",
-    ["Version: 5.87-5", "Version: 5.87-5+b1\nSource: bluez (5.87-5)"],
-    ids=["as uploaded", "rebuilt by Debian"],
+    ("version", "device", "changed"),
+    [
+        ("5.87-5+b1", FAULT, "src/device.c"),
+        ("5.99-1", FAULT, "src/device.c"),
+        ("5.99-1", "rewritten", "none"),
+    ],
+    ids=["rebuilt by Debian", "newer with a known fault", "newer, and no correction applies"],
 )
-def test_the_source_is_installed_with_the_version_of_the_source(tmp_path, fields):
-    (tmp_path / "status").write_text(f"{INSTALLED}{fields}\n")
-    # The installation fails, so that the script ends before it compiles anything.
-    (tmp_path / "apt-get").write_text('#!/bin/sh\necho "$@"\n[ "$1" = update ]\n')
-    (tmp_path / "apt-get").chmod(0o755)
-    environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "DPKG_ADMINDIR": str(tmp_path)}
-    command = ["sh", SCRIPT, tmp_path / "result"]
-    done = subprocess.run(command, env=environment, capture_output=True, text=True)
-    assert "bluez-source=5.87-5" in done.stdout.split()
+def test_the_newest_bluez_is_built(run_build, tmp_path, version, device, changed):
+    done = run_build({"version": version, "device": device}, {})
+    assert done.returncode == 0, done.stderr
+    image = tmp_path / "image"
+    assert versions(image) == {version}
+    assert TODAY in (image / "etc/bluetooth/image").read_text()
+    assert (image / "etc/bluetooth/warning").read_text() == "\n"
+    assert (image / "usr/share/doc/bluez/copyright").read_text() == "GPL"
+    assert (image / "usr/share/doc/bluez/changes/README").read_text().endswith(f": {changed}\n")
+
+
+BAD_DAYS = {
+    "it does not compile": {"code": "syntax error"},
+    "it does not start": {"code": "return 1;"},
+    "the mirror lacks it": {"name": "other"},
+    "it is too old": {"version": "5.82-1.1"},
+    "a stranger has signed it": {"signer": "stranger"},
+    "it was altered after the signing": {"is_altered": True},
+    "its signature has expired": {"expires": 2016},
+}
+
+
+@pytest.mark.parametrize("day", BAD_DAYS)
+def test_the_tested_bluez_replaces_an_unusable_one_with_a_warning(run_build, tmp_path, day):
+    done = run_build({"version": "5.99-1"} | BAD_DAYS[day], {})
+    assert done.returncode == 0, done.stderr
+    image = tmp_path / "image"
+    assert versions(image) == {TESTED}
+    assert TODAY not in (image / "etc/bluetooth/image").read_text()
+    assert "lacks any later security updates" in (image / "etc/bluetooth/warning").read_text()
+
+
+@pytest.mark.parametrize("snapshot", [{"signer": "stranger"}, {"version": "5.85-1"}], ids=str)
+def test_a_forged_or_older_snapshot_ends_the_build(run_build, tmp_path, snapshot):
+    done = run_build({"name": "other"}, snapshot)
+    assert done.returncode == 1
+    assert "can reach both addresses" in done.stderr
+    assert not (tmp_path / "image").exists()
+
+
+def test_the_package_in_the_snapshot_is_a_tested_version():
+    assert TESTED.rpartition("-")[0] in (SCRIPTS / "tested").read_text().splitlines()

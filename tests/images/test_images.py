@@ -22,17 +22,17 @@ pytestmark = [pytest.mark.images, pytest.mark.timeout(3600)]
 # On a slow machine, the first build for an emulated processor takes most of an hour.
 EMULATED_BUILD = pytest.mark.timeout(4 * 3600)
 
-LARGEST_TOTAL = 58  # MB, compressed
+LARGEST_TOTAL = 55  # MB, compressed
 # Image -> command -> what its output contains.
 COMMANDS = {
     "bluetooth-operator": {
-        "bluetooth-operator --version": r"^bluetooth-operator .*draplugin .*Python 3\.14",
+        "bluetooth-operator --version": r"^bluetooth-operator .*draplugin .*Python 3\.13",
         "bluetooth-operator run --help": "--node",
         "bluezclient --version": "^bluezclient ",
         "bluezclient adapters --help": "usage",
     },
     "uinputrelay": {
-        "uinputrelay --version": r"^uinputrelay .*inputid .*Python 3\.14.* with forward\.so",
+        "uinputrelay --version": r"^uinputrelay .*inputid .*Python 3\.13.* with forward\.so",
         "uinputrelay serve --help": "--socket",
     },
     "bluetooth-bluetoothd": {
@@ -103,7 +103,7 @@ def test_the_unit_tests_pass_in_the_image(name, architecture, package, tmp_path)
 def run_unit_tests(image: Container, package: str, tmp_path: Path) -> None:
     """Run the tests with the Python packages of the image, and `kubernetes` for a kubeconfig."""
     platform = f"{buildah.MACHINES[image.architecture]}-manylinux_2_28"
-    target = ("--python-version=3.14", f"--python-platform={platform}")
+    target = ("--python-version=3.13", f"--python-platform={platform}")
     install = ("uv", "pip", "install", "--quiet", f"--target={tmp_path}", "--only-binary=:all:")
     command = [*install, *target, "--group=test", "kubernetes"]
     subprocess.run(command, cwd=build.ROOT, env=os.environ | lock.for_uv(), check=True)
@@ -186,6 +186,16 @@ def test_every_package_has_its_licence(image: Container) -> None:
         for wheel in wheels
         if not any("licen" in str(file).lower() for file in wheel.files or ())
     ]
+
+
+def test_the_image_names_the_bluez_that_runs_and_all_else_is_from_debian_stable() -> None:
+    with container.create("bluetooth-bluetoothd") as image:
+        running = image.run("/usr/libexec/bluetooth/bluetoothd", "--version")
+        package = (image.root / "etc/bluetooth/image").read_text().split()[0]
+        assert package.startswith(f"{running}-")
+        assert image.run("btmon", "--version") == running
+        assert f"Version: {package}\n" in (image.root / "var/lib/dpkg/status.d/bluez").read_text()
+        assert (image.root / "etc/debian_version").read_text().startswith("13.")
 
 
 def test_bytecode_is_used_whatever_the_times_of_the_files_are(image: Container) -> None:

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from tools.images import build, host
+from tools.images import base, build, host
 
 PYTHON_IMAGES = ("bluetooth-operator", "uinputrelay")
 
@@ -23,6 +23,12 @@ def stages(name: str) -> list[str]:
 
 def test_the_images_with_python_share_the_stage_that_installs_it() -> None:
     assert len({stages(name)[1] for name in PYTHON_IMAGES}) == 1
+
+
+def test_the_images_the_samples_and_the_example_drivers_start_from_debian_stable() -> None:
+    patterns = ("deploy/*/*/Containerfile", "packages/*/examples/*/Containerfile")
+    recipes = [path for pattern in patterns for path in build.ROOT.glob(pattern)]
+    assert {base.suite_of(path) for path in recipes} == {base.STABLE}
 
 
 def test_every_stage_starts_from_the_same_upgraded_base() -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 from functools import partial
 from pathlib import Path
@@ -11,8 +12,9 @@ from tools import mirrors
 from tools.images import buildah
 from tools.progress import print_progress
 
-SUITE = "forky"
-NAME = f"docker.io/library/debian:{SUITE}-slim"
+# The Debian release of this checkout's images, and that of the releases up to 0.4.0.
+STABLE = "trixie"
+TESTING = "forky"
 # The settings of the public image (debuerreotype's `slim` and `docker-apt-speedup`).
 _DPKG_OPTIONS = (
     "force-unsafe-io",
@@ -23,37 +25,51 @@ _DPKG_OPTIONS = (
     "path-exclude=/usr/share/man/*",
 )
 # This machine's mirror and its settings do not belong in an image.
-_CLEAN = f"""
+_CLEAN = """
 rm -f "$1/etc/apt/apt.conf.d/99mmdebstrap"
-echo "deb {mirrors.DEBIAN} {SUITE} main" >"$1/etc/apt/sources.list"
+echo "deb {mirror} {suite} main" >"$1/etc/apt/sources.list"
 """
 
 
-def provide(architecture: str = buildah.NATIVE) -> None:
+def name(suite: str) -> str:
+    """Return the complete name of the base image for this Debian release."""
+    return f"docker.io/library/debian:{suite}-slim"
+
+
+def suite_of(recipe: Path) -> str:
+    """Return the Debian release from which a Containerfile starts."""
+    match = re.search(r"debian:(\w+)-slim", recipe.read_text())
+    if not match:
+        raise buildah.BuildError(f"{recipe} does not start from an image debian:RELEASE-slim")
+    return match[1]
+
+
+def provide(suite: str, architecture: str = buildah.NATIVE) -> None:
     """Make sure that buildah's storage for this architecture contains the base image."""
-    if buildah.run("images", "--quiet", "--filter", f"reference={NAME}", architecture=architecture):
+    image = name(suite)
+    if buildah.run("images", "--quiet", f"--filter=reference={image}", architecture=architecture):
         return
     try:
-        print_progress(f"downloading {NAME} for {architecture}")
-        pull = ("pull", "--quiet", f"--arch={architecture}", NAME)
+        print_progress(f"downloading {image} for {architecture}")
+        pull = ("pull", "--quiet", f"--arch={architecture}", image)
         buildah.run(*pull, architecture=architecture, silent=True)
     except buildah.BuildError:
         print_progress("cannot download it; making the same image from Debian's packages")
-        _make(architecture)
+        _make(suite, architecture)
 
 
-def _make(architecture: str) -> None:
+def _make(suite: str, architecture: str) -> None:
     run = partial(buildah.run, architecture=architecture)
     with TemporaryDirectory() as folder:
         archive = Path(folder, "base.tar")
-        _debootstrap(archive, architecture)
+        _debootstrap(archive, suite, architecture)
         container = run("from", "scratch")
         run("add", "--quiet", container, archive, "/")
         run("config", "--cmd=bash", f"--arch={architecture}", container)
-        run("commit", "--quiet", "--rm", "--timestamp=0", container, NAME)
+        run("commit", "--quiet", "--rm", "--timestamp=0", container, name(suite))
 
 
-def _debootstrap(archive: Path, architecture: str) -> None:
+def _debootstrap(archive: Path, suite: str, architecture: str) -> None:
     command = [
         "mmdebstrap",
         "--quiet",
@@ -63,8 +79,8 @@ def _debootstrap(archive: Path, architecture: str) -> None:
         f"--architectures={architecture}",
         *(f"--aptopt={option}" for option in mirrors.apt_options()),
         *(f"--dpkgopt={option}" for option in _DPKG_OPTIONS),
-        f"--customize-hook={_CLEAN}",
-        SUITE,
+        f"--customize-hook={_CLEAN.format(mirror=mirrors.DEBIAN, suite=suite)}",
+        suite,
         str(archive),
         mirrors.debian_mirror(),
     ]

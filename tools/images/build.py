@@ -110,7 +110,6 @@ def export(
     """Build an image from the sources in `repository`, and write it to an OCI archive."""
     buildah.check_host(architecture)
     with cache.lock(cache.home() / f".buildah-{architecture}.lock"):
-        base.provide(architecture)
         print_progress(f"building the image {name} for {architecture}")
         identifier = image(name, architecture, repository=repository, tag=tag)
         target = f"oci-archive:{result}:{reference(name, tag)}"
@@ -137,7 +136,10 @@ def image(
 
     The ID is a hash of the content and the settings.
     """
-    with host.volumes() as volumes:
+    recipe = repository / _RECIPES / name / "Containerfile"
+    suite = base.suite_of(recipe)
+    base.provide(suite, architecture)
+    with host.volumes(suite) as volumes:
         output = buildah.run(
             "build",
             # Unchanged instructions are not run again.
@@ -150,7 +152,7 @@ def image(
             *volumes,
             *options,
             f"--tag={reference(name, tag)}",
-            f"--file={repository / _RECIPES / name / 'Containerfile'}",
+            f"--file={recipe}",
             repository,
             architecture=architecture,
         )

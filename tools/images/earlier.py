@@ -24,12 +24,18 @@ def release(revision: str) -> Path:
     return cache.entry(f"release-{commit}", partial(_make, commit))
 
 
-def _make(commit: str, folder: Path) -> None:
+def check_out(revision: str, folder: Path) -> None:
+    """Write the files of a tag or commit to a folder."""
     with TemporaryDirectory() as name:
         archive = Path(name, "source.tar")
+        _git("archive", f"--output={archive}", revision)
+        shutil.unpack_archive(archive, folder, filter="data")
+
+
+def _make(commit: str, folder: Path) -> None:
+    with TemporaryDirectory() as name:
         repository = Path(name, "source")
-        _git("archive", f"--output={archive}", commit)
-        shutil.unpack_archive(archive, repository, filter="data")
+        check_out(commit, repository)
         for image in build.names(repository):
             build.export(image, folder / f"{image}.tar", repository=repository, tag=TAG)
         for manifests in ("crds.yaml", "install.yaml"):

@@ -13,7 +13,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from tools import mirrors
-from tools.images.base import SUITE
+from tools.images import base
 
 _HOME = "/root"
 _APT_SETTINGS = "/etc/apt/apt.conf.d/01autoremove"
@@ -27,9 +27,9 @@ _SOURCES = (
 
 
 @contextmanager
-def volumes() -> Iterator[list[str]]:
+def volumes(suite: str) -> Iterator[list[str]]:
     """Write the host's settings to files, and yield the `buildah build` options that mount them."""
-    with files() as paths:
+    with files(suite) as paths:
         yield [
             f"--volume={source}:{target}{':ro' * source.is_file()}"
             for target, source in paths.items()
@@ -37,7 +37,7 @@ def volumes() -> Iterator[list[str]]:
 
 
 @contextmanager
-def files() -> Iterator[dict[str, Path]]:
+def files(suite: str) -> Iterator[dict[str, Path]]:
     """Write the host's settings to temporary files, and yield where each has to be mounted.
 
     The result maps a path in the image to a file or folder on the host.
@@ -48,11 +48,21 @@ def files() -> Iterator[dict[str, Path]]:
         apt.write_text("\n".join([*mirrors.apt_options(), *_SOURCES, ""]))
         settings = home / ".config/pip/pip.conf"
         settings.parent.mkdir(parents=True)
-        (home / _SOURCE_LIST).write_text(f"deb {mirrors.debian_mirror()} {SUITE} main\n")
+        (home / _SOURCE_LIST).write_text(_source_list(suite))
         settings.write_text(pip_configuration(mirrors.pip_environment()))
         if mirrors.CA_BUNDLE.exists():
             shutil.copy(mirrors.CA_BUNDLE, home / _CERTIFICATES)
         yield {_APT_SETTINGS: apt, _HOME: home}
+
+
+def _source_list(suite: str) -> str:
+    """Return apt's sources for a Debian release. As in Debian's image, stable gets its updates."""
+    mirror = mirrors.debian_mirror()
+    sources = {suite: mirror}
+    if suite == base.STABLE:
+        sources[f"{suite}-updates"] = mirror
+        sources[f"{suite}-security"] = mirrors.security_mirror()
+    return "".join(f"deb {url} {name} main\n" for name, url in sources.items())
 
 
 def pip_configuration(environment: Mapping[str, str]) -> str:

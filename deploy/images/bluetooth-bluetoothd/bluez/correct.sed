@@ -1,6 +1,7 @@
 # Corrects three faults in src/adapter.c and src/device.c of BlueZ 5.87.
 # Run it with: sed --null-data --regexp-extended
-# A correction changes nothing in a source that no longer contains its fault.
+# A correction changes nothing in a source that no longer contains its fault. Upstream has corrected the
+# first two faults for the release after 5.87 (82af2beaf, 5bc6aa79e).
 
 # A scan for a service ends bluetoothd at the first advertisement, because is_filter_match passes the arguments
 # of queue_find in the wrong order, so that a UUID is called as a function (BlueZ issue 2282).

@@ -32,12 +32,44 @@ remember_tag() {
 # the time, so that the tag alone tells another node to rebuild too.
 last_rebuild() { echo "$*" | tr ' ' '\n' | sed -n 's/.*-r\([0-9]\{14\}\)$/\1/p' | sort | tail -n 1; }
 
-# Sets $tag, and $rebuilt to the time of the last --rebuild, if any. The optional argument lists the
-# images that the cluster uses, because another server may have rebuilt them.
+# Sets $tag, $rebuilt to the time of the last --rebuild, and $present_tag to the tag that is in use,
+# if there are any. The optional argument lists the images that the cluster uses, because another
+# server may have rebuilt them.
 choose_tag() {
+    source_tag=$(manifest_tag)-$(source_hash)
+    cluster_tag=$(echo "${1-}" | tr ' ' '\n' | sed -n "s|^$LIBRARY/uinputrelay:||p")
+    node_tag=$(earlier_tags | head -n 1)
+    present_tag=${cluster_tag:-$node_tag}
+    if [ -n "$tag" ]; then
+        check_given_tag
+    elif ! $rebuild && [ "$cluster_tag" = "$node_tag" ] && [ "${node_tag%-r[0-9]*}" = "$source_tag" ]; then
+        # A user who has undone a rebuild keeps the earlier images until the source changes.
+        tag=$node_tag
+    fi
     if $rebuild; then rebuilt=$(date -u +%Y%m%d%H%M%S); else rebuilt=$(last_rebuild "$tag"); fi
     rebuilt=${rebuilt:-$(last_rebuild "${1-}" "$(earlier_tags)")}
-    tag=${tag:-$(manifest_tag)-$(source_hash)${rebuilt:+-r$rebuilt}}
+    tag=${tag:-$source_tag${rebuilt:+-r$rebuilt}}
+}
+
+# Fails if the tag names another source than this clone's, and an image would have to be built. A
+# rollback would otherwise install the new code under the old tag.
+check_given_tag() {
+    echo "$tag" | grep -Eqx '[0-9]+[.][0-9]+[.][0-9]+-[0-9a-f]{10}(-r[0-9]{14})?' || return 0
+    [ "${tag%-r*}" != "$source_tag" ] && [ -n "$(missing_images)" ] || return 0
+    release=${tag%%-*}
+    commit=$(sed -n "s/^| $release | \([0-9a-f]*\) |.*/\1/p" packages/UPGRADING.md)
+    fail "this node lacks images with the tag $tag, and this clone cannot build them. They were built from \
+version $release, and the source in this clone is $source_tag.
+Check out the commit that they were built from, without local changes, and run this command again.\
+${commit:+ For release $release, run: git checkout $commit}"
+}
+
+# Prints those of $IMAGES that the container runtime lacks with the tag $tag.
+missing_images() {
+    present=$(images | xargs)
+    for image in $IMAGES; do
+        is_in "$LIBRARY/$image:$tag" "$present" || echo "$image"
+    done | xargs
 }
 
 # Sets $builder to docker or podman. CRI-O needs podman, because it reads podman's image store.
@@ -59,18 +91,18 @@ build() {
 }
 
 build_and_import() {
-    present=$(images | xargs)
+    # An existing tag is never built again, so that a rollback returns to the same image.
+    missing=$(missing_images)
+    # All images are built first, so that a failed build leaves nothing in the container runtime.
+    for image in $missing; do
+        find_builder
+        say "Building $LIBRARY/$image:$tag"
+        build "$image" -t "$LIBRARY/$image:$tag" || explain_failed_build "$image"
+    done
+    ! is_in bluetooth-bluetoothd "$missing" || report_bluez "$LIBRARY/bluetooth-bluetoothd:$tag"
     for image in $IMAGES; do
-        name=$LIBRARY/$image:$tag
-        # An existing tag is never built again, so that a rollback returns to the same image.
-        if ! is_in "$name" "$present"; then
-            find_builder
-            say "Building $name"
-            build "$image" -t "$name" || fail "$image was not built. The node and the cluster are unchanged."
-            [ "$image" != bluetooth-bluetoothd ] || report_untested_bluez "$name"
-            [ "$runtime" = crio ] || import "$name"
-        fi
-        pin "$name"
+        if [ "$runtime" != crio ] && is_in "$image" "$missing"; then import "$LIBRARY/$image:$tag"; fi
+        pin "$LIBRARY/$image:$tag"
     done
     for image in $IMAGES; do
         add_second_name "$LIBRARY/$image:$tag" "$LIBRARY/$image:$(manifest_tag)"
@@ -78,15 +110,35 @@ build_and_import() {
     remember_tag
 }
 
-# Prints a warning if the image contains a BlueZ version that this release was not tested with. The
-# installation continues, because security updates have to reach the node.
-report_untested_bluez() {
-    package=$($builder run --rm --network=none --entrypoint cat "$1" /etc/bluetooth/image | sed -n '1s/ .*//p')
+# Prints the command that installs the images that are in use, if this node has all of them.
+command_for_present_images() {
+    [ -n "$present_tag" ] && [ -z "$(tag=$present_tag missing_images)" ] || return 0
+    if [ "$action" = node ]; then
+        echo "sudo ./install node --tag $present_tag"
+    else
+        echo "sudo ./install --tag $present_tag"
+    fi
+}
+
+explain_failed_build() {
+    keep=$(command_for_present_images)
+    fail "$1 was not built. The node and the cluster are unchanged.
+The messages above give the reason. If a download has failed, run the same command again later.${keep:+
+To continue with your present images, which needs no build, run: $keep}"
+}
+
+# Prints a warning if the image's BlueZ is not Debian's newest, or if this release was not tested
+# with it. The installation continues, because security updates have to reach the node.
+report_bluez() {
+    description=$($builder run --rm --network=none --entrypoint cat "$1" /etc/bluetooth/image /etc/bluetooth/warning || true)
+    package=$(echo "$description" | sed -n '1s/ .*//p')
+    warning=$(echo "$description" | sed 1,2d)
+    [ -z "$warning" ] || say "$warning To try again later, update this clone, and run this script with --rebuild."
     tested=$(grep -v '^#' deploy/images/bluetooth-bluetoothd/bluez/tested | xargs)
     ! is_in "${package%-*}" "$tested" || return 0
-    earlier=$(earlier_tags | head -n 1)
+    keep=$(command_for_present_images)
     way_back="sudo ./install undo gives the node its own Bluetooth back"
-    [ -z "$earlier" ] || way_back="return to the present images with: sudo ./install --tag $earlier"
+    [ -z "$keep" ] || way_back="return to the present images with: $keep"
     say "The new image has BlueZ ${package:-of an unknown version}, but this release was tested only with \
 BlueZ $tested. If controllers do not work with it, $way_back"
 }

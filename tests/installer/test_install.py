@@ -65,6 +65,18 @@ def test_an_untested_bluez_is_named_with_the_way_back_before_anything_is_replace
     assert {name.rpartition(":")[2] for name in node.running()} == {earlier}
 
 
+def test_after_a_failed_build_the_advised_command_keeps_the_running_images(node):
+    node.succeed("./install")
+    before = (node.running(), node.images())
+    node.change_source("update")
+    OBSTACLES["uinputrelay was not built"](node)
+    advice = node.fail("./install").partition("run: sudo ")[2]
+    assert (node.running(), node.images()) == before
+    assert "Installed" in node.succeed(advice)
+    assert "git checkout f1e5d935" in node.fail("./install --tag 0.4.0-0123456789")
+    assert (node.running(), node.images()) == before
+
+
 def test_a_tag_that_a_user_has_set_for_kustomize_keeps_its_image(node):
     node.succeed("./install node --tag mine")
     before = {name: node.images()[name][1] for name in node.pinned()}

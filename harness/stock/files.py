@@ -18,6 +18,7 @@ from harness.cluster.node import config as nodeconfig
 from harness.stock import sensor, source
 from harness.stock.node import CLONE, NAME
 from harness.stock.system import USER, USER_ID
+from tools.images import earlier
 
 _GUEST = Path(__file__).with_name("guest")
 _AGENT = "rancher/k3s/agent"
@@ -26,10 +27,15 @@ _KUBECONFIG = "etc/rancher/k3s/k3s.yaml"
 _RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
 
 
-def add_user(folder: Path, public_key: str) -> Path:
-    """Add a user with sudo and a clone of this repository. Returns the folder of the clone."""
+def add_user(folder: Path, public_key: str, *, with_release: bool) -> Path:
+    """Add a user with sudo and a clone of this repository. Returns the folder of the clone.
+
+    With `with_release`, the user also gets the files of the newest release.
+    """
     home = folder / "home" / USER
     source.copy(home / CLONE)
+    if with_release:
+        earlier.check_out(earlier.newest_release(), home / source.RELEASE)
     shutil.copytree(sensor.libraries(), home / "libraries")
     _write(home, {".ssh/authorized_keys": public_key})
     _write(folder, {"etc/sudoers.d/user": f"{USER} ALL=(ALL) NOPASSWD: ALL\n"})

@@ -38,8 +38,11 @@ _KERNEL_OPTIONS = (
 
 
 @contextmanager
-def boot(logs: Path) -> Iterator[StockNode]:
-    """Yield a node that is Ready, and on which nothing of the product has run."""
+def boot(logs: Path, *, with_release: bool = False) -> Iterator[StockNode]:
+    """Yield a node that is Ready, and on which nothing of the product has run.
+
+    With `with_release`, the node can also install the newest release.
+    """
     with ThreadPoolExecutor() as pool:
         kubernetes = pool.submit(build.binaries)
         debian = pool.submit(system.build)
@@ -49,7 +52,7 @@ def boot(logs: Path) -> Iterator[StockNode]:
         folder = Path(stack.enter_context(TemporaryDirectory(prefix="stock-", dir="/var/tmp")))
         registry = stack.enter_context(hub.running())
         content = folder / "files"
-        clone = files.add_user(content, _new_key(folder))
+        clone = files.add_user(content, _new_key(folder), with_release=with_release)
         warm.write_disk(folder / "docker.img", debian.result(), clone, registry, logs / "warm.log")
         cluster = stack.enter_context(
             controlplane.start(binaries=kubernetes.result(), api_server_flags=_API_FLAGS)

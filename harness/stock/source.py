@@ -8,6 +8,8 @@ from pathlib import Path
 
 from harness.vm.machines import REPOSITORY
 
+# The folder beside the clone that contains the newest release.
+RELEASE = "release"
 # A new module in the images of both the relay and the operator.
 NEW_MODULE = "uinputrelay.updated"
 UPDATE = "install -m 644 /dev/null packages/uinputrelay/src/uinputrelay/updated.py"

@@ -23,6 +23,9 @@ def write_disk(image: Path, system: Path, clone: Path, hub: str, log: Path) -> N
     folder = system / "docker"
     folder.mkdir(exist_ok=True)
     folders = {"/var/lib/docker": folder, "/mnt": clone}
+    release = clone.with_name(source.RELEASE)
+    if release.exists():
+        folders["/release"] = release
     script = ("sh", "/mnt/harness/stock/warm.sh", hub, source.UPDATE)
     with cache.lock(system / "docker.lock"):
         print_progress(f"filling Docker's build cache (log: {log})")

@@ -1,5 +1,6 @@
 #!/bin/sh
 # warm.sh REGISTRY UPDATE: build the clone in /mnt before and after the command UPDATE; see warm.py.
+# If /release exists, build that too.
 set -eu
 echo "The network namespace exists."
 exec >&2
@@ -33,6 +34,7 @@ start=$(date +%s)
 build_all
 sh -c "$2"
 build_all
+if [ -d /release ]; then (cd /release && build_all); fi
 # The node starts without images. The steps of earlier sources must not fill its disk.
 docker image prune --all --force
 docker builder prune --all --force --keep-storage=3GB --filter "until=$(($(date +%s) - start))s"

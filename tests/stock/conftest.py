@@ -8,19 +8,27 @@ from pathlib import Path
 
 import pytest
 
-from harness.stock import keyboard, machine, readme
+from harness.stock import keyboard, machine, readme, source
 from harness.stock.node import KEPT, StockNode
 from harness.vm import results
 
 
 @pytest.fixture(scope="session")
-def stock(pytestconfig: pytest.Config) -> Iterator[StockNode]:
+def stock(request: pytest.FixtureRequest) -> Iterator[StockNode]:
     """The node, whose own bluetoothd has the keys of the keyboard."""
     if kept := os.environ.get(KEPT):
         yield with_keyboard(StockNode(Path(kept)))
         return
-    with machine.boot(results.folder(pytestconfig.getoption("lab_results"))) as node:
+    logs = results.folder(request.config.getoption("lab_results"))
+    with_release = any("in_release" in test.fixturenames for test in request.session.items)
+    with machine.boot(logs, with_release=with_release) as node:
         yield with_keyboard(node)
+
+
+@pytest.fixture
+def in_release() -> str:
+    """The command that enters a clone of the newest release."""
+    return f"cd ~/{source.RELEASE}"
 
 
 def with_keyboard(node: StockNode) -> StockNode:

@@ -283,7 +283,7 @@ def _denials(path: Path) -> tuple[str, ...] | None:
 def _image(text: str) -> tuple[str, date | None]:
     """Parse the version of the BlueZ package and the date of the packages in bluetoothd's image.
 
-    `text` is the first line that deploy/images/bluetooth-bluetoothd/Containerfile writes.
+    `text` is the first line that deploy/images/bluetooth-bluetoothd/bluez/build writes.
     """
     version, _, day = text.partition(" ")
     try:

@@ -158,7 +158,8 @@ class ComponentGroup:
             os.close(folder)
 
     def _environment(self) -> dict[str, str]:
-        return {"PATH": os.environ.get("PATH", os.defpath), "HOME": str(self._logs)}
+        # With fewer garbage collections, the Go programs need less processor time.
+        return {"PATH": os.environ.get("PATH", os.defpath), "HOME": str(self._logs), "GOGC": "400"}
 
     def stop(self, component: Component, seconds: float = 5.0) -> None:
         """Stop one component; kill it after `seconds`."""

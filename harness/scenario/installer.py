@@ -99,7 +99,7 @@ class InstallerNode:
         self.program("systemctl", _SYSTEMCTL)
         # No kubelet runs, so the script `rollout` says whether a rollout ends.
         self.program("rollout")
-        real = f"KUBECACHEDIR={self.folder}/cache exec {self.kubectl.program}"
+        real = f"GOGC=400 KUBECACHEDIR={self.folder}/cache exec {self.kubectl.program}"
         self.program("kubectl", f'[ "$3" != rollout ] || exec rollout "$5"; {real} "$@"')
         self.register(NAME, bootID=BOOT_ID)
 

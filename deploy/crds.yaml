@@ -119,6 +119,12 @@ spec:
                 - limited-network
                 - limited-device
                 type: string
+              unused:
+                description: If true, the operator pairs no devices with this radio,
+                  never probes or resets it, and raises no alert about it. The radio
+                  stays on. Its keys and its media bus stay too, and devices that
+                  are already paired with it keep working.
+                type: boolean
             type: object
           status:
             description: The observed state of this radio. Only the operator writes

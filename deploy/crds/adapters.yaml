@@ -110,6 +110,12 @@ spec:
                     devices yet adopts the value of the other radios of its node, and any other
                     radio uses "off". A change restarts bluetoothd, and you have to pair the LE
                     devices again.
+                unused:
+                  type: boolean
+                  description: >-
+                    If true, the operator pairs no devices with this radio, never probes or resets
+                    it, and raises no alert about it. The radio stays on. Its keys and its media bus
+                    stay too, and devices that are already paired with it keep working.
                 btmon:
                   type: boolean
                   description: >-

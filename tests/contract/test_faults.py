@@ -30,6 +30,7 @@ from harness.scenario.scenario import condition
 from harness.scenario.steps import start_reader
 from harness.scenario.system import DEPLOY, NAMESPACE
 
+from .test_conditions import blocked
 from .test_operation import frozen, problems
 from .test_shared_radio import CREATE, intervals, playing, wait_for_reason
 
@@ -260,3 +261,39 @@ async def test_a_remote_that_refuses_its_key_once_and_returns_at_once_survives_i
     await remote.sleep()
     await remote.wake()
     await remote.press("remote")
+
+
+async def test_an_unused_radio_serves_its_pad_but_is_not_probed_and_may_be_blocked(
+    pad, remote, dongle, product, node_in_guest
+):
+    async def wait_until_unused(powered):
+        def is_unused(adapter):
+            reason = condition(adapter, "Ready").get("reason")
+            return (reason, adapter["status"]["powered"]) == ("AdapterUnused", powered)
+
+        await pad.wait_for(f"unused, with powered={powered}", ADAPTERS, pad.adapter, is_unused)
+
+    await pad.api.patch(ADAPTERS, pad.adapter, {"spec": {"unused": True}})
+    try:
+        await wait_until_unused(powered=True)
+        await pad.press("pad")
+        await pad.request_pairing("unused")
+        await pad.wait_for_request(
+            "the request waits",
+            lambda request: condition(request, "Open").get("reason") == "AdapterUnused",
+            "unused",
+        )
+        await pad.api.delete(PAIRINGREQUESTS, "unused", pad.namespace)
+        sent = dongle.line.probes
+        assert not await problems(product, node_in_guest)  # doctor probes every used radio
+        assert dongle.line.probes == sent
+        for device in (pad, remote):
+            await device.sleep()
+        with blocked():
+            await wait_until_unused(powered=False)
+            assert not await problems(product, node_in_guest)
+        await wait_until_unused(powered=True)
+    finally:
+        await pad.api.patch(ADAPTERS, pad.adapter, {"spec": {"unused": None}})
+    await awake(pad)
+    await pad.press("pad")

@@ -125,6 +125,7 @@ def test_the_watch_looks_again_before_it_asks_for_a_reset(build, monkeypatch):
     loop = type("Loop", (), {"time": lambda _: next(times)})
     monkeypatch.setattr(radio_faults.asyncio, "get_running_loop", loop)
     watched = radio_faults.RadioWatch(lambda: build.world(device=build.pad()).bluez, lambda: None)
+    watched.probe_only(frozenset({RADIO}))
     for _ in range(7):
         watched._look()
     assert (len(sent), watched.faults()) == (4, replace(HUNG, hangs={RADIO: 1}))

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from kubectl_bluetooth import printed_commands, problem
 from kubectl_bluetooth.doctor import cluster as checks
+from kubectl_bluetooth.doctor.cluster import adapters
 from kubectl_bluetooth.doctor.command import doctor
 from kubectl_bluetooth.shared.finding import Finding
 from kubectl_bluetooth.terminal import Terminal
@@ -265,3 +266,21 @@ def test_the_recorded_objects_have_all_kinds() -> None:
 )  # fmt: skip
 def test_a_printed_command_is_for_the_cluster_that_was_examined(command, printed):
     assert printed_commands.runnable(command, ["--context=my home"]) == printed
+
+
+@pytest.mark.parametrize(
+    ("kind", "status", "expected"),
+    [
+        ("Ready", "False", ["ok"]),
+        ("Unplugged", "True", ["ok"]),
+        ("HeldKeys", "True", ["problem", "ok"]),
+    ],
+)
+def test_an_unused_radio_need_not_work(kind, status, expected):
+    conditions = [{"type": kind, "status": status, "message": ""}]
+    item = {
+        "metadata": {"name": "a"},
+        "spec": {"unused": True},
+        "status": {"conditions": conditions},
+    }
+    assert [finding.status for finding in adapters(json.dumps({"items": [item]}))] == expected

@@ -100,9 +100,11 @@ def test_a_device_with_a_matching_name_is_approved_once(terminal: Terminal) -> N
     assert re.search(r'pair-\w+ --type=merge --patch=\{"spec": \{"device": "' + PAD, patch)
 
 
+UNUSED = adapter("11-22") | {"spec": {"unused": True}}
 ADAPTERS: dict[str, tuple[list[Object], str]] = {
     "the only radio": ([adapter(RADIO)], RADIO),
     "the only radio, although it is off": ([adapter(RADIO, "False")], RADIO),
+    "the only used one, although it is off": ([UNUSED, adapter(RADIO, "False")], RADIO),
     "the only one that is ready": ([adapter("11-22", "False"), adapter(RADIO)], RADIO),
 }
 
@@ -120,8 +122,12 @@ def test_the_radio_need_not_be_named_if_there_is_only_one(
 
 @pytest.mark.parametrize(
     ("found", "message"),
-    [([], "no radio"), ([adapter(RADIO), adapter("11-22")], "--adapter")],
-    ids=["none", "several"],
+    [
+        ([], "no radio"),
+        ([adapter(RADIO), adapter("11-22")], "--adapter"),
+        ([UNUSED], "spec.unused"),
+    ],
+    ids=["none", "several", "unused"],
 )
 def test_no_window_is_opened_without_a_certain_radio(
     found: list[Object], message: str, terminal: Terminal
@@ -150,6 +156,14 @@ def test_a_window_that_does_not_open_ends_the_command(
         pair(cluster, terminal, Options(adapter=RADIO, seconds=seconds))
     assert caught.value.status == problem.UNFINISHED
     assert cluster.calls[-1].startswith("delete pairingrequests")
+
+
+def test_an_unused_radio_ends_the_command_at_once(terminal):
+    request = copy.deepcopy(REQUESTS["Pending AdapterBlocked"])
+    for condition in request["status"]["conditions"]:
+        condition["reason"] = "AdapterUnused"
+    with pytest.raises(problem.Problem, match="not available"):
+        pair(kubectl(request), terminal, Options(adapter=RADIO))
 
 
 def test_a_refused_request_is_reported_and_not_the_refused_deletion(terminal: Terminal) -> None:

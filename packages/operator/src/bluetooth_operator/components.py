@@ -122,8 +122,10 @@ class Components:
 
         The reconcile loop makes its decisions from this value. The first call starts the watches.
         """
+        world = self.sources.observe()
+        self.radios.probe_only(world.used_radios())
         return replace(
-            self.sources.observe(),
+            world,
             allocated=self._clients.allocations.claims(),
             refused_devices=self._kubelet.refused_devices(),
             awaiting_rumble=self._kubelet.awaiting_rumble(),

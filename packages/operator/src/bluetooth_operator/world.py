@@ -384,6 +384,20 @@ class World:
             if radio.address not in unserved
         }
 
+    def is_unused(self, radio: Address | None) -> bool:
+        """Return whether a user has set `spec.unused` on the Adapter of a radio."""
+        adapter = None if radio is None else self.objects.adapters.get(radio)
+        return adapter is not None and adapter.spec.unused
+
+    def used_radios(self) -> frozenset[Address]:
+        """Return the radios that the operator may probe, reset and pair devices with.
+
+        A radio whose Adapter has not been read is left out, because it may be marked as unused.
+        """
+        if self.cluster is None:
+            return frozenset()
+        return frozenset(radio for radio in self.radios() if not self.is_unused(radio))
+
     def unread_radios(self) -> frozenset[Address]:
         """Return the addresses of this node's radios whose Kubernetes objects have not been read.
 

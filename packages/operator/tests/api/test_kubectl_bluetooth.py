@@ -10,6 +10,8 @@ import sys
 from pathlib import Path
 
 import pytest
+from bluetooth_operator.config import Config
+from bluetooth_operator.doctor import facts
 from bluetooth_operator.kinds.resources import PERIPHERALS
 
 from harness.cluster.kubectl import Kubectl
@@ -94,3 +96,13 @@ async def test_doctor_reads_every_answer_of_a_real_cluster(system: System, plugi
         for name in ("bluetooth-operator", "uinputrelay")
     }
     assert wrong == {*missing, f"adapter {RADIO.dashes}: No operator runs on its node {NODE}."}
+
+
+async def test_pair_and_both_doctors_know_an_unused_radio(system, api, kubectl, tmp_path):
+    plugin = Plugin(INSTALLED, api, tmp_path)
+    system.start()
+    await system.ready()
+    kubectl("patch", "adapter", RADIO.dashes, "--type=merge", '--patch={"spec":{"unused":true}}')
+    await plugin("pair", f"--adapter={RADIO}", f"--namespace={system.namespace}", status=3)
+    assert "is marked as unused" in await plugin("doctor", status=3)
+    assert (await facts._cluster(Config(node=NODE, kubeconfig=api))).unused == {RADIO}

@@ -56,15 +56,18 @@ class Radio:
     name: str
     # The Adapter's alias, or else the name of its node.
     label: str
-    # What is wrong with the radio, or empty if it is ready.
+    # What is wrong with the radio, or empty if it is ready or unused.
     problem: str
+    is_unused: bool = False
 
     @classmethod
     def of(cls, item: Object) -> Radio:
         """Convert an Adapter into the name, label and problem text that the web page shows."""
         known = Adapter.parse(item)
-        problem = problem_of_radio(known.ready.reason) if known.advice else ""
-        return cls(known.name, known.label, problem)
+        problem = (
+            problem_of_radio(known.ready.reason) if known.advice and not known.is_unused else ""
+        )
+        return cls(known.name, known.label, problem, known.is_unused)
 
 
 @dataclass(frozen=True)

@@ -18,6 +18,7 @@ _OF_RADIOS = {
     "AdapterNotResponding": f"The radio does not answer, and is being reset. {_ASK_IF_IT_LASTS}",
     "AdapterPoweredOff": "The radio is off, and is being switched on.",
     "AdapterRemoved": "The radio is not plugged in. Plug it in.",
+    "AdapterUnused": "The administrator has marked this radio as unused. Choose another radio.",
     "BluetoothUnavailable": f"Bluetooth is not running on its computer. {_ASK_IF_IT_LASTS}",
     "DevicesInUse": "It waits for the controllers that are in use. Switch them off for a moment.",
     "OperatorGone": f"The computer with the radio does not answer. Is it switched on? {_ASK}",

@@ -1,7 +1,7 @@
 """Each button does what it says, and only to what the administrator has given the household."""
 
 import pytest
-from bluetooth_web.cluster import OWN, PERIPHERALS, REQUESTS
+from bluetooth_web.cluster import ADAPTERS, OWN, PERIPHERALS, REQUESTS
 
 from .conftest import ATTIC, DEN, HEARD, OTHER_PAD, PAD, request
 
@@ -132,3 +132,17 @@ async def test_an_open_window_takes_one_device_and_its_number(
 async def test_cancelling_deletes_the_request(browser, api):
     await browser.post("/pair/own/cancel")
     assert api.writes == [("delete", "PairingRequest", "own")]
+
+
+@pytest.mark.parametrize("unused", [False, True])
+async def test_an_unused_radio_is_not_offered_but_its_controllers_are_listed(closed, api, unused):
+    ready = {"type": "Ready", "status": "False", "reason": "AdapterRemoved", "message": "Gone."}
+    state = {"spec": {"unused": unused}, "status": {"conditions": [ready]}}
+    api.put(ADAPTERS, {"metadata": {"name": DEN}} | state)
+    browser = await closed.open()
+    home = (await browser.call("GET", "/")).page
+    assert PAD in home
+    assert ('id="pair"' in home) is not unused
+    assert ("not plugged in" in home) is not unused
+    assert (DEN in (await browser.call("GET", "/pair")).page) is not unused
+    assert (await browser.post("/pair", radio=DEN)).status == (404 if unused else 303)

@@ -303,6 +303,10 @@ def _conditions(kind: str, item: Object, served: Collection[str] | None) -> Iter
         yield Finding("problem", f"{kind} {name} belongs to liken's Go operator.", MIGRATE)
         return
     conditions = item.get("status", {}).get("conditions", [])
+    is_unused = item.get("spec", {}).get("unused", False)
+    if is_unused:
+        # The other conditions, such as HeldKeys, still need the user's attention.
+        conditions = [found for found in conditions if found["type"] not in ("Ready", "Unplugged")]
     wrong = [
         found
         for found in conditions
@@ -313,7 +317,9 @@ def _conditions(kind: str, item: Object, served: Collection[str] | None) -> Iter
         text = f"{kind} {name}: {readable(found['message'])}"
         yield Finding("problem", text, f"kubectl describe {kind} {name}")
     node = item.get("status", {}).get("node")
-    if not Condition.of(item, "Ready").status:
+    if is_unused:
+        yield Finding("ok", f"{kind} {name} is marked as unused.")
+    elif not Condition.of(item, "Ready").status:
         text = f"{kind} {name}: No operator has reported its state."
         yield Finding("problem", text, f"kubectl describe {kind} {name}")
     elif not wrong and node and served is not None and node not in served:

@@ -196,11 +196,17 @@ def _handling(handler: _Handler, *names: str) -> Iterator[None]:
 def _choose_adapter(kubectl: Kubectl, terminal: Terminal) -> str:
     """Return the name of the Adapter to pair with, and ask the user if there are several.
 
-    Radios that are not ready count only if no radio is ready. Raises Problem if there is no radio,
-    or if there are several and no terminal on which to ask.
+    Unused radios never count, and radios that are not ready count only if no radio is ready. Raises
+    Problem if there is no radio, or if there are several and no terminal on which to ask.
     """
     adapters = [Adapter.parse(item) for item in kubectl.items(ADAPTERS)]
-    usable = [adapter for adapter in adapters if adapter.ready.status == "True"] or adapters
+    used = [adapter for adapter in adapters if not adapter.is_unused]
+    if adapters and not used:
+        raise Problem(
+            "Every radio is marked as unused. Plug in another radio, or run"
+            f' "kubectl edit adapter {adapters[0].name}", and remove spec.unused.'
+        )
+    usable = [adapter for adapter in used if adapter.ready.status == "True"] or used
     if not usable:
         raise Problem('The cluster has no radio. "kubectl bluetooth doctor" says why.')
     if len(usable) == 1:
@@ -266,7 +272,7 @@ class _Pairing:
         is_over = self._opened_at is not None and time.monotonic() > self._opened_at + longest
         self._operator_timeout.check(request.is_answered and not is_over)
         is_late = request.is_answered and self._opened_at is None and waited > self._seconds
-        if is_late or request.reason == "AdapterUnknown":
+        if is_late or request.reason in ("AdapterUnknown", "AdapterUnused"):
             raise Problem("The radio was not available for pairing.", UNFINISHED)
 
     def _report(self, known: Request, request: Request) -> None:

@@ -58,14 +58,17 @@ class Adapter:
     ready: Condition
     # The name to show: the alias, or else the name of the node, or else the name of the object.
     label: str = ""
+    # Whether `spec.unused` excludes the radio from pairings.
+    is_unused: bool = False
 
     @classmethod
     def parse(cls, item: Object) -> Self:
         """Parse an Adapter object as the API server returns it."""
         name = item["metadata"]["name"]
         node = item.get("status", {}).get("node", "")
-        label = readable(item.get("spec", {}).get("alias") or node or name)
-        return cls(name, node, Condition.of(item, "Ready"), label)
+        spec = item.get("spec", {})
+        label = readable(spec.get("alias") or node or name)
+        return cls(name, node, Condition.of(item, "Ready"), label, spec.get("unused", False))
 
     @property
     def advice(self) -> str:

@@ -16,13 +16,16 @@ from datetime import UTC, date, datetime
 from pathlib import Path
 from typing import Any
 
-from bluezclient import Client, PermissionDenied, State
+from bluezclient import Address, Client, PermissionDenied, State
 from bluezclient.storage import KernelAdapter, has_bluetooth_sockets, kernel_adapters
 from draplugin.kube import NODES, Api, ApiError, NotConfigured, NotFound
 from uinputrelay import Client as RelayClient
 from uinputrelay import Observed
 
 from ..config import Config
+from ..kinds.adapter import Adapter
+from ..kinds.json_conversion import RawObject
+from ..kinds.resources import ADAPTERS
 from ..observe.hci import KernelRadio
 from ..observe.rfkill import Block, blocks
 from ..settings import files as settings
@@ -88,6 +91,8 @@ class Cluster:
     node: Mapping[str, Any] | None = None
     # Why the API server cannot be used; empty if it can.
     error: str = ""
+    # The radios of this node whose Adapter sets `spec.unused`.
+    unused: frozenset[Address] = frozenset()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -117,6 +122,7 @@ async def read_facts(config: Config, root: Path = Path("/")) -> Facts:
     Tests pass another folder as `root`, below which the files are read.
     """
     files = read_files(config, root)
+    cluster = await _cluster(config)
     return Facts(
         node=config.node,
         namespace=config.namespace,
@@ -124,12 +130,12 @@ async def read_facts(config: Config, root: Path = Path("/")) -> Facts:
         sockets=has_bluetooth_sockets(),
         radios=_radios(),
         radio_states=kernel_radios(),
-        unresponsive=await unresponsive_radios(),
+        unresponsive=await unresponsive_radios((cluster or Cluster()).unused),
         # On a node, the default bus is the node's own. The bus of the operator's bluetoothd is
         # reachable only in the operator's pod.
         bluez=None if files.on_node and config.bus is None else await _bluez(config.bus),
         relay=await _relay(config.relay),
-        cluster=await _cluster(config),
+        cluster=cluster,
     )
 
 
@@ -167,13 +173,24 @@ async def _cluster(config: Config) -> Cluster | None:
         async with await Api.connect(config.kubeconfig, timeout=DEADLINE) as api:
             version = await api.server_version()
             try:
-                return Cluster(version=version, node=await api.get(NODES, config.node))
+                node = await api.get(NODES, config.node)
             except NotFound:
                 return Cluster(version=version)
+            return Cluster(version=version, node=node, unused=await _unused(api, config.node))
     except NotConfigured:
         return None
     except ApiError as error:
         return Cluster(error=" ".join(str(error).split()))
+
+
+async def _unused(api: Api, node: str) -> frozenset[Address]:
+    """Return the radios of a node that are marked as unused; empty if that cannot be read."""
+    try:
+        listed = await api.list(ADAPTERS, field_selector=f"status.node={node}")
+    except ApiError:  # doctor also runs before the CRDs are installed
+        return frozenset()
+    adapters = (Adapter.parse(RawObject(raw)) for raw in listed)
+    return frozenset(adapter.address for adapter in adapters if adapter.spec.unused)
 
 
 def read_files(config: Config, root: Path) -> NodeFiles:

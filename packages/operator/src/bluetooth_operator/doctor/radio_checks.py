@@ -69,7 +69,9 @@ def _addresses(facts: Facts) -> Iterator[Finding]:
     count = Counter(radio.address for radio in found)
     for radio in found:
         name = f"hci{radio.index}"
-        if fault := _fault(facts, facts.radio_states.get(radio.index)):
+        if name in _unused(facts):
+            yield ok(f"Radio {name} has the address {radio.address}. It is marked as unused.")
+        elif fault := _fault(facts, facts.radio_states.get(radio.index)):
             yield fault
         elif radio.address is None:
             text = (
@@ -92,6 +94,14 @@ def _addresses(facts: Facts) -> Iterator[Finding]:
             yield problem_finding(text, f"sudo btmgmt --index {radio.index} public-addr ADDRESS")
         else:
             yield ok(f"Radio {name} has the address {radio.address}.{_limit(facts, radio.index)}")
+
+
+def _unused(facts: Facts) -> set[str]:
+    """Return the kernel's names, such as hci0, of the radios that are marked as unused."""
+    if facts.cluster is None:
+        return set()
+    unused = facts.cluster.unused
+    return {radio.name for radio in facts.radio_states.values() if radio.address in unused}
 
 
 def _fault(facts: Facts, radio: KernelRadio | None) -> Finding | None:
@@ -197,7 +207,9 @@ def rfkill(facts: Facts) -> Iterator[Finding]:
         return
     for block in facts.files.blocks:
         text = f"The radio {block.radio} is blocked by rfkill, so no controller can connect."
-        if block.hard:
+        if block.is_active and block.radio in _unused(facts):
+            yield ok(f"rfkill blocks the radio {block.radio}, which is marked as unused.")
+        elif block.hard:
             text += " Use the switch of the computer or its firmware settings. This shows it:"
             yield problem_finding(text, "rfkill list bluetooth")
         elif block.soft:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 from contextlib import closing
 
+from bluezclient import Address
+
 from ..observe import hci
 from ..observe.hci import KernelRadio, Probe
 from ..observe.unresponsive_radio_reset import ANSWER_WITHIN
@@ -21,9 +23,14 @@ def kernel_radios() -> dict[int, KernelRadio]:
         return {}
 
 
-async def unresponsive_radios() -> frozenset[int]:
-    """Return the indexes of the radios that are on, but neither answer nor deliver data."""
-    radios = [radio for radio in kernel_radios().values() if radio.is_up]
+async def unresponsive_radios(unused: frozenset[Address]) -> frozenset[int]:
+    """Return the indexes of the radios that are on, but neither answer nor deliver data.
+
+    The radios in `unused` are not probed.
+    """
+    radios = [
+        radio for radio in kernel_radios().values() if radio.is_up and radio.address not in unused
+    ]
     verdicts = await asyncio.gather(*map(_is_unresponsive, radios))
     return frozenset(radio.index for radio, silent in zip(radios, verdicts, strict=True) if silent)
 

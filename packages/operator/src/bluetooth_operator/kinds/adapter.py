@@ -28,6 +28,7 @@ class AdapterSpec:
     alias: str = ""
     privacy: str = ""
     btmon: bool = False
+    unused: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,6 +20,7 @@ class Reason(StrEnum):
     ADAPTER_POWERED_OFF = "AdapterPoweredOff"
     ADAPTER_NOT_RESPONDING = "AdapterNotResponding"
     ADAPTER_SETUP_FAILED = "AdapterSetupFailed"
+    ADAPTER_UNUSED = "AdapterUnused"
     ADAPTER_PRESENT = "AdapterPresent"
     DEVICES_BLOCKED = "DevicesBlocked"
     KEYS_IN_DOUBT = "KeysInDoubt"

@@ -21,7 +21,15 @@ from prometheus_client import (
 
 from .. import names
 from ..config import Config
-from ..plan.actions import Action, IfAbandoned, NoAnswer, WriteStatus
+from ..plan.actions import (
+    Action,
+    IfAbandoned,
+    NoAnswer,
+    SetAdapterAlias,
+    SetPairable,
+    SetPowered,
+    WriteStatus,
+)
 from ..plan.controllers.connected_condition import last_disconnection
 from ..plan.controllers.controller import Controller, controllers
 from ..plan.controllers.wake_press import is_awake
@@ -134,7 +142,8 @@ class Metrics(Measurements):
                 raise
             except Exception as error:
                 result = "conflict" if isinstance(error, Conflict) else "error"
-                self._actions.labels(name, result).inc()
+                if not self._sets_up_unused_radio(action):
+                    self._actions.labels(name, result).inc()
                 raise
             self._actions.labels(name, "ok").inc()
             if isinstance(action, WriteStatus):
@@ -142,6 +151,13 @@ class Metrics(Measurements):
                     self._events.labels(action.resource.kind, event.reason).inc()
 
         return counted
+
+    def _sets_up_unused_radio(self, action: Action) -> bool:
+        """Return whether an action configures an unused radio, whose faults must raise no alert."""
+        if self._world is None:
+            return False
+        kinds = SetPowered | SetPairable | SetAdapterAlias
+        return isinstance(action, kinds) and self._world.is_unused(action.adapter)
 
     @contextmanager
     def measure_pass(self) -> Iterator[None]:

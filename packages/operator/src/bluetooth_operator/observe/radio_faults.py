@@ -26,17 +26,23 @@ class RadioWatch:
 
     It reads the kernel's counters of each radio, and probes a silent radio as the module
     `unresponsive_radios` explains. `bluez` returns the current state of bluetoothd; only the radios
-    that it shows are probed. `changed` is called when the result of `faults` has changed.
+    that it shows and that `probe_only` has named are probed. `changed` is called when the result of
+    `faults` has changed.
     """
 
     def __init__(self, bluez: Callable[[], State], changed: Callable[[], None]) -> None:
         self._bluez = bluez
         self._changed = changed
         self._socket: socket.socket | None = None
+        self._allowed: frozenset[Address] = frozenset()
         self._states: dict[int, Liveness] = {}
         self._probes: dict[int, Probe] = {}
         self._hangs: Counter[Address] = Counter()
         self._faults = RadioFaults()
+
+    def probe_only(self, radios: frozenset[Address]) -> None:
+        """Set the radios that may be probed. No radio is probed before the first call."""
+        self._allowed = radios
 
     def faults(self) -> RadioFaults:
         """Return which radios have stopped answering, lack LE, or could not be initialised.
@@ -67,7 +73,8 @@ class RadioWatch:
         known = {
             (radio.path.rpartition("/")[2], radio.address) for radio in bluez.adapters.values()
         }
-        used = [radio for radio in radios if (radio.name, radio.address) in known]
+        shown = [radio for radio in radios if (radio.name, radio.address) in known]
+        used = [radio for radio in shown if radio.address in self._allowed]
         self._states = {radio.index: self._follow(radio, bluez) for radio in used}
         for index in self._probes.keys() - self._states.keys():
             self._probes.pop(index).close()
@@ -78,7 +85,9 @@ class RadioWatch:
             unresponsive=unresponsive,
             to_reset=frozenset(key for key, state in states.items() if state.needs_reset),
             hangs=dict(self._hangs),
-            without_le=frozenset(key for key, state in states.items() if _lacks_le(state.radio)),
+            without_le=frozenset(
+                radio.address for radio in shown if radio.address and _lacks_le(radio)
+            ),
             not_set_up=tuple(radio.name for radio in radios if radio.has_failed_set_up),
         )
 

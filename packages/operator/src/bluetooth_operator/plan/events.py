@@ -109,12 +109,14 @@ def peripheral_events(before: PeripheralStatus, after: PeripheralStatus) -> Iter
         yield Event("BatteryLow", note, True)
 
 
-def adapter_events(before: AdapterStatus, after: AdapterStatus) -> Iterator[Event]:
+def adapter_events(
+    before: AdapterStatus, after: AdapterStatus, *, is_unused: bool = False
+) -> Iterator[Event]:
     """Yield the events for an Adapter whose conditions changed or whose radio changed its node."""
     if before.node not in ("", after.node):
         yield Event("NodeChanged", f"The radio moved from node {before.node} to {after.node}.")
     for _, new in _changes(before.conditions, after.conditions):
-        yield Event(new.reason, new.message, new.type != "Ready" or not new.holds)
+        yield Event(new.reason, new.message, new.type != "Ready" or not (new.holds or is_unused))
 
 
 def _changes(

@@ -295,6 +295,11 @@ def _radio_fault(world: World, controller: Controller) -> tuple[Reason, str] | N
         return problem
     if not has_failed(world, controller):
         return None
+    if world.is_unused(controller.adapter):
+        return Reason.CONNECTION_FAILED, (
+            "A connection has failed, and the operator does not reset an unused radio. If this"
+            " lasts, pair the device with another radio."
+        )
     repairing = (
         "A connection has failed. Wait until the operator has repaired the fault, and then press a"
         " button."

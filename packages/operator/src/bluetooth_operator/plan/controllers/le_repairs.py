@@ -32,7 +32,7 @@ def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
     stale_links = sorted(faults.stale_links - host_devices.keys())
     yield from (Disconnect(*key) for key in stale_links if key[0] in world.radios())
     used_by_host = {radio for (radio, _), device in host_devices.items() if device.connected}
-    for radio in sorted((faults.stalled_radios - used_by_host) & world.radios().keys()):
+    for radio in sorted((faults.stalled_radios - used_by_host) & world.used_radios()):
         if not (devices_in_use_on(world, radio) or is_pairing(world)):
             yield Reset(radio)
 

@@ -34,4 +34,4 @@ def _is_counted(world: World, request: PairingRequest) -> bool:
         return False
     if request.status.phase == "Open":
         return request.adapter in world.owned_adapters()
-    return not request.problem and request.adapter in world.radios()
+    return not request.problem and request.adapter in world.used_radios()

@@ -24,7 +24,7 @@ from ..keys.own_and_foreign_bonds import paired_device
 from ..keys.pairing_records import open_requests
 from ..keys.privacy import awaits_privacy
 from ..radios.adapters import MAX_LISTED, operator_gone
-from ..radios.not_ready_reasons import radio_problem
+from ..radios.not_ready_reasons import radio_problem, unused_reason
 from ..radios.restart_pending_condition import waiting_restart
 from ..storage.radio_readiness import is_starting
 from ..storage.saving_to_secrets import saving_problem
@@ -182,6 +182,8 @@ def _obstacle(world: World, request: PairingRequest) -> tuple[Reason, str] | Non
         return operator_gone(world.abandoned_adapters()[request.adapter])
     if request.adapter is None or not _is_served(world, request):
         return Reason.ADAPTER_UNKNOWN, _unknown(world, request)
+    if world.is_unused(request.adapter) and paired_device(world, request) is None:
+        return unused_reason(request.adapter)
     problem = radio_problem(world, request.adapter)
     if problem is None and awaits_privacy(world) and (waiting := waiting_restart(world)):
         # The pending change of the privacy setting would make a new LE bond useless.

@@ -41,7 +41,7 @@ def desired_windows(world: World) -> Iterator[DesiredWindow]:
     """Yield a `DesiredWindow` for each PairingRequest for which a radio has to search or pair now.
 
     These are the Open requests that have neither expired nor paired their device, and whose radio
-    is on this node and switched on.
+    is on this node, is switched on, and is not marked as unused.
     """
     radios = world.radios()
     for request in world.objects.requests:
@@ -50,7 +50,7 @@ def desired_windows(world: World) -> Iterator[DesiredWindow]:
             continue
         if adapter is None or adapter not in radios or not radios[adapter].powered:
             continue
-        if has_expired(world, request):
+        if world.is_unused(adapter) or has_expired(world, request):
             continue
         if not _is_done(world, request):
             metadata = request.metadata

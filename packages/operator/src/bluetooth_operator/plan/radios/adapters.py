@@ -29,7 +29,7 @@ from .duplicate_addresses import (
     duplicates_on_this_node,
     switch_off_duplicates,
 )
-from .not_ready_reasons import radio_problem, removal_problem
+from .not_ready_reasons import radio_problem, removal_problem, unused_reason
 from .power_pairable_and_name import radio_settings
 
 # The maximum number of addresses in one message.
@@ -134,7 +134,7 @@ def write(
         conditions=settle(conditions, known, metadata.generation, world.now),
     )
     if status != adapter.status:
-        events = tuple(adapter_events(adapter.status, status))
+        events = tuple(adapter_events(adapter.status, status, is_unused=adapter.spec.unused))
         yield WriteStatus(ADAPTERS, metadata, status, events)
 
 
@@ -186,6 +186,9 @@ def _ignored(problems: Sequence[str]) -> Condition:
 
 
 def _ready(world: World, adapter: Adapter) -> Condition:
+    # An unplugged radio keeps the reason AdapterRemoved, which lets another node serve it.
+    if adapter.spec.unused and adapter.address in world.radios():
+        return condition("Ready", False, *unused_reason(adapter.address))
     problem = radio_problem(world, adapter.address)
     if problem is not None:
         return condition("Ready", False, *problem)

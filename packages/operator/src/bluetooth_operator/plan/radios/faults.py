@@ -19,7 +19,7 @@ def resets(world: World) -> Iterator[TakeDown]:
     other radio that is off. Devices that bluetoothd lists as connected do not delay the reset,
     because their links no longer work.
     """
-    for address in sorted(world.radio_faults.to_reset & world.radios().keys()):
+    for address in sorted(world.radio_faults.to_reset & world.used_radios()):
         radio = world.radios()[address]
         if not radio.blocked:
             yield TakeDown(address, radio.path.rpartition("/")[2])

@@ -31,5 +31,6 @@ def node_problem(world: World) -> tuple[Reason, str] | None:
             f' "kubectl label node {world.node} bluetooth.liken.sh/radio-". If it has one, run'
             ' "dmesg | grep -i bluetooth" on the node to see why the kernel cannot use it.'
         )
-    problems = (radio_problem(world, address) for address in sorted(world.owned_adapters()))
+    used = (address for address in sorted(world.owned_adapters()) if not world.is_unused(address))
+    problems = (radio_problem(world, address) for address in used)
     return next((problem for problem in problems if problem is not None), None)

@@ -55,6 +55,14 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
     return problem
 
 
+def unused_reason(address: Address) -> tuple[Reason, str]:
+    """Return the reason and the message for a radio that a user has marked as unused."""
+    return Reason.ADAPTER_UNUSED, (
+        "The radio is marked as unused, so it pairs no devices. To use it, run"
+        f' "kubectl edit adapter {address.dashes}", and remove spec.unused.'
+    )
+
+
 def _off(world: World, address: Address) -> tuple[Reason, str]:
     """Return the reason and the message for a radio that is switched off."""
     message = "The radio is off. The operator is switching it on."

@@ -44,8 +44,10 @@ def waiting_reset(world: World, radio: Address) -> str:
     """Return a message that says that a radio must be reset, and which devices in use delay that.
 
     A reset switches a radio off and on after a failed LE connection has stalled it. The result is
-    empty if the radio is not stalled, or if none of its devices is in use.
+    empty if the radio is unused or not stalled, or if none of its devices is in use.
     """
+    if world.is_unused(radio):
+        return ""
     if not (radio in world.le_faults.stalled_radios and devices_in_use_on(world, radio)):
         return ""
     return (

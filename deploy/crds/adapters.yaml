@@ -141,6 +141,11 @@ spec:
                   description: >-
                     The node that the radio was last connected to. It changes when the radio is moved
                     to another node.
+                alias:
+                  type: string
+                  maxLength: 248
+                  description: >-
+                    The name that the radio shows to other devices now, as bluetoothd reports it.
                 powered:
                   type: boolean
                   description: >-

@@ -22,11 +22,12 @@ from draplugin.kube import EVENTS
 
 from harness import waiting
 from harness.bluetooth.bluez import Bluetoothctl, BluezError
-from harness.bluetooth.controllers import Remote, Sensor
+from harness.bluetooth.controllers import Modelled, Remote, Sensor
 from harness.bluetooth.dongle import without_firmware
 from harness.bluetooth.radio import Trace
 from harness.scenario.installation import OPERATOR, install, uninstall, wait_until_rolled_out
-from harness.scenario.scenario import condition
+from harness.scenario.plugin import expect
+from harness.scenario.scenario import ControllerModel, condition
 from harness.scenario.steps import start_reader
 from harness.scenario.system import DEPLOY, NAMESPACE
 
@@ -297,3 +298,24 @@ async def test_an_unused_radio_serves_its_pad_but_is_not_probed_and_may_be_block
         await pad.api.patch(ADAPTERS, pad.adapter, {"spec": {"unused": None}})
     await awake(pad)
     await pad.press("pad")
+
+
+async def test_pair_renames_the_radio_for_a_switch_controller(pad, remote, stage, plugin):
+    async def agree(terminal, _):
+        await expect(terminal, 'Rename the radio to "Nintendo"')
+        terminal.press("y")
+        await expect(terminal, 'The radio is now named "Nintendo"')
+
+    for device in (pad, remote):
+        await device.sleep()
+    model = ControllerModel("Nintendo Switch Pro", "BTN_SOUTH", "joystick", 2)
+    async with Modelled(stage.logs, "switch-pro") as controller:
+        switch = stage.scenario(controller, model)
+        await plugin.pair(switch, agree)
+        await switch.wait_until_stored()
+        async with Bluetoothctl() as program:
+            get = "org.freedesktop.DBus.Properties.Get"
+            (alias,) = await program.call(program.adapter, get, "ss", RADIO, "Alias")
+        await switch.unpair()
+    await pad.api.patch(ADAPTERS, pad.adapter, {"spec": {"alias": None}})
+    assert alias.value == "Nintendo"

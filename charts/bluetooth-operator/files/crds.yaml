@@ -135,6 +135,11 @@ spec:
                   colons.
                 pattern: ^([0-9A-F]{2}:){5}[0-9A-F]{2}$
                 type: string
+              alias:
+                description: The name that the radio shows to other devices now, as
+                  bluetoothd reports it.
+                maxLength: 248
+                type: string
               btmon:
                 description: Set only with the optional component liken-status. It
                   is always false.

@@ -183,3 +183,9 @@ def test_an_unchanged_status_is_not_written_again(build: Any) -> None:
     assert isinstance(action, WriteStatus)
     settled = build.with_status(world.cluster, action.status)
     assert list(adapters(build.world(cluster=settled))) == []
+
+
+def test_the_status_shows_the_name_that_the_radio_has_and_not_the_desired_name(build):
+    cluster = build.cluster(adapters=[build.adapter_object() | {"spec": {"alias": "Nintendo"}}])
+    (status,) = statuses(build.world(cluster=cluster, adapter=build.radio(alias="BlueZ")))
+    assert status.alias == "BlueZ"

@@ -855,3 +855,22 @@ def test_an_unchanged_status_is_not_written_again(build: Any) -> None:
     status = status_of(world_with(build, request, window={"seen": (SEEN,)}))
     request["status"] = build.as_json(status)
     assert list(pairing_requests(world_with(build, request, window={"seen": (SEEN,)}))) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "alias", "approved", "closes", "has_hint"),
+    [
+        ("Pro Controller", "BlueZ", "", LATER, True),
+        ("Joy-Con (L)", "BlueZ", PAD.colons, EARLIER, True),
+        ("Joy-Con (L)", "BlueZ", PAD.colons, LATER, False),
+        ("Joy-Con (L)", "BlueZ", OTHER, EARLIER, False),
+        ("Pro Controller", "Nintendo Den", "", LATER, False),
+        ("DualSense", "BlueZ", "", LATER, False),
+    ],
+)
+def test_a_switch_controller_gets_a_hint_about_the_name(
+    build, name, alias, approved, closes, has_hint
+):
+    request = open_request(build, approved, closes, seen=[{"address": PAD.colons, "name": name}])
+    status = status_of(world_with(build, request, adapter=build.radio(alias=alias)))
+    assert ("spec.alias" in status.message) is has_hint

@@ -218,3 +218,17 @@ def test_a_user_who_may_is_asked_for_a_name(start: Start) -> None:
     assert session.finish() == problem.OK
     assert '{"alias": "Player 2"}' in session.calls
     assert "apiVersion" not in session.plain
+
+
+def test_one_key_renames_the_radio_for_a_switch_controller(start: Start) -> None:
+    metadata = {"name": "04-4a-69-66-92-27", "resourceVersion": "7"}
+    radio = {"metadata": metadata, "spec": {"alias": "[b]"}, "status": {"alias": "Nintendo [b]"}}
+    seen = heard({"address": PAD, "name": "Pro Controller", "kind": "gamepad"})
+    scenario = [after("create", seen), after(PAD, PAIRED), ["adapters", radio, []], *END]
+    session = start(scenario, "pair", f"--adapter={metadata['name']}")
+    session.expect("Press its key.")
+    session.press("1")
+    session.expect("Press y or n.")
+    session.press("y")
+    session.expect(r'now named "Nintendo \[b\]"')
+    assert session.finish() == problem.OK

@@ -8,11 +8,14 @@ import os
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from bluetooth_operator.config import Config
 from bluetooth_operator.doctor import facts
 from bluetooth_operator.kinds.resources import PERIPHERALS
+from kubectl_bluetooth.kubectl import Kubectl as PluginKubectl
+from kubectl_bluetooth.pair import radio_name
 
 from harness.cluster.kubectl import Kubectl
 
@@ -98,11 +101,29 @@ async def test_doctor_reads_every_answer_of_a_real_cluster(system: System, plugi
     assert wrong == {*missing, f"adapter {RADIO.dashes}: No operator runs on its node {NODE}."}
 
 
+async def wait_for_radio(kubectl, reason):
+    for state in ("create", f"jsonpath={{.status.conditions[0].reason}}={reason}"):
+        await asyncio.to_thread(kubectl, "wait", f"adapter/{RADIO.dashes}", f"--for={state}")
+
+
 async def test_pair_and_both_doctors_know_an_unused_radio(system, api, kubectl, tmp_path):
     plugin = Plugin(INSTALLED, api, tmp_path)
     system.start()
-    await system.ready()
+    await wait_for_radio(kubectl, "Powered")
     kubectl("patch", "adapter", RADIO.dashes, "--type=merge", '--patch={"spec":{"unused":true}}')
+    await wait_for_radio(kubectl, "AdapterUnused")
     await plugin("pair", f"--adapter={RADIO}", f"--namespace={system.namespace}", status=3)
     assert "is marked as unused" in await plugin("doctor", status=3)
     assert (await facts._cluster(Config(node=NODE, kubeconfig=api))).unused == {RADIO}
+
+
+async def test_the_operator_confirms_the_name_for_a_switch_controller(
+    system, api, kubectl, monkeypatch
+):
+    monkeypatch.setenv("PATH", str(INSTALLED), prepend=os.pathsep)
+    system.start()
+    await wait_for_radio(kubectl, "Powered")
+    terminal = Mock(read=lambda: "y")
+    client = PluginKubectl(f"--kubeconfig={api}")
+    await asyncio.to_thread(radio_name.offer, client, terminal, RADIO.dashes, "Pro Controller")
+    terminal.say.assert_called_with('The radio is now named "Nintendo".')

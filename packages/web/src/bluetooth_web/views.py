@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from draplugin.kube import Object
+from kubectl_bluetooth.shared import nintendo
 from kubectl_bluetooth.shared.battery import ago
 from kubectl_bluetooth.shared.objects import Adapter, Peripheral, Request, SeenDevice, name_of
 from kubectl_bluetooth.shared.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
@@ -59,6 +60,12 @@ class Radio:
     # What is wrong with the radio, or empty if it is ready or unused.
     problem: str
     is_unused: bool = False
+    # The name that devices see.
+    alias: str = ""
+
+    def needs_renaming_for(self, device_names: Iterable[str]) -> bool:
+        """Return whether any of these devices drops its connection because of the radio's name."""
+        return any(nintendo.needs_renaming(name, self.alias) for name in device_names)
 
     @classmethod
     def of(cls, item: Object) -> Radio:
@@ -67,7 +74,9 @@ class Radio:
         problem = (
             problem_of_radio(known.ready.reason) if known.advice and not known.is_unused else ""
         )
-        return cls(known.name, known.label, problem, known.is_unused)
+        return cls(
+            known.name, known.label, problem, known.is_unused, known.reported_alias or known.alias
+        )
 
 
 @dataclass(frozen=True)

@@ -36,6 +36,7 @@ from ..shared.objects import (
 from ..terminal import Terminal
 from ..terminal.operator_timeout import OperatorTimeout
 from ..terminal.output import write
+from . import radio_name
 from .dialog import Declined, Dialog, in_use, progress_lines
 
 if TYPE_CHECKING:
@@ -298,8 +299,13 @@ class _Pairing:
         except Declined:
             message = "The numbers differ, so another device may be pretending to be yours."
             raise Problem(message, UNFINISHED) from None
-        if answer is not None:
-            self._kubectl.patch(REQUESTS, self._name, answer)
+        if answer is None:
+            return
+        # With --name, a script may be running on this terminal.
+        if "device" in answer and not self._dialog.pattern:
+            chosen = next(seen for seen in request.seen if seen.address == answer["device"])
+            radio_name.offer(self._kubectl, self._terminal, request.adapter, chosen.name)
+        self._kubectl.patch(REQUESTS, self._name, answer)
 
     def _view(self, request: Request) -> PairingView:
         from .view import PairingView

@@ -43,6 +43,8 @@ class AdapterStatus:
     powered: bool = False
     observed_generation: int = renamed("observedGeneration", 0)
     conditions: tuple[Condition, ...] = ()
+    # The name that bluetoothd reports for the radio.
+    alias: str = ""
 
     @property
     def is_free(self) -> bool:

@@ -17,6 +17,8 @@ from ...world import World
 
 # The seconds after which a window that has not found the device gets the hint about a busy radio.
 HINT_AFTER = 30.0
+# A device reveals its vendor and product only once it is connected, so these are known by name.
+_SWITCH_CONTROLLERS = ("Pro Controller", "Joy-Con (L)", "Joy-Con (R)")
 
 
 def busy_radio_hint(world: World, request: PairingRequest) -> str:
@@ -49,6 +51,29 @@ def without_le(world: World, request: PairingRequest) -> str:
             " ControllerMode=bredr from the ConfigMap bluetoothd."
         )
     return ""
+
+
+def radio_name_hint(world: World, request: PairingRequest, status: PairingRequestStatus) -> str:
+    """Return a hint to rename the radio for a controller of the Nintendo Switch, or "".
+
+    The hint is given if such a controller is seen while no device is approved, and at the end of a
+    request that has approved such a controller.
+    """
+    radio = world.radios().get(request.adapter or Address.ZERO)
+    if radio is None or radio.alias.startswith("Nintendo"):
+        return ""
+    pads = [seen.address for seen in status.seen if seen.name in _SWITCH_CONTROLLERS]
+    if request.device is None:
+        applies = bool(pads) and not status.finished_at
+    else:
+        applies = request.device.colons in pads and bool(status.finished_at)
+    if not applies:
+        return ""
+    return (
+        " A Switch controller drops its connection unless the name of the radio starts with"
+        ' "Nintendo". An administrator can set that name in spec.alias with'
+        f' "kubectl edit adapter {radio.address.dashes}".'
+    )
 
 
 def nothing_found_hint(world: World, request: PairingRequest, status: PairingRequestStatus) -> str:

@@ -393,7 +393,8 @@ def _write(world: World, request: PairingRequest, outcome: _Outcome) -> Iterator
     """
     metadata = request.metadata
     causes = _causes(world, request, outcome)
-    outcome = replace(outcome, message=outcome.message + causes)
+    name_hint = hints.radio_name_hint(world, request, outcome.status)
+    outcome = replace(outcome, message=outcome.message + name_hint + causes)
     is_open = outcome.phase == "Open" and outcome.reason in LISTENING
     complete = outcome.phase == "Paired"
     conditions = (

@@ -21,6 +21,7 @@ from ..actions import (
 )
 from ..events import adapter_events
 from ..keys import privacy
+from ..pairing.seen_devices import MAX_NAME
 from ..storage.key_conditions import key_conditions, left_alone
 from ..storage.radio_readiness import RadioState, is_starting, radio_states
 from . import restart_pending_condition
@@ -115,6 +116,7 @@ def _status(
         address=adapter.address.colons,
         node=world.node,
         powered=radio is not None and radio.powered,
+        alias=bluezclient.readable(radio.alias)[:MAX_NAME] if radio else "",
     )
     yield from write(world, adapter, status, _conditions(world, adapter, radio))
 

@@ -21,7 +21,6 @@ from ..actions import (
 )
 from ..events import adapter_events
 from ..keys import privacy
-from ..pairing.seen_devices import MAX_NAME
 from ..storage.key_conditions import key_conditions, left_alone
 from ..storage.radio_readiness import RadioState, is_starting, radio_states
 from . import restart_pending_condition
@@ -37,6 +36,8 @@ from .power_pairable_and_name import radio_settings
 MAX_LISTED = 8
 # The maximum number of faults of bluetoothd's ConfigMap in one message.
 MAX_FAULTS = 4
+# The maximum length of `status.alias` in the CRD.
+_MAX_ALIAS = 248
 # The polling interval in seconds. bluetoothd sends no signal when rfkill no longer blocks a radio.
 READ_BLOCKS_EVERY = 5.0
 _TRACE = condition(
@@ -116,7 +117,7 @@ def _status(
         address=adapter.address.colons,
         node=world.node,
         powered=radio is not None and radio.powered,
-        alias=bluezclient.readable(radio.alias)[:MAX_NAME] if radio else "",
+        alias=bluezclient.readable(radio.alias)[:_MAX_ALIAS] if radio else "",
     )
     yield from write(world, adapter, status, _conditions(world, adapter, radio))
 

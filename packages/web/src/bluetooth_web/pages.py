@@ -61,9 +61,6 @@ def household(cluster: Cluster, mark: str) -> dict[str, Any]:
     pairings = (Pairing.of(item, now, taken_by_others(item, requests)) for item in own)
     return {
         "radios": {radio.name: radio for radio in radios if has_radio(radio.name)},
-        "pairing_radios": {
-            radio.name: radio for radio in radios if has_radio(radio.name) and not radio.is_unused
-        },
         "controllers": {
             controller.name: controller for controller in controllers if has_radio(controller.radio)
         },

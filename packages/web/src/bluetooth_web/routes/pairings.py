@@ -29,7 +29,7 @@ async def _open_window(request: web.Request) -> web.Response:
     radio = await field(request, "radio")
     async with cluster.requests_lock:
         known = visible(request)
-        if radio not in known["pairing_radios"]:
+        if radio not in known["radios"] or known["radios"][radio].is_unused:
             raise Refusal(404, "This radio is not there", "Go back, and choose another one.")
         # After a second tap, go to the window that this login has already opened.
         for pairing in known["pairings"].values():

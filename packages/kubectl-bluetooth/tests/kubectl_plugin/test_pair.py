@@ -147,7 +147,9 @@ def test_a_user_who_may_not_read_peripherals_still_gets_a_claim(
     assert PAD in capsys.readouterr().out
 
 
-@pytest.mark.parametrize(("reason", "seconds"), [("AdapterUnknown", 180), ("AdapterBlocked", 0)])
+@pytest.mark.parametrize(
+    ("reason", "seconds"), [("AdapterUnknown", 180), ("AdapterUnused", 180), ("AdapterBlocked", 0)]
+)
 def test_a_window_that_does_not_open_ends_the_command(
     reason: str, seconds: int, terminal: Terminal
 ) -> None:
@@ -156,14 +158,6 @@ def test_a_window_that_does_not_open_ends_the_command(
         pair(cluster, terminal, Options(adapter=RADIO, seconds=seconds))
     assert caught.value.status == problem.UNFINISHED
     assert cluster.calls[-1].startswith("delete pairingrequests")
-
-
-def test_an_unused_radio_ends_the_command_at_once(terminal):
-    request = copy.deepcopy(REQUESTS["Pending AdapterBlocked"])
-    for condition in request["status"]["conditions"]:
-        condition["reason"] = "AdapterUnused"
-    with pytest.raises(problem.Problem, match="not available"):
-        pair(kubectl(request), terminal, Options(adapter=RADIO))
 
 
 def test_a_refused_request_is_reported_and_not_the_refused_deletion(terminal: Terminal) -> None:

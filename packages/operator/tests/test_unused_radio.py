@@ -84,6 +84,11 @@ def test_its_power_keys_and_devices_are_treated_as_before(powered):
     assert without_adapter_status(True) == without_adapter_status(False)
 
 
+@pytest.mark.parametrize("waiting", [BUILD.request_object(), open_request(BUILD)])
+def test_a_request_says_why_it_waits(waiting):
+    assert short(status_of(world_with(True, [waiting])))[1] == "AdapterUnused"
+
+
 def test_a_request_that_has_just_paired_its_device_goes_on():
     request = open_request(BUILD, PAD.colons, peripheral=PAD.dashes)
     world = world_with(True, [request], [BUILD.stored()], device=BUILD.pad())

@@ -8,6 +8,8 @@ from tools.images import build
 pytestmark = [pytest.mark.vm, pytest.mark.long("stock-update"), pytest.mark.timeout(5400)]
 
 NAMESPACE = "bluetooth-system"
+OPERATOR = ("-n", NAMESPACE, "daemonset/bluetooth-operator")
+RELAY = ("-n", NAMESPACE, "daemonset/uinputrelay")
 
 
 def running_tag(node):
@@ -38,7 +40,12 @@ def test_the_pairing_and_the_pod_survive_an_update_and_a_rollback(stock, in_rele
     released = running_tag(stock)
     before = bond_and_player(stock)
 
-    install_and_press(stock, "sudo ./install")
+    # The manual of 0.4.0 advises such an edit.
+    stock.type(f"sudo kubectl set resources {' '.join(RELAY)} --limits=memory=96Mi")
+    stock.type(f"sudo kubectl rollout status {' '.join(RELAY)}")
+    install_and_press(stock, "sudo ./install --set debugLogs=true")
+    assert stock.kubectl("get", *RELAY, "-o", "jsonpath={..limits.memory}") == "96Mi"
+    assert " succeeded" in stock.kubectl("logs", *OPERATOR, "-c", "operator")
     assert running_tag(stock).startswith(build.version())
     assert build.version() in stock.type("sudo kubectl bluetooth version")
     stock.type("sudo kubectl bluetooth doctor")

@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 import json
 import logging
+import subprocess
+import sys
 from typing import Any
 
 import pytest
@@ -107,3 +109,17 @@ async def test_the_key_of_a_bond_is_never_in_the_log(
     text = formatted("json", caplog)
     assert "cannot write SaveBond" in text
     assert secret not in text
+
+
+def test_only_our_own_packages_write_debug_messages() -> None:
+    own = ["bluetooth_operator.loop", "bluezclient", "draplugin.kube", "uinputrelay.client"]
+    program = """
+import logging, sys
+from bluetooth_operator import logs
+logs.configure("json", logging.DEBUG)
+for name in sys.argv[1:]:
+    logging.getLogger(name).debug("a message")
+"""
+    command = [sys.executable, "-c", program, *own, "dbus_fast.message_bus", "aiohttp", "grpc"]
+    log = subprocess.check_output(command, stderr=subprocess.STDOUT, text=True)
+    assert [json.loads(line)["logger"] for line in log.splitlines()] == own

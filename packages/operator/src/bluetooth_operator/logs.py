@@ -15,6 +15,7 @@ import sys
 from types import TracebackType
 
 FORMATS = ("text", "json")
+_OWN_PACKAGES = ("bluetooth_operator", "bluezclient", "draplugin", "uinputrelay")
 _ExceptionInfo = (
     tuple[type[BaseException], BaseException, TracebackType | None] | tuple[None, None, None]
 )
@@ -52,10 +53,15 @@ def configure(form: str, level: int) -> None:
     """Send the log of this process to standard error.
 
     `form` is one of the `FORMATS`, and `level` is the lowest level of `logging` that is written.
+    Only this project's packages write debug messages. Other libraries do not know what is secret:
+    for example, dbus-fast can log a whole D-Bus reply (`_block_unexpected_reply`).
     """
     handler = logging.StreamHandler(sys.stderr)
     handler.setFormatter(formatter(form))
-    logging.basicConfig(level=level, handlers=[handler])
+    logging.basicConfig(level=max(level, logging.INFO), handlers=[handler])
+    if level < logging.INFO:
+        for package in _OWN_PACKAGES:
+            logging.getLogger(package).setLevel(level)
 
 
 def formatter(form: str) -> logging.Formatter:

@@ -109,6 +109,8 @@ class RetryingRunner:
         except Exception as error:
             attempt = self._failed(action, error, before)
         else:
+            # The action itself is not logged, because a status can contain a passkey.
+            _log.debug("%s succeeded", action.target, extra=log_keys(action))
             earliest = before.limiter.next(loop.time())
             attempt = _Attempt(action, max(loop.time() + WATCH_DELAY, earliest), before.limiter)
         finally:

@@ -1,4 +1,4 @@
-# The user's choices: which components are on, and their settings.
+# The user's choices: which components are on, and the settings.
 #
 # The choices are stored in a ConfigMap, so that every server and every clone installs the same
 # thing. The ConfigMap is in the namespace of the Bluetooth keys, so it lasts as long as they do.
@@ -24,6 +24,7 @@ RADIO="(all|[*]|$ADAPTER)"
 LETTERS=$(printf '\200-\277\303-\341\343-\364')
 URL_CHARACTER="[][A-Za-z0-9$LETTERS.:_~%-]"
 SETTINGS="\
+debugLogs true true|false
 namespace.name bluetooth $DNS_LABEL
 web.expose https https|http|none
 web.port 30443 [1-9][0-9]{0,4}
@@ -34,6 +35,17 @@ web.url https://pads.home.example [Hh][Tt][Tt][Pp][Ss]?://$URL_CHARACTER+(/$URL_
 web.ingress.host pads.home.example $DNS_NAME
 web.ingress.className traefik $DNS_NAME
 web.ingress.tlsSecret pads-tls $DNS_NAME"
+CONTAINERS='bluetoothd operator media-bus relay web'
+NUMBER='[0-9]*[.]?[0-9]+'
+RESOURCE_KEYS=''
+for container in $CONTAINERS; do
+    for key in "resources.$container.limits" "resources.$container.requests"; do
+        RESOURCE_KEYS="$RESOURCE_KEYS $key.cpu $key.memory"
+        SETTINGS="$SETTINGS
+$key.cpu 100m ${NUMBER}m?
+$key.memory 128Mi $NUMBER([mkMGT]|[KMGT]i|e[0-9]+)?"
+    done
+done
 
 # $work/choices consists of lines KEY=VALUE. If a key occurs several times, its last line counts. A
 # component that is on is stored as NAME=on.
@@ -41,6 +53,16 @@ choice() { sed -n "s/^$1=//p" "$work/choices" | tail -n 1; }
 choose() { printf '%s=%s\n' "$1" "$2" >>"$work/choices"; }
 is_on() { [ "$(choice "$1")" = on ]; }
 chosen_components() { for component in $COMPONENTS; do ! is_on "$component" || echo "$component"; done | xargs; }
+
+# Prints the component that a setting belongs to, or nothing if every installation has the setting.
+component_of() {
+    case $1 in
+        resources.web.*) echo web ;;
+        resources.* | debugLogs) ;;
+        *) echo "${1%%.*}" ;;
+    esac
+}
+is_in_effect() { [ -z "$(component_of "$1")" ] || is_on "$(component_of "$1")"; }
 
 # Sets $namespace to the namespace of the installation. Any tenant can create a ConfigMap with our
 # name, so an annotation of the CRD says which namespace contains the right ConfigMap.
@@ -106,12 +128,14 @@ change_choices() {
     while read -r option value; do
         if [ "$option" = --set ]; then
             is_in "${value%%=*}" "$keys" && [ "${value#*=}" != "$value" ] ||
-                fail "--set needs KEY=VALUE, with one of these keys: $keys"
+                fail "--set needs KEY=VALUE, with one of these keys: ${keys%% resources.*} \
+resources.CONTAINER.{requests,limits}.{cpu,memory}
+The containers are: $CONTAINERS"
             choose "${value%%=*}" "${value#*=}"
             [ "${value%%=*}" != web.radios ] || choose web.radios "$(as_adapter_names "${value#*=}")"
             # As in the chart, 0 lets Kubernetes choose the port.
             [ "$value" != web.port=0 ] || choose web.port ''
-            configured="$configured ${value%%.*}"
+            configured="$configured $(component_of "${value%%=*}")"
         elif [ "$value" = $BY_ANNOTATION ]; then
             [ "$option" != --with ] || has_mutating_policies || fail "the component $value needs Kubernetes 1.36."
             if [ "$option" = --with ]; then choose "$value" ''; else choose "$value" off; fi

@@ -53,11 +53,16 @@ patches:
     kind: DaemonSet
     metadata: {name: all, annotations: {$mark}}
 YAML
+    resource_patches
+    # bluetoothd gets no such option, because its debug messages contain passkeys (BlueZ,
+    # user_passkey_notify_callback in src/adapter.c).
+    [ "$(choice debugLogs)" != true ] || container_patch operator command/- --verbose
 }
 
 apply() {
     kubectl apply --server-side -f "$work/crds.yaml" -f deploy/samples/bluetooth-input >/dev/null
     save_choices
+    take_over_resources
     # Overwrite the page's ConfigMap in spite of conflicts. An admin's edits of it are not lost,
     # because read_edits_of_the_page has copied them into the choices.
     ! is_on web || kubectl apply --server-side --force-conflicts -l "$WEB_SETTINGS" -f "$work/install.yaml" >/dev/null

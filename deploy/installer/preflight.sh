@@ -11,7 +11,13 @@ check_manifests() {
         check_ingress
         dry_run --force-conflicts -l "$WEB_SETTINGS" -f "$work/install.yaml"
     fi
-    dry_run -l "!$WEB_SETTINGS" -f "$work/crds.yaml" -f deploy/samples/bluetooth-input -f "$work/install.yaml"
+    if [ -n "$edited" ] && only_resources_conflict; then
+        # take_over_resources ends these conflicts before the real apply.
+        dry_run -f "$work/crds.yaml" -f deploy/samples/bluetooth-input
+        dry_run --force-conflicts -f "$work/install.yaml"
+    else
+        dry_run -l "!$WEB_SETTINGS" -f "$work/crds.yaml" -f deploy/samples/bluetooth-input -f "$work/install.yaml"
+    fi
     [ -s "$work/refusals" ] || return 0
     sed 's/^/    /' "$work/refusals" | printable >&2
     fail "the cluster refuses the manifests, for the reason above. Nothing was changed.$(explain_settings)"
@@ -28,7 +34,7 @@ dry_run() {
 
 explain_settings() {
     for key in $(echo "$SETTINGS" | cut -d' ' -f1); do
-        [ -z "$(choice "$key")" ] || ! is_on "${key%%.*}" ||
+        [ -z "$(choice "$key")" ] || ! is_in_effect "$key" ||
             printf '\nIf %s=%s is the cause, clear it with: sudo ./install --set %s=' "$key" "$(choice "$key")" "$key"
     done
 }

@@ -158,6 +158,20 @@ def test_conflicts_raise_an_alert_only_if_the_action_never_succeeds(tmp_path: Pa
     check(tmp_path, endless, after_half_an_hour(conflicts | successes, ()))
 
 
+def test_dropped_taints_raise_no_alert_on_the_version_that_needs_them_off(tmp_path: Path) -> None:
+    dropped = {'bluetooth_device_taints_supported{node="a"}': "0x30"}
+    version = 'bluetooth_kubernetes_minor_version{node="a"}'
+    firing = ["BluetoothTaintsDropped"]
+    cases = {"34x30": [], "35x30": firing, "0x30": firing, "34x5 35x25": firing}
+    check(
+        tmp_path,
+        *(
+            after_half_an_hour(dropped | {version: values}, alerts)
+            for values, alerts in cases.items()
+        ),
+    )
+
+
 def check(tmp_path: Path, *tests: Mapping[str, Any]) -> None:
     promtool = shutil.which("promtool")
     if promtool is None:

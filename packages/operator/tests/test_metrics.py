@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import asyncio
 import socket
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 from bluetooth_operator import config
@@ -21,7 +23,7 @@ from bluetooth_operator.plan.actions import Disconnect, IfAbandoned, WriteStatus
 from bluetooth_operator.plan.events import Event
 from bluetooth_operator.plan.plan import plan
 from bluezclient import Address, Battery, Reason
-from draplugin.kube import Conflict
+from draplugin.kube import Conflict, Unavailable
 
 
 def scraped(metrics: Metrics, name: str) -> dict[tuple[str, ...], float]:
@@ -233,3 +235,22 @@ def parsed(*options: str) -> argparse.Namespace:
     parser = argparse.ArgumentParser()
     config.add_run_arguments(parser)
     return parser.parse_args(options)
+
+
+@pytest.mark.looptime
+@pytest.mark.parametrize(
+    ("answers", "expected"),
+    [
+        ([(1, 34), (1, 35)], 35),
+        ([(1, 34), Unavailable("down")], 34),
+        ([Unavailable("down"), (1, 34)], 34),
+    ],
+)
+async def test_the_version_of_kubernetes_is_the_last_answer_of_the_server(answers, expected):
+    api = AsyncMock()
+    api.server_version.side_effect = [*answers, asyncio.CancelledError]
+    metrics = Metrics()
+    (service,) = metrics.services(api).values()
+    with pytest.raises(asyncio.CancelledError):
+        await service()
+    assert scraped(metrics, "bluetooth_kubernetes_minor_version") == {(): expected}

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Awaitable, Callable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from bluezclient import Address
 from draplugin import PrometheusRecorder
-from draplugin.kube import Conflict
+from draplugin.kube import Api, ApiError, Conflict
 from prometheus_client import (
     CollectorRegistry,
     Counter,
+    Gauge,
     Histogram,
     ProcessCollector,
     disable_created_metrics,
@@ -40,6 +42,10 @@ from .collector import WorldCollector
 from .liken import LikenCollector
 
 _log = logging.getLogger(__name__)
+
+# Seconds between two requests for the version of Kubernetes. One request can fail before the alert
+# BluetoothTaintsDropped, which reads the version, has waited its 15 minutes.
+_VERSION_INTERVAL = 300.0
 
 
 class Metrics(Measurements):
@@ -93,6 +99,23 @@ class Metrics(Measurements):
             "Returns of controllers after at least ten seconds asleep, which cause a wake press",
             registry=registry,
         )
+        self._minor_version = Gauge(
+            "bluetooth_kubernetes_minor_version",
+            "The minor version of the API server, such as 34 for 1.34, or 0 until it is known",
+            registry=registry,
+        )
+
+    def services(self, api: Api) -> dict[str, Callable[[], Awaitable[None]]]:
+        """Return the background services that the metrics need, by name."""
+        return {"the version metric": lambda: self._follow_version(api)}
+
+    async def _follow_version(self, api: Api) -> None:
+        """Poll the version of the API server, because an upgrade does not restart the operator."""
+        while True:
+            with suppress(ApiError):
+                _, minor = await api.server_version()
+                self._minor_version.set(minor)
+            await asyncio.sleep(_VERSION_INTERVAL)
 
     def observing(self, observe: Observe) -> Observe:
         """Return a wrapper of `observe` that updates the metrics from each observed state."""

@@ -110,13 +110,19 @@ deviceClass: true
 # Peripherals.
 crds: true
 
-# Requests and limits for each container. They are merged into the defaults in deploy/install.yaml.
+# Requests and limits for each container. They are merged into the defaults that
+# docs/start/install.md lists.
 # An example: relay: {limits: {memory: 128Mi}}
 resources:
   bluetoothd: {}
   operator: {}
   media-bus: {}
   relay: {}
+  web: {}
+
+# Let the operator also log debug messages: docs/reference/metrics.md. They contain no key, passkey
+# or keystroke.
+debugLogs: false
 
 # Further environment variables for each container, written as in a pod.
 # An example: operator: [{name: LOG_FORMAT, value: json}]

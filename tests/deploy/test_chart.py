@@ -250,7 +250,7 @@ def test_every_value_is_tested_and_documented():
     defaults = yaml.safe_load(text)
     names = {*defaults, *(f"images.{name}" for name in defaults["images"])} - {"images"}
     compared = {*EVERYTHING, "liken", "labeledNodes", "kubeletRoot", "crds", "deviceClass", "web"}
-    assert names == compared | {*OWN_VALUES, "claimByAnnotation"}
+    assert names == compared | {*OWN_VALUES, "claimByAnnotation", "debugLogs"}
     # helm.md sends its readers to values.yaml, so each value needs a comment directly above it.
     commented = re.findall(r"^ *#.*\n( *\w+):", text, re.MULTILINE)
     members = [f"  {name}" for group in ("images", "web") for name in defaults[group]]
@@ -300,8 +300,8 @@ def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
         "create", "-f", "-", stdin=json.dumps({**pad, "metadata": {"name": "a0-ab-51-33-b7-12"}})
     )
     before = kept()
-    # The API server refuses a request above the limit.
-    invalid = {"resources": {"relay": {"requests": {"memory": "1Gi"}}}}
+    # The API server refuses a resource that it does not know.
+    invalid = {"resources": {"relay": {"requests": {"unknown": "1"}}}}
     steps = [
         ((*install, "--take-ownership"), {}, True),
         (install, {"prepareNode": True, "images": {"tag": "next"}}, True),
@@ -315,7 +315,7 @@ def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
     ]
     for arguments, values, succeeds in steps:
         done = helm(*arguments, values=values, check=succeeds)
-        assert succeeds or "less than or equal to memory limit" in done.stderr
+        assert succeeds or "must be a standard resource" in done.stderr
         assert kept() == before, arguments
     assert kubectl("get", "daemonsets", "-n", NAMESPACE, "-oname") == ""
 

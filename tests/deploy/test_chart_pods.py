@@ -126,6 +126,18 @@ def test_an_empty_priority_class_removes_that_of_the_manifests():
     assert "priorityClassName" not in rendered({"priorityClassName": ""})
 
 
+def test_debug_logs_and_resources_change_only_their_own_containers():
+    expected = workloads({})
+    operator = manifests.containers(expected[OPERATOR]["template"]["spec"])["operator"]
+    operator["command"].append("--verbose")
+    resources = {
+        "requests": {"cpu": "700m", "memory": "0.25Gi"},
+        "limits": {"cpu": 0.7, "memory": 2**28},
+    }
+    expected[WEB]["template"]["spec"]["containers"][0]["resources"] = resources
+    assert workloads({"debugLogs": True, "resources": {"web": resources}}) == expected
+
+
 SCHEMA = "don't meet the specifications of the schema"
 REFUSED = [
     ({"podLabels": {NAME: "a"}}, f"{NAME} itself. Remove it from podLabels."),
@@ -142,6 +154,9 @@ REFUSED = [
     ({"env": {"operator": [{"name": "A", "value": 1}]}}, SCHEMA),
     ({"podAnnotations": {"scrape": True}}, SCHEMA),
     ({"affinity": TERMS}, SCHEMA),
+    ({"resources": {"relay": {"limits": {"memory": 128}}}}, "memory=128 is less than 1Mi"),
+    ({"resources": {"web": {"limits": {"memory": "128m"}}}}, "memory=128m is less than 1Mi"),
+    ({"resources": {"relay": {"requests": {"memory": "1Gi"}}}}, "relay.limits.memory=64Mi. Raise"),
 ]
 
 

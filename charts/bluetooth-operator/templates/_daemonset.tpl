@@ -80,8 +80,10 @@ prepare-node-{{ .Files.Get "files/prepare-node.sh" | sha256sum | trunc 10 }}
 {{- $_ := set $container "image" (printf "%s/%s:%s" $values.images.registry $name $tag) -}}
 {{- $variables := get ($values.env | default dict) $container.name -}}
 {{- include "bluetooth.env" (dict "container" $container "variables" $variables "path" (print "env." $container.name)) -}}
-{{- with get $values.resources $container.name -}}
-{{- $_ := mergeOverwrite $container.resources (deepCopy .) -}}
+{{- include "bluetooth.resources" (dict "container" $container "resources" $values.resources) -}}
+{{- /* bluetoothd gets no such option, because its debug messages contain passkeys. */ -}}
+{{- if and $values.debugLogs (eq $container.name "operator") -}}
+{{- $_ := set $container "command" (append $container.command "--verbose") -}}
 {{- end -}}
 {{- end -}}
 {{- range $name := $values.images.pullSecrets -}}

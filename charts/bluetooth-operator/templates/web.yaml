@@ -53,6 +53,7 @@
 {{- with $web.tolerations }}{{ $_ := set $pod.spec "tolerations" (concat ($pod.spec.tolerations | default list) .) }}{{ end -}}
 {{- include "bluetooth.podValues" (dict "template" $pod "values" $web "prefix" "web.") -}}
 {{- include "bluetooth.env" (dict "container" (first $pod.spec.containers) "variables" $web.env "path" "web.env" "shared" (keys $data)) -}}
+{{- include "bluetooth.resources" (dict "container" (first $pod.spec.containers) "resources" $.Values.resources) -}}
 {{- /* The image of 0.2.0 ignores EXPOSE and would serve plain HTTP. With this option it does not start. */ -}}
 {{- if eq $expose "https" }}{{ $_ := set (first $pod.spec.containers) "args" (list "--tls") }}{{ end -}}
 {{- $tag := $.Values.images.tag | default $.Chart.AppVersion -}}

@@ -52,7 +52,8 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
     values = {
         **dict.fromkeys(("namespace", "facts.namespace"), NAMESPACE),
         **dict.fromkeys(("device.dashes", "allocation.device"), gamepad.name),
-        "radio.address.dashes": gamepad.adapter,
+        **dict.fromkeys(("radio.address.dashes", "address.dashes"), gamepad.adapter),
+        "adapters[0].name": gamepad.adapter,
         "world.node": gamepad.node,
         "DEVICE_CLASS": "bluetooth-input",
         "GROUP": "bluetooth.liken.sh",
@@ -65,6 +66,7 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
     in_operator = f"kubectl exec -n {NAMESPACE} {pod['metadata']['name']} -c operator -- "
     path = f"{node_in_guest.folders.binaries}:{os.environ['PATH']}"
     environment = {**os.environ, "PATH": path, "KUBECONFIG": str(node_in_guest.kubeconfig)}
+    environment["KUBE_EDITOR"] = "true"  # the guest has no editor
 
     failures = {}
     # The commands for workloads need such workloads: tests/deploy/test_workload_diagnosis.py runs them.

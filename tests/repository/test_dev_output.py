@@ -87,9 +87,9 @@ def test_a_job_that_takes_long_shows_its_progress(tmp_path, monkeypatch):
     [
         ("", "starting"),
         ("nox > Running session lint\nnox > ruff\nnox > Running session types\n", "types"),
-        (SESSION, "setting up"),
+        (SESSION, "0 %"),
         (f"{SESSION}..s. [ 10%]\n.... [ 20%]\n..", "20 %"),
-        (f"{SESSION}.... [100%]\n{SESSION}", "setting up"),
+        (f"{SESSION}.... [100%]\n{SESSION}", "0 %"),
     ],
 )
 def test_the_progress_is_that_of_the_running_session(log, expected):

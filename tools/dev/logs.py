@@ -49,7 +49,7 @@ def progress(log: str) -> str:
     output = log[sessions[-1].end() :]
     percentages = _PERCENT.findall(output)
     if not percentages:
-        return "setting up" if "/pytest " in output else sessions[-1][1]
+        return "0 %" if "/pytest " in output else sessions[-1][1]
     failed = ", with a failure" if _FAILED_TEST.search(output) else ""
     return f"{percentages[-1]} %{failed}"
 

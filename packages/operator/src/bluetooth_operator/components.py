@@ -130,6 +130,7 @@ class Components:
             refused_devices=self._kubelet.refused_devices(),
             awaiting_rumble=self._kubelet.awaiting_rumble(),
             awaiting_hidraw=self._kubelet.awaiting_hidraw(),
+            awaiting_order=self._kubelet.awaiting_order(),
             batteries=self.batteries.charge,
             bond_key=self._keyring.current,
             failures=self.dispatcher.runner.failures(),

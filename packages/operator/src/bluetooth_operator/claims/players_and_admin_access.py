@@ -7,7 +7,7 @@ within its request. A claim with admin access gets no rumble and no lights.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 
 from draplugin import Allocation, Claim
@@ -36,6 +36,24 @@ def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Cl
         return request, ranked.index(allocation.device)
 
     return replace(claim, allocations=tuple(sorted(claim.allocations, key=key)))
+
+
+def players(claim: Claim, gamepads: Collection[str]) -> list[Allocation]:
+    """Return a claim's gamepads that have the parameter `order`, beginning with player 1.
+
+    `gamepads` are the names of the claim's devices that are gamepads.
+    """
+    requests = [allocation.request for allocation in claim.allocations]
+
+    def key(allocation: Allocation) -> tuple[int, int]:
+        return requests.index(allocation.request), place_of(claim, allocation)
+
+    numbered = (
+        allocation
+        for allocation in claim.allocations
+        if allocation.device in gamepads and parameters_of(claim, allocation).order
+    )
+    return sorted(numbered, key=key)
 
 
 def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:

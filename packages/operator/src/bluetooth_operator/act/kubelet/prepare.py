@@ -16,15 +16,17 @@ from bluezclient import Address
 from draplugin import Allocation, Claim, ClaimRef, DeviceHealth, Prepared, Refused
 from draplugin.driver.cdi import DEFAULT_DIRECTORY
 from draplugin.parameters import parameters_for
+from uinputrelay import NodeState, ReservedNumber
 
 from ... import names
 from ...claims.by_request_folders import folder_of, numbered_folder_of
 from ...claims.device_files_and_udev import delivery, joysticks
 from ...claims.hidraw import gets_hidraw, hidden_twins
 from ...claims.parameters import PAIRED, RUMBLE, Parameters
-from ...claims.players_and_admin_access import in_order, parameters_of, place_of
+from ...claims.players_and_admin_access import in_order, parameters_of, place_of, players
 from ...claims.prepared import discovery_record, place_record, record
 from ...claims.sdl_variable import sdl_order
+from ...claims.udev_order import is_listed_in_order, numbers_of
 from ...claims.unmet_parameters import unmet
 from ...kinds.reasons import Reason
 from ...plan.claims.which_controller_pods_get import connected_first, preferred
@@ -40,6 +42,8 @@ HIDRAW_TIMEOUT = 20.0  # seconds; for a hidraw device the relay briefly creates 
 UDEV_TIMEOUT = 15.0  # seconds; the relay waits for udev for at most 10
 REPLACEMENT_INTERVAL = 0.05  # seconds
 RECORD_TIMEOUT = 60.0  # seconds; a claim that has no record by then has failed
+# The second round is for the case that the kernel's numbers gain a digit during the first.
+_ORDERING_ROUNDS = 2
 
 
 Warn = Callable[[ClaimRef, str, str], Awaitable[None]]
@@ -65,8 +69,8 @@ class ControllerHandler:
 
     A media bus gives a pod the D-Bus socket of bluetoothd. `observe` returns everything that the
     operator has observed. `changed` is called when the result of `refused_devices`,
-    `awaiting_rumble` or `awaiting_hidraw` may have changed. `cdi` is the folder of the CDI files,
-    and `warn` creates an event about a claim, with a reason and a note.
+    `awaiting_rumble`, `awaiting_hidraw` or `awaiting_order` may have changed. `cdi` is the folder
+    of the CDI files, and `warn` creates an event about a claim, with a reason and a note.
     """
 
     def __init__(
@@ -84,6 +88,7 @@ class ControllerHandler:
         self._warn = warn
         self._refused: dict[str, frozenset[str]] = {}
         self._begun: dict[str, _Preparation] = {}
+        self._awaiting_order: frozenset[ReservedNumber] = frozenset()
 
     def health(self) -> AsyncIterator[Sequence[DeviceHealth]]:
         """Return the stream of health reports, which the kubelet shows in the status of pods."""
@@ -109,6 +114,10 @@ class ControllerHandler:
         """Return the controllers for which a claim with a hidraw device is or was just prepared."""
         return frozenset[Address]().union(*(begun.hidraw for begun in self._begun.values()))
 
+    def awaiting_order(self) -> frozenset[ReservedNumber]:
+        """Return the numbers of the mirrors that wait for their turn to be created again."""
+        return self._awaiting_order
+
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
         """Return the device nodes, mounts and environment that the containers of a claim get.
 
@@ -117,11 +126,13 @@ class ControllerHandler:
 
         The relay replaces a controller's virtual input devices after its last claim has ended, so
         that no pod gets a device that an earlier pod had. It replaces them again for a claim with
-        rumble. This method waits for both replacements. Raises Refused if a device cannot be used.
+        rumble, and to put gamepads into the order of the players. This method waits for these
+        replacements. Raises Refused if a device cannot be used.
         """
         try:
             world = await self._with_new_mirrors(claim)
             claim = in_order(claim, partial(_places, world, claim))
+            world = await self._with_players_in_order(world, claim)
             prepared = [
                 _prepare(world, claim, allocation, self._cdi) for allocation in claim.allocations
             ]
@@ -198,6 +209,48 @@ class ControllerHandler:
             "The relay has created no hidraw device. If it is older than the operator, update it.",
             HIDRAW_TIMEOUT,
         )
+
+    async def _with_players_in_order(self, world: World, claim: Claim) -> World:
+        """Make udev list a claim's gamepads in the order of the players. Return the observed state.
+
+        Nothing is replaced if one of the gamepads is in a prepared claim, because a running pod can
+        have its mirror open. Raises Refused if the relay does not answer in time.
+        """
+        if len(claim.allocations) < 2:
+            return world
+        pads = [address_of(allocation) for allocation in players(claim, _gamepads(world, claim))]
+        if any(map(world.claims_on, pads)):
+            return world
+        for _ in range(_ORDERING_ROUNDS):
+            if is_listed_in_order(mirror for pad in pads for mirror in _joysticks(world, pad)):
+                break
+            world = await self._replace_in_turn(world, pads)
+        return world
+
+    async def _replace_in_turn(self, world: World, pads: Sequence[Address]) -> World:
+        """Have the relay replace the mirrors of these gamepads one after another.
+
+        The relay replaces a mirror when the reservation of its number ends. So this method reserves
+        all numbers, and then releases them in turn. That works with the relay of every release.
+        """
+        refusal = "The relay has not put the device files into the order of the players yet."
+        numbers = {pad: numbers_of(pad, _joysticks(world, pad)) for pad in pads}
+        every_number = frozenset[ReservedNumber]().union(*numbers.values())
+        try:
+            self._set_awaiting_order(self._awaiting_order | every_number)
+            for pad in pads:
+                world = await self._until(world, partial(_has_reserved, pad, True), refusal)
+            for pad in pads:
+                self._set_awaiting_order(self._awaiting_order - numbers[pad])
+                world = await self._until(world, partial(_has_reserved, pad, False), refusal)
+        finally:
+            self._set_awaiting_order(self._awaiting_order - every_number)
+        return world
+
+    def _set_awaiting_order(self, numbers: frozenset[ReservedNumber]) -> None:
+        if numbers != self._awaiting_order:
+            self._awaiting_order = numbers
+            self._changed()
 
     async def _until(
         self,
@@ -322,8 +375,13 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
 def _gamepads(world: World, claim: Claim) -> set[str]:
     """Return the names of the claim's controllers for which the relay has a virtual joystick."""
     addresses = map(address_of, _controllers(claim))
-    return {
-        address.dashes
-        for address in addresses
-        if joysticks(world.mirrors(address), input_kind_of(world, address))
-    }
+    return {address.dashes for address in addresses if _joysticks(world, address)}
+
+
+def _joysticks(world: World, address: Address) -> list[NodeState]:
+    return joysticks(world.mirrors(address), input_kind_of(world, address))
+
+
+def _has_reserved(address: Address, is_reserved: bool, world: World) -> bool:
+    """Return whether a gamepad has virtual joysticks, and all are reserved or all are not."""
+    return {mirror.reserved for mirror in _joysticks(world, address)} == {is_reserved}

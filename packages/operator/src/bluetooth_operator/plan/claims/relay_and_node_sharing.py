@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState
-from uinputrelay.model import MAX_NODES
+from uinputrelay.model import MAX_NODES, MAX_RESERVED
 
 from ...claims import combined_parameters
 from ...claims.inputs_filter import event_types
@@ -35,9 +35,13 @@ def desired_state(world: World) -> DesiredState:
         candidate for candidate in controllers(world) if candidate.address in relayed_devices(world)
     )
     peripherals = tuple(_peripheral(world, controller) for controller in relayed)
+    reserved = (
+        *combined_parameters.reserved_numbers(world.prepared),
+        *sorted(world.awaiting_order),
+    )
     return DesiredState(
         peripherals,
-        combined_parameters.reserved_numbers(world.prepared),
+        reserved[:MAX_RESERVED],
         reserved_joysticks=combined_parameters.reserved_numbers(world.prepared, joysticks=True),
     )
 

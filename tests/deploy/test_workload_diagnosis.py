@@ -366,6 +366,7 @@ def test_use_asks_before_it_removes_mounts_and_undo_puts_them_back_in_their_orde
         paths[3],
     ]
     assert pod["spec"]["containers"][0]["securityContext"]["privileged"]
+    assert pod["spec"]["containers"][0]["env"] == [{"name": "SDL_JOYSTICK_HIDAPI", "value": "0"}]
 
     den.plugin("use", "game", "--undo")
     (after,) = den.items("deployments")

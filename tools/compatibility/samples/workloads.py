@@ -59,6 +59,13 @@ def _with_mounts(workload: Object) -> Object:
     return workload
 
 
+def _privileged(workload: Object) -> Object:
+    """Return a workload whose program is privileged, and has a variable of its own."""
+    container = workload["spec"]["template"]["spec"]["containers"][1]
+    container |= {"securityContext": {"privileged": True}, "env": [{"name": "HOME", "value": "/"}]}
+    return workload
+
+
 _ROLLING = {
     "strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 2, "maxUnavailable": "10%"}}
 }
@@ -84,6 +91,10 @@ CASES = {
     "use-hidraw": Case(
         _workload("Deployment", "emulator", _ROLLING),
         Options("deployment/emulator", players=2, container="program", force=True, hidraw=True),
+    ),
+    "use-privileged": Case(
+        _privileged(_workload("Deployment", "program", _ROLLING)),
+        Options("deployment/program", players=2, force=True),
     ),
 }
 
@@ -179,7 +190,7 @@ def _plural(kind: str) -> str:
 
 
 # A list that a patch merges -> the member that identifies its entries.
-_MERGE_KEYS = dict.fromkeys(("containers", "resourceClaims", "volumes"), "name")
+_MERGE_KEYS = dict.fromkeys(("containers", "env", "resourceClaims", "volumes"), "name")
 _MERGE_KEYS["volumeMounts"] = "mountPath"
 
 

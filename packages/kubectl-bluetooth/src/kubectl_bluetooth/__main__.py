@@ -24,7 +24,8 @@ exit status:
   1    kubectl or the API server reported an error
   2    the arguments are wrong
   3    the command has not reached its goal: for example, nothing was paired or changed,
-       the workload does not run after "use", or "doctor" or "test" has found a problem
+       the workload does not run after "use" or "switch", or "doctor" or "test" has found
+       a problem
   130  the command was interrupted with Ctrl-C
 """
 DISCOVERY = ("udev", "names", "joydev", "hidraw")
@@ -133,6 +134,9 @@ def parser() -> argparse.ArgumentParser:
 
     _add_pair_options(add("pair", "Pair a device, and print a claim for it"))
     _add_use_options(add("use", "Give controllers to a Deployment or a StatefulSet", ("yaml",)))
+    _add_switch_options(
+        add("switch", "Start a workload, and stop the workloads that have its controllers", ())
+    )
     _add_test_options(add("test", "Try a controller in a pod, and print a report", formats=()))
     add("list", "List the paired devices, and the pods that use them", (*FORMATS, "wide"))
     add("watch", "Show the paired devices and their changes until Ctrl-C")
@@ -230,6 +234,25 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
         " /run/udev cannot be removed"
     )
     add("--force", action="store_true", help=text)
+    add(
+        "--timeout",
+        type=durations_and_addresses.duration,
+        default=120,
+        metavar="SECONDS",
+        help="how long to wait for the pod; the default is 120, and 0 does not wait",
+    )
+
+
+def _add_switch_options(command: argparse.ArgumentParser) -> None:
+    add = command.add_argument
+    add(
+        "words",
+        metavar="WORKLOAD",
+        nargs="+",
+        help="deployment/NAME or statefulset/NAME; a NAME alone means a Deployment",
+    )
+    add("--yes", action="store_true", help="do not ask before other workloads are stopped")
+    add("--dry-run", action="store_true", help="print what would be done, and change nothing")
     add(
         "--timeout",
         type=durations_and_addresses.duration,
@@ -575,6 +598,11 @@ def run(options: argparse.Namespace) -> int:
 
             given = {field.name: getattr(options, field.name) for field in fields(use.Options)}
             return use.use(kubectl, terminal, use.Options(**given))
+        case "switch":
+            from .workloads import switch
+
+            given = {field.name: getattr(options, field.name) for field in fields(switch.Options)}
+            return switch.switch(kubectl, terminal, switch.Options(**given))
         case "test":
             from .test_command.command import try_device
 

@@ -6,7 +6,10 @@ import re
 import shlex
 from collections.abc import Sequence
 
-_VERBS = "annotate|apply|create|delete|describe|edit|exec|get|label|logs|patch|rollout|scale|wait"
+_VERBS = (
+    "annotate|apply|create|delete|describe|edit|exec|get|label|logs|patch|rollout|scale|uncordon"
+    "|wait"
+)
 # Matches the start of a kubectl command. A verb has to follow, because sentences such as "kubectl
 # was not found" also contain the name of the program.
 _COMMAND = re.compile(rf'(?<![^\s"])(?<!sudo )kubectl( bluetooth(?= [a-z])|(?= (?:{_VERBS})\b))')

@@ -1,6 +1,6 @@
 """Reads the Kubernetes objects that show whether workloads have received their controllers.
 
-These are pods, workloads, ResourceClaims and their templates, DeviceClasses, ResourceSlices,
+These are pods, workloads, nodes, ResourceClaims and their templates, DeviceClasses, ResourceSlices,
 Peripherals, and the Events about claims that the kubelet could not prepare. `shared.diagnosis`
 examines them.
 """
@@ -21,15 +21,15 @@ CLAIMS, TEMPLATES, CLASSES, SLICES = (
 OUR_SLICES = (SLICES, f"--field-selector=spec.driver={GROUP}")
 _EVENTS = ("events", "--field-selector=reason=FailedPrepareDynamicResources")
 _NEEDED = ("pods", CLAIMS, TEMPLATES, CLASSES, PERIPHERALS)
-_WORKLOADS = ("deployments.apps", "statefulsets.apps", "daemonsets.apps")
+_OPTIONAL = ("deployments.apps", "statefulsets.apps", "daemonsets.apps", "nodes")
 
 
 def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
     """Read the pods, workloads, claims and Bluetooth devices of the cluster for a diagnosis.
 
-    Each kind is read from all namespaces or, if the user may not do that, only from `namespace`. A
-    kind of workload that the user may not list is left out, but its pods are still examined. Raises
-    KubectlError if anything else cannot be read.
+    Each kind is read from all namespaces or, if the user may not do that, only from `namespace`.
+    Nodes and kinds of workload that the user may not list are left out, but all pods are still
+    examined. Raises KubectlError if anything else cannot be read.
     """
     kubectl = kubectl.without_namespace()
     with ThreadPoolExecutor() as pool:
@@ -47,6 +47,7 @@ def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
         classes=by_kind["DeviceClass"],
         slices={key_of(item): item for item in slices.result()},
         peripherals=by_kind["Peripheral"],
+        nodes=by_kind["Node"],
         events={key_of(item): item for item in events.result()},
     )
 
@@ -55,10 +56,10 @@ def _objects(kubectl: Kubectl, namespace: str) -> list[Object]:
     """List pods, workloads, ResourceClaims and their templates, DeviceClasses and Peripherals.
 
     One call of kubectl is enough if the user may list all of them in all namespaces. Otherwise each
-    kind is listed separately, and a forbidden kind of workload is left out.
+    kind is listed separately, and nodes and workloads are left out if they are forbidden.
     """
     try:
-        return kubectl.items(",".join((*_NEEDED, *_WORKLOADS)), "--all-namespaces")
+        return kubectl.items(",".join((*_NEEDED, *_OPTIONAL)), "--all-namespaces")
     except KubectlError as error:
         if error.reason != "Forbidden":
             raise
@@ -72,7 +73,7 @@ def _objects(kubectl: Kubectl, namespace: str) -> list[Object]:
             return []
 
     with ThreadPoolExecutor() as pool:
-        return [item for found in pool.map(of_kind, (*_NEEDED, *_WORKLOADS)) for item in found]
+        return [item for found in pool.map(of_kind, (*_NEEDED, *_OPTIONAL)) for item in found]
 
 
 def _items(kubectl: Kubectl, namespace: str, *arguments: str) -> list[Object]:

@@ -121,6 +121,8 @@ REFUSALS = {
     "k3s": (workload_with(INPUT, metadata={"labels": {"objectset.rio.cattle.io/hash": "a"}}), "GitOps"),
     "an operator": (workload_with(INPUT, metadata={"ownerReferences": [OWNER]}), "the Game doom"),
     "/dev": (workload_with(same_path("/dev")), "/dev/dri for a GPU"),
+    "a streaming host": (workload_with(INPUT, same_path("/dev/uinput")), "Sunshine.*--remove-mounts"),
+    "uinput from a plugin": (workload_with(INPUT, resources={"limits": {"squat.ai/uinput": 1}}), "Sunshine"),
     "udev for sound": (workload_with(INPUT, UDEV, same_path("/dev/snd")), "udev to find /dev/snd"),
     "udev for a GPU": (workload_with(UDEV, resources={"limits": {"gpu.intel.com/i915": 1}}), "i915"),
 }  # fmt: skip
@@ -140,6 +142,18 @@ def test_force_keeps_the_node_s_udev_but_never_a_mount_over_the_device_files():
         item = REFUSALS[name][0]
         with pytest.raises(Problem):
             mount_removal.removable(item, collisions_of(item), force=True)
+
+
+def test_only_remove_mounts_takes_dev_input_from_a_pod_that_creates_devices():
+    item = workload_with(INPUT)
+    spec = item["spec"]["template"]["spec"]
+    spec["volumes"].append({"name": "uhid", **node_path("/dev/uhid")})
+    mount = {"name": "uhid", "mountPath": "/host/uhid"}
+    spec["containers"].append({"name": "sunshine", "volumeMounts": [mount]})
+    with pytest.raises(Problem, match="create input devices with /dev/uhid"):
+        mount_removal.removable(item, collisions_of(item), force=True)
+    removed = mount_removal.removable(item, collisions_of(item), force=False, is_requested=True)
+    assert [it.path for it in removed] == ["/dev/input"]
 
 
 def test_a_volume_stays_while_a_sidecar_mounts_it():
@@ -304,6 +318,17 @@ def test_a_game_gets_the_keys_of_its_pad_but_no_wake_press():
     )
 
 
+@pytest.mark.parametrize(
+    ("inputs", "has_joydev"), [(("joystick",), True), ((), True), (("key",), False)]
+)
+def test_a_kiosk_gets_the_file_js_of_whatever_may_be_a_gamepad(inputs, has_joydev):
+    named = [(replace(controller("Ben"), inputs=inputs), True)]
+    (block,) = template(GAME, Requirements(named, preset="kiosk"))["spec"]["spec"]["devices"][
+        "config"
+    ]
+    assert ("joydev" in block["opaque"]["parameters"]["discovery"]) == has_joydev
+
+
 # -- selections
 
 
@@ -323,6 +348,7 @@ WISHES = [
         for alias in ('Ann\'s "pad" $HOME', "-x")
     ),
     Requirements([(controller("TV"), False)]),
+    Requirements([(replace(controller("Ben"), inputs=("joystick",)), True)], preset="kiosk"),
 ]
 
 

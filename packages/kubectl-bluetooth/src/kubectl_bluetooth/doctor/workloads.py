@@ -6,19 +6,28 @@ import json
 from collections.abc import Iterator
 
 from ..kubectl import Object
-from ..shared.diagnosis.checks_in_order import about, collisions_in, diagnose, how_to_remove
-from ..shared.diagnosis.cluster import Cluster, results
+from ..shared.diagnosis import privilege
+from ..shared.diagnosis.checks_in_order import (
+    about,
+    collisions_in,
+    diagnose,
+    how_to_remove,
+    use_again,
+)
+from ..shared.diagnosis.cluster import Cluster, devices_of, results
 from ..shared.diagnosis.programs import (
     Program,
+    allocated_to,
     containers_with,
+    has_discovery,
     is_for_media_bus,
     our_claims,
     programs,
 )
+from ..shared.diagnosis.selection import Selection
 from ..shared.diagnosis.shortage import RECREATE, is_rolling
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
-from ..workloads.mount_removal import still_privileged
 
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
 
@@ -54,7 +63,7 @@ def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """Yield warnings about the risky settings of a workload that uses controllers.
 
     These are a controller that is requested in `resources.limits`, a rolling update, a mount that
-    hides the claim's udev entries, and a privileged container.
+    hides the claim's udev entries, a privileged container, and a gamepad without its file jsN.
     """
     workload = program.workload
     next_pod = program.next_pod
@@ -78,7 +87,28 @@ def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
                 yield Finding("warning", f"{found[0]} {advice}", command)
         for claim in (claim for claim in claims if not is_for_media_bus(cluster, claim)):
             for container in containers_with(pod, claim.name):
-                yield from still_privileged(program, container)
+                yield from privilege.warnings(
+                    cluster, program, pod["spec"], container, claim.devices
+                )
+    yield from _without_joydev(cluster, program)
+
+
+def _without_joydev(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield a warning if `use` has given a workload a gamepad, but not its file /dev/input/jsN.
+
+    Release 0.4.0 did that with --preset kiosk, and `use` does it for a gamepad of an unknown kind.
+    """
+    if not program.templates or Selection.of(program.templates[0]).is_reader:
+        return
+    if has_discovery(cluster, devices_of(program.templates[0]), "joydev"):
+        return
+    for controller in allocated_to(cluster, program):
+        if controller.attributes.get("inputKind") == "gamepad":
+            text = (
+                f"Its claim does not provide /dev/input/jsN for {controller}, so Kodi and Chromium"
+                " do not find that gamepad. This adds the file:"
+            )
+            yield Finding("warning", text, use_again(program, "--preset", "kiosk"))
 
 
 def _is_rolling(program: Program) -> bool:

@@ -16,13 +16,13 @@ from ..problem import UNFINISHED, Problem
 from ..shared.diagnosis import mount_collisions
 from ..shared.diagnosis.cluster import Workload, annotations_of
 from ..shared.diagnosis.mount_collisions import Collision
-from ..shared.diagnosis.programs import Program, source_of
-from ..shared.finding import Finding
+from ..shared.diagnosis.programs import source_of
 from ..shared.objects import GROUP
 from ..shared.text import readable
 
 # The annotation that records the removed mounts, as a JSON list with one `_Removed` for each mount.
 REMOVED = f"{GROUP}/removed-mounts"
+_INPUT = "/dev/input"
 # Device plugins name their resources freely, such as squat.ai/input or smarter-devices/input_js0.
 _INPUT_RESOURCE = re.compile("/.*(input|joystick|gamepad)", re.IGNORECASE)
 
@@ -37,24 +37,34 @@ class _Removed(NamedTuple):
     volume_index: int
 
 
-def removable(item: Object, found: Sequence[Collision], *, force: bool) -> list[Collision]:
+def removable(
+    item: Object, found: Sequence[Collision], *, force: bool, is_requested: bool = False
+) -> list[Collision]:
     """Return which of the mounts `found` may be removed from the workload `item`.
 
     These mounts hide the device files or udev entries of the workload's claim. Raises Problem if a
     mount cannot be removed safely and permanently, because it may have another use or a tool such
     as Helm would undo the change. With `force`, such a mount stays without an error if it hides
-    only the claim's udev entries.
+    only the claim's udev entries. `is_requested` stands for --remove-mounts, with which a pod that
+    creates input devices loses its mount too.
     """
     source = source_of(item)
-    unremovable = [collision for collision in found if source or collision.other_use]
+    unremovable = [
+        collision
+        for collision in found
+        if source or (collision.other_use and not (is_requested and collision.is_for_own_devices))
+    ]
     is_harmless = not any(collision.covers_device_files for collision in unremovable)
     if unremovable and not (force and is_harmless):
         lines = [
             *(f"{Workload.of(item)}: {collision}" for collision in unremovable),
             mount_collisions.what_to_edit(unremovable, source),
-            *(["If it needs the node's udev, add --force to keep the mount."] * is_harmless),
-            "Nothing was changed.",
         ]
+        if is_harmless:
+            lines.append("If it needs the node's udev, add --force to keep the mount.")
+        if not source and any(collision.is_for_own_devices for collision in unremovable):
+            lines.append(f"With --remove-mounts, this command removes {_INPUT} anyway.")
+        lines.append("Nothing was changed.")
         raise Problem("\n".join(map(readable, lines)), UNFINISHED)
     return [collision for collision in found if collision not in unremovable]
 
@@ -138,7 +148,7 @@ def other_ways_to_input(container: Object) -> Iterator[str]:
     SDL_JOYSTICK_DEVICE.
     """
     for name in container.get("resources", {}).get("limits", {}):
-        if _INPUT_RESOURCE.search(name):
+        if _INPUT_RESOURCE.search(name) and not mount_collisions.CREATOR_NAME.search(name):
             yield (
                 f"It also keeps the resource {name}. Remove that if it was for a Bluetooth"
                 " controller, because the pod waits while the device plugin finds no device."
@@ -198,24 +208,3 @@ def _is_valid(record: _Removed) -> bool:
     return all(isinstance(text, str) for text in texts) and all(
         type(index) is int for index in indexes
     )
-
-
-def still_privileged(program: Program, container: Object) -> Iterator[Finding]:
-    """Yield a warning if the given container, which uses the claim, is privileged.
-
-    The warning includes a command that removes the privilege, if the workload can be patched and no
-    tool would undo the patch.
-    """
-    if not container.get("securityContext", {}).get("privileged"):
-        return
-    text = (
-        f"Its container {container['name']} is privileged, so it can still read every device of the"
-        " node. Unless it needs that for something else, such as a GPU, remove privileged: true"
-    )
-    source = source_of(program.item) if program.item is not None else ""
-    change = {"name": container["name"], "securityContext": {"privileged": None}}
-    command = program.workload.patch_command({"spec": {"containers": [change]}})
-    if source or not command:
-        yield Finding("warning", f"{text} from {source or 'its manifest'}.")
-    else:
-        yield Finding("warning", f"{text} from your manifest, and with this command:", command)

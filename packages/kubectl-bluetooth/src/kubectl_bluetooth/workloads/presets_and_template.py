@@ -109,6 +109,10 @@ def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
         is_for_game = known.is_gamepad and requirements.preset in ("", "game")
         preset = "game" if is_for_game else "reader" if requirements.preset == "reader" else "kiosk"
         parameters = _parameters(requirements, preset, player)
+        if requirements.preset == "kiosk" and (known.is_gamepad or not known.inputs):
+            # Kodi and Chromium read gamepads only from /dev/input/jsN. A device that has not
+            # connected yet may turn out to be a gamepad.
+            parameters["discovery"] = [*parameters["discovery"], "joydev"]
         if "keyboard" in known.inputs and not known.input_kind:
             # An operator of release 0.3.0 reports no inputKind. The device can then be a keyboard
             # with axes, which needs all its events.

@@ -8,18 +8,17 @@ that allows nothing but the restart is in force.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from functools import partial
 
 from ..kubectl import Kubectl, KubectlError, Object
 from ..shared.diagnosis.cluster import Workload
 from ..shared.workloads import RESTART_POLICY, RESTARTER
+from .steps import Step
 
 PREFIX = "bluetooth-web-restarts."
 _RBAC = "rbac.authorization.k8s.io"
 _GUARDS = ("validatingadmissionpolicies", "validatingadmissionpolicybindings")
-# One step of a plan: its description for the user, and the function that carries it out.
-Step = tuple[str, Callable[[], object]]
 
 
 def name_for(workload: Workload) -> str:

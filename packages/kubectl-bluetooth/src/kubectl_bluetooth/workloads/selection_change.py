@@ -61,7 +61,13 @@ def combined(
             return None
         named.append(address_of(substitute.name))
         any_other = ""
-    return replace(after, named=tuple(named), players=players, any_other=any_other)
+    return replace(
+        after,
+        named=tuple(named),
+        players=players,
+        any_other=any_other,
+        is_kiosk=before.is_kiosk or after.is_kiosk,
+    )
 
 
 def _device(now: Cluster, text: str) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -12,7 +12,7 @@ from ..devices import claim_command
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..read_cluster import TEMPLATES
-from ..shared.diagnosis import mount_collisions
+from ..shared.diagnosis import mount_collisions, privilege
 from ..shared.diagnosis.cluster import (
     CONTAINER_ANNOTATION,
     Cluster,
@@ -35,26 +35,28 @@ from ..shared.diagnosis.programs import (
 )
 from ..shared.diagnosis.selection import Selection
 from ..shared.diagnosis.shortage import shortage
+from ..shared.finding import Finding
 from ..shared.objects import GROUP
 from ..shared.text import readable
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
 from . import (
+    handover,
+    hidapi_variable,
     hidraw_option,
     mount_removal,
     restart_permission,
     rollout,
+    scaling,
     selection_change,
+    steps,
     workload_patch,
 )
 from .container_choice import container_of
-from .mount_removal import still_privileged
 from .presets_and_template import Requirements, knows_order_paired, template
-from .restart_permission import Step
+from .steps import Step
 from .use_arguments import named_controllers, workload_and_devices
-
-_DRY_RUN = "Nothing was changed, because of --dry-run."
 
 
 @dataclass(frozen=True)
@@ -90,6 +92,8 @@ class _Goal:
     by_annotation: bool
     # The mounts of the container that would hide the files of the claim.
     collisions: Sequence[Collision]
+    # The name of the container if `use` has to set SDL_JOYSTICK_HIDAPI=0 in it, otherwise empty.
+    without_hidapi: str
 
     def patch_for(self, item: Object) -> Object:
         """Return the patch that makes the pods of the workload `item` claim their controllers.
@@ -128,6 +132,8 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if options.output:
         for note in hidraw_option.notes(cluster, goal.template):
             terminal.say(note)
+        if options.hidraw and privilege.is_privileged(goal.container):
+            terminal.say(next(_warnings(cluster, program, goal, ())).text)
         _print_yaml(kubectl, terminal, goal)
         return OK
     return _give(kubectl, terminal, cluster, program, goal, options)
@@ -169,7 +175,11 @@ def _goal(
     wanted["metadata"]["annotations"] = _marks(program, wanted, container["name"], options)
     with_udev = mount_collisions.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
     collisions = mount_collisions.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)
-    return _Goal(item, wanted, container, _is_for_annotation(kubectl, item), collisions)
+    needs_variable = privilege.needs_variable(now, devices_of(wanted), container)
+    is_ours = needs_variable and not hidapi_variable.is_set_by_user(kubectl, item, container)
+    by_annotation = _is_for_annotation(kubectl, item)
+    without_hidapi = container["name"] if is_ours else ""
+    return _Goal(item, wanted, container, by_annotation, collisions, without_hidapi)
 
 
 def _marks(program: Program, wanted: Object, container: str, options: Options) -> Object:
@@ -203,37 +213,95 @@ def _give(
     """
     item = goal.item
     workload = program.workload
-    removed = mount_removal.removable(item, goal.collisions, force=options.force)
+    removed = mount_removal.removable(
+        item, goal.collisions, force=options.force, is_requested=options.remove_mounts
+    )
     paths = [collision.path for collision in removed]
-    change = workload_patch.merged(goal.patch_for(item), mount_removal.removing(item, removed))
-    removal = f"remove {' and '.join(paths)} from its mounts" if paths else ""
+    change = workload_patch.merged(
+        goal.patch_for(item),
+        mount_removal.removing(item, removed),
+        hidapi_variable.patch(item, goal.without_hidapi),
+    )
+    phrases = (
+        f"remove {' and '.join(paths)} from its mounts" if paths else "",
+        hidapi_variable.description(item, goal.without_hidapi),
+    )
     own_steps = [
         *_creations(kubectl, now, program, goal.template, options.device_class),
-        *_changes(kubectl, now, item, change, removal),
+        *_changes(kubectl, now, item, change, phrases),
     ]
-    steps = [*own_steps, *restart_permission.granting(kubectl, workload)]
-    _show(terminal, steps, [*_notes(now, program, goal), *_notes_on_mounts(goal, removed)])
+    plan = [*own_steps, *restart_permission.granting(kubectl, workload)]
+    steps.show(terminal, plan, [*_notes(now, program, goal), *_notes_on_mounts(goal, removed)])
+    takes_turns = False
     if own_steps and not options.force:
-        _refuse_in_vain(now, workload, goal.template)
-    if removed and not (options.dry_run or options.remove_mounts):
+        takes_turns = _check_controllers(kubectl, terminal, now, program, goal, options.dry_run)
+    if options.dry_run:
+        terminal.say(steps.DRY_RUN)
+    else:
+        _confirm_removal(terminal, paths, options)
+        if takes_turns:
+            scaling.scale(kubectl, workload, 0)
+        steps.run(plan)
+        if takes_turns or item["spec"].get("replicas") == 0:
+            terminal.say(f"The next pod of {workload} gets the controllers. To start it, run:")
+            terminal.say(f"    {workload.switch}")
+        else:
+            old_pods = program.pods if "template" in change.get("spec", {}) else ()
+            _follow(kubectl, terminal, goal, paths, old_pods, options.timeout)
+    for warning in _warnings(now, program, goal, removed):
+        terminal.finding(warning)
+    return OK
+
+
+def _confirm_removal(terminal: Terminal, paths: Sequence[str], options: Options) -> None:
+    """Ask the user before mounts are removed, and raise Problem unless the answer is yes."""
+    if paths and not options.remove_mounts:
         instead = f"To remove {' and '.join(paths)}, add --remove-mounts."
         if not terminal.confirm(f"Remove {' and '.join(paths)} from its mounts?", instead):
             raise Problem("Nothing was changed.", UNFINISHED)
-    for _, run in () if options.dry_run else steps:
-        run()
-    if options.dry_run:
-        terminal.say(_DRY_RUN)
-    elif item["spec"].get("paused") or item["spec"].get("replicas") == 0 or not options.timeout:
+
+
+def _follow(
+    kubectl: Kubectl,
+    terminal: Terminal,
+    goal: _Goal,
+    removed: list[str],
+    old_pods: Sequence[Object],
+    timeout: int,
+) -> None:
+    """Wait until a new pod of the changed workload runs with its controllers, or raise Problem.
+
+    `removed` are the paths of the mounts that the new pod lacks.
+    """
+    workload = Workload.of(goal.item)
+    if goal.item["spec"].get("paused") or not timeout:
         terminal.say(f"The next pod of {workload} gets the controllers.")
-    else:
-        names = goal.template["metadata"]["name"], goal.container["name"]
-        is_new = partial(rollout.has_template, *names, paths)
-        if not rollout.follow(kubectl, terminal, workload, is_new, options.timeout):
-            text = "It has not started with its controllers. The change stays; this takes it back:"
-            raise Problem(f"{text}\n    {workload.use} --undo", UNFINISHED)
-    for warning in still_privileged(program, goal.container):
-        terminal.finding(warning)
-    return OK
+        return
+    names = goal.template["metadata"]["name"], goal.container["name"]
+    old = {pod["metadata"]["uid"] for pod in old_pods}
+
+    def is_new(pod: Object) -> bool:
+        return pod["metadata"]["uid"] not in old and rollout.has_template(*names, removed, pod)
+
+    if not rollout.follow(kubectl, terminal, workload, is_new, timeout):
+        text = "It has not started with its controllers. The change stays; this takes it back:"
+        raise Problem(f"{text}\n    {workload.use} --undo", UNFINISHED)
+
+
+def _warnings(
+    now: Cluster, program: Program, goal: _Goal, removed: Sequence[Collision]
+) -> Iterator[Finding]:
+    """Yield the warnings about the privilege of the container, as it is after the change."""
+    gone = [collision.mount for collision in removed]
+    mounts = [mount for mount in goal.container.get("volumeMounts", ()) if mount not in gone]
+    item = hidapi_variable.applied(goal.item, goal.without_hidapi)
+    spec = item["spec"]["template"]["spec"]
+    (container,) = (
+        found for found in spec["containers"] if found["name"] == goal.container["name"]
+    )
+    container = {**container, "volumeMounts": mounts}
+    changed = replace(program, item=item, templates=[goal.template])
+    return privilege.warnings(now, changed, spec, container, devices_of(goal.template))
 
 
 def _is_for_annotation(kubectl: Kubectl, item: Object) -> bool:
@@ -281,12 +349,12 @@ def _creations(
 
 
 def _changes(
-    kubectl: Kubectl, now: Cluster, item: Object, change: Object, of_mounts: str
+    kubectl: Kubectl, now: Cluster, item: Object, change: Object, phrases: Sequence[str]
 ) -> Iterator[Step]:
     """Yield the steps that patch a workload, and delete the pods that it would not replace itself.
 
-    Each step is a description and a function to call. `change` is the patch. `of_mounts` is a
-    phrase for the description that says what the patch does to the volume mounts, or is empty.
+    Each step is a description and a function to call. `change` is the patch. `phrases` say what
+    the patch does to the volume mounts and the variables, and can be empty strings.
     """
     workload = Workload.of(item)
     spec = change.get("spec", {})
@@ -295,7 +363,7 @@ def _changes(
     parts = {
         f"give its pods the annotation {CLAIM_ANNOTATION}": is_annotated,
         "change the claims of its pods": not is_annotated and workload_patch.changes_claims(change),
-        of_mounts: bool(of_mounts),
+        **{phrase: bool(phrase) for phrase in phrases},
         f"set its strategy to {spec.get('strategy', {}).get('type')}": "strategy" in spec,
         "restart it": "template" in spec,
     }
@@ -329,6 +397,8 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
         if claim.name != OWN_CLAIM:
             yield f"It also keeps its claim {claim.name}, which needs controllers of its own."
     yield from mount_removal.other_ways_to_input(goal.container)
+    if goal.without_hidapi not in ("", privilege.container_with_our_variable(item)):
+        yield hidapi_variable.note(chosen)
     if is_of_helm(item):
         yield "helm upgrade keeps this, unless the chart sets the same fields itself."
     if is_of_gitops(item):
@@ -348,35 +418,45 @@ def _notes_on_mounts(goal: _Goal, removed: Sequence[Collision]) -> Iterator[str]
         )
 
 
-def _show(terminal: Terminal, steps: Sequence[Step], notes: Iterable[str] = ()) -> None:
-    """Print the planned changes as a numbered list, and then the notes.
+def _check_controllers(
+    kubectl: Kubectl, terminal: Terminal, now: Cluster, program: Program, goal: _Goal, dry_run: bool
+) -> bool:
+    """Check that the next pod can get its controllers, and return whether it has to take turns.
 
-    If there are no changes, print only that nothing has to be changed.
+    If other workloads have the controllers, the user is offered a workload without replicas, which
+    `kubectl bluetooth switch` starts. In all other cases of a shortage this raises Problem, because
+    the change would stop the running program and leave its next pod pending.
     """
-    for number, (text, _) in enumerate(steps, 1):
-        terminal.result(f"{number:2}. {text}.")
-    for note in notes if steps else ["Nothing has to be changed."]:
-        terminal.result(note if note.startswith(" ") else readable(note))
-
-
-def _refuse_in_vain(now: Cluster, workload: Workload, wanted: Object) -> None:
-    """Raise Problem if the workload's next pod could not get the controllers of template `wanted`.
-
-    The change would otherwise stop the running program, and leave its next pod pending.
-    """
+    workload = program.workload
     pods = [pod for pod in now.pods.values() if Workload.of(pod) == workload]
     ending = {key for pod in pods for entry, key in claims_of(pod) if entry["name"] == OWN_CLAIM}
-    with_class = replace(
-        now, classes={claim_command.DEVICE_CLASS: claim_command.device_class(), **now.classes}
-    )
-    found = shortage(with_class, workload, devices_of(wanted), ending)
-    if found is not None and found.status == "problem":
-        lines = (
-            readable(found.text),
-            found.command and f"    {found.command}",
-            "Nothing was changed. To let its pod wait, add --force.",
-        )
+    classes = {claim_command.DEVICE_CLASS: claim_command.device_class(), **now.classes}
+    now = replace(now, classes=classes)
+    devices = devices_of(goal.template)
+    found = shortage(now, workload, devices, ending)
+    if found is None or found.status != "problem":
+        return False
+    refusal = "Nothing was changed. To let its pod wait, add --force."
+    planned = handover.plan(now, program, [devices])
+    items = [goal.item, *(now.workloads[holder] for holder in planned.holders)] if planned else []
+    if len(items) < 2 or any(scaling.who_would_undo(kubectl, item) for item in items):
+        lines = (readable(found.text), found.command and f"    {found.command}", refusal)
         raise Problem("\n".join(filter(None, lines)), UNFINISHED)
+    assert planned is not None
+    for holder, held in planned.holders.items():
+        verb = "is" if len(held) == 1 else "are"
+        terminal.say(readable(f"{' and '.join(map(str, held))} {verb} in use by {holder}."))
+    if goal.item["spec"].get("replicas") == 0:
+        return True
+    turns = 'The workloads can take turns with "kubectl bluetooth switch".'
+    if dry_run or not terminal.interactive:
+        scale = f"kubectl scale {workload.arguments} --replicas=0"
+        advice = f"{turns} For that, stop this one, and repeat your command:\n    {scale}"
+        raise Problem(f"{advice}\n{refusal}", UNFINISHED)
+    terminal.say(turns)
+    if not terminal.confirm(f"Stop {workload}, and set it up with zero replicas?", ""):
+        raise Problem(refusal, UNFINISHED)
+    return True
 
 
 def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> int:
@@ -388,23 +468,26 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
     workload = Workload.of(item)
     cluster = read_cluster.read(kubectl, workload.namespace)
     change = workload_patch.merged(
-        workload_patch.patch_to_remove_claim(item), mount_removal.restoring(item)
+        workload_patch.patch_to_remove_claim(item),
+        mount_removal.restoring(item),
+        hidapi_variable.patch(item, ""),
     )
     paths = mount_removal.restored_paths(item)
     of_mounts = f"mount {' and '.join(paths)} again" if paths else ""
-    steps = [
+    phrases = of_mounts, hidapi_variable.description(item, "")
+    plan = [
         *restart_permission.revoking(kubectl, workload),
-        *_changes(kubectl, cluster, item, change, of_mounts),
+        *_changes(kubectl, cluster, item, change, phrases),
     ]
     for name in (found["metadata"]["name"] for found in program_of(cluster, workload).templates):
         text = f"Delete the ResourceClaimTemplate {name}"
-        steps.append((text, partial(kubectl.delete, TEMPLATES, name)))
-    _show(terminal, steps, mount_removal.notes_for_undo(item))
-    for _, run in () if dry_run else steps:
-        run()
-    if steps:
-        done = f"The controllers of {workload} are free when its pod has ended."
-        terminal.say(_DRY_RUN if dry_run else done)
+        plan.append((text, partial(kubectl.delete, TEMPLATES, name)))
+    steps.show(terminal, plan, mount_removal.notes_for_undo(item))
+    if plan and dry_run:
+        terminal.say(steps.DRY_RUN)
+    elif plan:
+        steps.run(plan)
+        terminal.say(f"The controllers of {workload} are free when its pod has ended.")
     return OK
 
 
@@ -417,16 +500,13 @@ def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: O
         problem := restart_permission.obstacle(kubectl, restart_permission.guards(kubectl))
     ):
         raise Problem(problem)
-    steps = list(
-        (restart_permission.revoking if options.undo else restart_permission.granting)(
-            kubectl, workload
-        )
-    )
-    _show(terminal, steps)
-    for _, run in () if options.dry_run else steps:
-        run()
-    if steps and options.dry_run:
-        terminal.say(_DRY_RUN)
+    change = restart_permission.revoking if options.undo else restart_permission.granting
+    plan = list(change(kubectl, workload))
+    steps.show(terminal, plan)
+    if not options.dry_run:
+        steps.run(plan)
+    elif plan:
+        terminal.say(steps.DRY_RUN)
     return OK
 
 
@@ -438,7 +518,10 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: _Goal) -> None:
     too if the template needs it and the cluster lacks it.
     """
     item = goal.item
-    change = goal.patch_for(workload_patch.without_use(goal.item))
+    plain = workload_patch.without_use(item)
+    change = workload_patch.merged(
+        goal.patch_for(plain), hidapi_variable.patch(plain, goal.without_hidapi)
+    )
     terminal.ready()
     if claim_command.DEVICE_CLASS in json.dumps(goal.template["spec"]) and claim_command.is_missing(
         kubectl, claim_command.DEVICE_CLASS
@@ -452,6 +535,8 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: _Goal) -> None:
         *(f"#   {line}" for line in to_yaml(named | {"spec": change["spec"]}).splitlines()),
         sep="\n",
     )
+    if goal.without_hidapi:
+        print(f"# {hidapi_variable.note(goal.without_hidapi)} Remove it with the privilege.")
     if goal.collisions:
         for line in (
             *goal.collisions,

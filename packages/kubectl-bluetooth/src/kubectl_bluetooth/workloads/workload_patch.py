@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from contextlib import suppress
+from functools import reduce
 
 from ..kubectl import Object
 from ..problem import USAGE, Problem
@@ -19,8 +20,12 @@ BEFORE = f"{GROUP}/before-use"
 _RECREATE = {"type": "Recreate", "rollingUpdate": None}
 
 
-def merged(first: Object, second: Object) -> Object:
-    """Merge two patches for a workload into one, so that the workload restarts only once."""
+def merged(*patches: Object) -> Object:
+    """Merge several patches for a workload into one, so that the workload restarts only once."""
+    return reduce(_merged, patches, {})
+
+
+def _merged(first: Object, second: Object) -> Object:
     result = dict(first)
     for key, change in second.items():
         if key == "containers":
@@ -30,8 +35,10 @@ def merged(first: Object, second: Object) -> Object:
                 for container in change
             }
             result[key] = list(by_name.values())
+        elif isinstance(change, dict):
+            result[key] = _merged(first.get(key, {}), change)
         else:
-            result[key] = merged(first.get(key, {}), change) if isinstance(change, dict) else change
+            result[key] = change
     return result
 
 

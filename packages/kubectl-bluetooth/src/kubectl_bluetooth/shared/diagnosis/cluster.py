@@ -84,6 +84,11 @@ class Workload(NamedTuple):
         return f"kubectl bluetooth use {self.arguments}" if is_known else ""
 
     @property
+    def switch(self) -> str:
+        """The command line that starts this workload, and stops those with its controllers."""
+        return f"kubectl bluetooth switch {self.arguments}"
+
+    @property
     def label(self) -> str:
         """The label value that marks the claim templates which `use` creates for this workload.
 
@@ -92,14 +97,15 @@ class Workload(NamedTuple):
         whole = f"{self.kind}.{self.name}"
         return whole if len(whole) <= 63 else f"{whole[:54]}.{digest(whole)}"
 
-    def patch_command(self, pod: Object) -> str:
+    def patch_command(self, pod: Object, **more: Object) -> str:
         """Return the kubectl command that applies the patch `pod` to the workload's pod template.
 
-        The result is empty unless the workload is a Deployment, a StatefulSet or a DaemonSet.
+        `more` are further members of the patch, such as `metadata`. The result is empty unless the
+        workload is a Deployment, a StatefulSet or a DaemonSet.
         """
         if self.kind not in ("deployment", "statefulset", "daemonset"):
             return ""
-        patch = json.dumps({"spec": {"template": pod}}, separators=(",", ":"))
+        patch = json.dumps({**more, "spec": {"template": pod}}, separators=(",", ":"))
         return f"kubectl patch {self.arguments} --patch={shlex.quote(patch)}"
 
     def has_pod(self, pod: str) -> bool:
@@ -163,6 +169,8 @@ class Cluster:
     classes: Mapping[str, Object] = field(default_factory=dict)
     slices: Mapping[str, Object] = field(default_factory=dict)
     peripherals: Mapping[str, Object] = field(default_factory=dict)
+    # The Nodes. Empty if the user may not list them.
+    nodes: Mapping[str, Object] = field(default_factory=dict)
     # The events that say why the kubelet could not prepare a claim.
     events: Mapping[str, Object] = field(default_factory=dict)
     # True if this contains only what the web page may read: the Peripherals, the templates, and

@@ -9,25 +9,29 @@ device files.
 
 from __future__ import annotations
 
-import json
 import posixpath
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..objects import Object
 from .cluster import Cluster
-from .programs import PodClaim, class_specs
+from .programs import PodClaim, has_discovery
 
 LOSS = (
     "Without the node's /dev/input, the program loses USB keyboards, wired gamepads and infrared"
-    " receivers."
+    " receivers. It also loses the input devices that it creates itself, as Sunshine does for a"
+    " streaming client."
 )
 _INPUT = "/dev/input"
 _UDEV = "/run/udev"
 # The paths below /dev/input that a claim can provide. A mount of /dev/input/by-id is harmless.
 _DELIVERED = re.compile(f"{_INPUT}/(event[0-9]+|js[0-9]+|by-request(/.*)?)")
 _ENTRIES = f"{_UDEV}/data"
+# The device files through which a program creates input devices.
+_CREATORS = ("/dev/uinput", "/dev/uhid", "/dev/input/uinput", "/dev/misc/uinput")
+# Device plugins and DRA drivers name these devices freely, such as squat.ai/uinput.
+CREATOR_NAME = re.compile("uinput|uhid", re.IGNORECASE)
 _READ_ONLY_VOLUMES = {"configMap", "secret", "projected", "downwardAPI", "image"}
 
 
@@ -43,6 +47,9 @@ class Collision:
     # A sentence about what else the pod may need the mount for. It is empty if the mount serves
     # only to reach input devices.
     other_use: str
+    # Whether the only other use is to read the input devices that the pod creates. The user can
+    # then still have the mount removed, with `use --remove-mounts`.
+    is_for_own_devices: bool = False
 
     @property
     def path(self) -> str:
@@ -52,7 +59,10 @@ class Collision:
     def __str__(self) -> str:
         start = f"Its container {self.container} mounts {self.path}"
         if not self.covers_device_files:
-            return f"{start}, so the node's udev can hide the entries that the claim puts there."
+            return (
+                f"{start}, so the node's udev can hide the entries that the claim puts there."
+                " Programs that use libinput then ignore the controllers."
+            )
         if _normal(self.path) != _INPUT:
             return f"{start}, which hides device files of the claim."
         if _is_read_only(self.mount, self.volume):
@@ -64,15 +74,35 @@ class Collision:
 
 
 def has_udev_entries(cluster: Cluster, claim: PodClaim) -> bool:
-    """Return whether a claim adds entries for its devices to udev's database in a container.
+    """Return whether a claim adds entries for its devices to udev's database in a container."""
+    return has_discovery(cluster, claim.devices, "udev")
 
-    It does if the parameter `discovery` of the claim or of one of its DeviceClasses lists `udev`.
-    """
-    owners = (claim.devices, *class_specs(cluster, claim.devices))
-    blocks = (block.get("opaque", {}) for owner in owners for block in owner.get("config", ()))
+
+def mounts_udev(spec: Object, container: Object) -> bool:
+    """Return whether a container of the pod with this spec sees the node's udev database."""
     return any(
-        "udev" in json.dumps(block.get("parameters", {}).get("discovery")) for block in blocks
+        _contains(_normal(mount["mountPath"]), _ENTRIES) and "hostPath" in volume
+        for mount, volume in _mounts(spec, container)
     )
+
+
+def creates_devices_with(spec: Object) -> str:
+    """Return the device file, resource or claim through which a pod can create input devices.
+
+    The result is empty if the pod's spec shows none. All containers count, because a streaming host
+    often creates the devices in one container and reads them in another. A privileged container
+    can create devices without any such sign.
+    """
+    for container in (*spec.get("initContainers", ()), *spec["containers"]):
+        for mount, volume in _mounts(spec, container):
+            if (source := _host_path(mount, volume)) in _CREATORS:
+                return source
+        resources = container.get("resources", {})
+        claims = (claim["name"] for claim in resources.get("claims", ()))
+        for name in (*resources.get("limits", {}), *claims):
+            if CREATOR_NAME.search(name):
+                return str(name)
+    return ""
 
 
 def collisions(spec: Object, container: Object, claim: str, *, with_udev: bool) -> list[Collision]:
@@ -85,8 +115,10 @@ def collisions(spec: Object, container: Object, claim: str, *, with_udev: bool) 
     for mount, volume in _mounts(spec, container):
         path = _normal(mount["mountPath"])
         if _contains(path, _INPUT) or _DELIVERED.fullmatch(path):
-            other_use = _other_use_of_input(mount, volume)
-            found.append(Collision(container["name"], mount, volume, True, other_use))
+            collision = Collision(
+                container["name"], mount, volume, True, _other_use_of_input(mount, volume)
+            )
+            found.append(_with_own_devices(spec, collision))
         elif with_udev and _contains(path, _ENTRIES) and _hides_entries(mount, volume):
             other_use = _other_use_of_udev(spec, container, claim, _host_path(mount, volume))
             found.append(Collision(container["name"], mount, volume, False, other_use))
@@ -136,7 +168,9 @@ def what_to_edit(found: Sequence[Collision], source: str) -> str:
     paths = " and ".join(collision.path for collision in found)
     uses = [collision.other_use for collision in found if collision.other_use]
     place = f" in {source}, because a change in the cluster would be undone" if source else ""
-    remove = f"Remove {paths} from the volumeMounts of the container {found[0].container}{place}."
+    is_needed = any(collision.is_for_own_devices for collision in found)
+    verb = "If it creates no devices, remove" if is_needed else "Remove"
+    remove = f"{verb} {paths} from the volumeMounts of the container {found[0].container}{place}."
     return " ".join((*dict.fromkeys(uses), remove))
 
 
@@ -190,6 +224,19 @@ def _other_use_of_input(mount: Object, volume: Object) -> str:
             " /dev/dri for a GPU and /dev/snd for sound."
         )
     return f"The volume {volume['name']} is not the node's {_INPUT}, so it may have another use."
+
+
+def _with_own_devices(spec: Object, collision: Collision) -> Collision:
+    """Add to a mount of /dev/input that the pod needs it for the input devices that it creates."""
+    creator = creates_devices_with(spec)
+    if not creator or collision.other_use or _normal(collision.path) != _INPUT:
+        return collision
+    other_use = (
+        f"The pod can create input devices with {creator}, as a game-streaming host such as"
+        " Sunshine does, and needs this mount to read them. Such a container cannot have a claim."
+        " It gets a paired controller whose Peripheral has spec.sharedWithNode."
+    )
+    return replace(collision, other_use=other_use, is_for_own_devices=True)
 
 
 def _other_use_of_udev(spec: Object, container: Object, claim: str, source: str) -> str:

@@ -256,6 +256,16 @@ def class_specs(cluster: Cluster, devices: Object) -> list[Object]:
     return [cluster.classes.get(name, {}).get("spec", {}) for name in dict.fromkeys(names)]
 
 
+def has_discovery(cluster: Cluster, devices: Object, word: str) -> bool:
+    """Return whether the parameter `discovery` of a claim or of its DeviceClasses lists a word.
+
+    `devices` is the `devices` field of the claim.
+    """
+    owners = (devices, *class_specs(cluster, devices))
+    blocks = (block.get("opaque", {}) for owner in owners for block in owner.get("config", ()))
+    return any(word in json.dumps(block.get("parameters", {}).get("discovery")) for block in blocks)
+
+
 def is_for_media_bus(cluster: Cluster, claim: PodClaim) -> bool:
     """Return whether a claim is for Bluetooth audio, through the media bus of a radio.
 

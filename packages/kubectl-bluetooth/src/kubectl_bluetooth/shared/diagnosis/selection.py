@@ -32,6 +32,8 @@ class Selection:
     device_class: str = DEVICE_CLASS
     wake_press: bool = True
     hidraw: bool = False
+    # Whether named gamepads have the parameters of the preset "kiosk" instead of "game".
+    is_kiosk: bool = False
 
     @classmethod
     def of(cls, template: Object) -> Selection:
@@ -64,7 +66,12 @@ class Selection:
             block.get("wakePress", True) for block in blocks if "feedback" not in block
         )
         hidraw = any("hidraw" in block.get("discovery", ()) for block in blocks)
-        return cls(tuple(named), players, any_other, is_reader, device_class, wake_press, hidraw)
+        is_kiosk = any(
+            "joydev" in block.get("discovery", ()) and "feedback" not in block for block in blocks
+        )
+        return cls(
+            tuple(named), players, any_other, is_reader, device_class, wake_press, hidraw, is_kiosk
+        )
 
     def __str__(self) -> str:
         gamepads = {0: "", 1: "any one gamepad"}.get(self.players, f"up to {self.players} gamepads")
@@ -80,8 +87,10 @@ class Selection:
         words = []
         if self.players:
             words += ["--players", str(self.players)]
-        if preset := "reader" if self.is_reader else self.any_other:
-            words += ["--preset", preset]
+        if self.is_reader:
+            words += ["--preset", "reader"]
+        elif self.is_kiosk or self.any_other:
+            words += ["--preset", self.any_other or "kiosk"]
         if self.device_class != DEVICE_CLASS:
             words += ["--class", self.device_class]
         if not self.wake_press:

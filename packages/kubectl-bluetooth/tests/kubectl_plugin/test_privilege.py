@@ -1,0 +1,120 @@
+"""What `use` and doctor do about a privileged container, and about SDL's variable in it."""
+
+import pytest
+from kubectl_bluetooth.shared.diagnosis import privilege
+from kubectl_bluetooth.shared.diagnosis.cluster import devices_of
+from kubectl_bluetooth.shared.diagnosis.privilege import ADDED, HIDAPI, HIDAPI_OFF
+from kubectl_bluetooth.shared.diagnosis.programs import Program
+from kubectl_bluetooth.workloads import hidapi_variable
+from kubectl_bluetooth.workloads.presets_and_template import Requirements, template
+from kubectl_bluetooth.workloads.use import Options
+
+from tools.compatibility.samples.workloads import CASES, run_use
+
+from .conftest import RecordedKubectl, refused
+from .test_diagnosis import GAME, PAD, TV, UDEV, cluster_with, workload_with
+
+PRIVILEGED = {"securityContext": {"privileged": True}}
+ON = {"name": HIDAPI, "value": "1"}
+
+
+def program_in(objects):
+    return objects[0]["spec"]["template"]["spec"]["containers"][1]
+
+
+def use(objects, **options):
+    return run_use(objects, Options("deployment/program", force=True, **options))
+
+
+def variables(objects):
+    return [entry["value"] for entry in program_in(objects)["env"] if entry["name"] == HIDAPI]
+
+
+@pytest.fixture
+def converted():
+    """A privileged workload after `use`."""
+    objects = use([CASES["use-privileged"].workload], players=2)
+    assert variables(objects) == ["0"]
+    return objects
+
+
+def end_the_privilege(objects):
+    program_in(objects)["securityContext"] = {}
+
+
+def set_another_value(objects):
+    program_in(objects)["env"] = [ON]
+
+
+def take_the_variable_over(objects):
+    del objects[0]["metadata"]["annotations"][ADDED]
+
+
+# What the user changes and the options of the next `use` -> the values of the variable afterwards.
+NEXT_USE = {
+    "nothing": (None, {}, ["0"]),
+    "--undo": (None, {"undo": True}, []),
+    "--hidraw": (None, {"hidraw": True}, []),
+    "only a remote": (None, {"preset": "kiosk"}, []),
+    "another container": (None, {"container": "proxy"}, []),
+    "the privilege is gone": (end_the_privilege, {}, []),
+    "a value of the user": (set_another_value, {}, ["1"]),
+    "a value of the user, and --undo": (set_another_value, {"undo": True}, ["1"]),
+    "the user's own 0, and --hidraw": (take_the_variable_over, {"hidraw": True}, ["0"]),
+}
+
+
+@pytest.mark.parametrize(("change", "options", "values"), NEXT_USE.values(), ids=NEXT_USE)
+def test_use_removes_only_its_own_variable(converted, change, options, values):
+    if change:
+        change(converted)
+    after = use(converted, **options)
+    assert variables(after) == values
+    is_marked = ADDED in after[0]["metadata"].get("annotations", {})
+    assert is_marked == (values == ["0"] and not change)
+
+
+@pytest.mark.parametrize(
+    ("answer", "is_set"),
+    [
+        ({"data": {"HIDAPI": "1"}}, True),
+        ({"data": {"X": ""}}, False),
+        (refused("Forbidden"), False),
+    ],
+)
+def test_a_value_from_a_config_map_belongs_to_the_user(answer, is_set):
+    item = workload_with(envFrom=[{"prefix": "SDL_JOYSTICK_", "configMapRef": {"name": "sdl"}}])
+    (container,) = item["spec"]["template"]["spec"]["containers"]
+    kubectl = RecordedKubectl({"get configmaps sdl": answer})
+    assert hidapi_variable.is_set_by_user(kubectl, item, container) == is_set
+
+
+OWN_CLAIM = {"requests": [{"name": "a", "exactly": {"deviceClassName": "bluetooth-input"}}]}
+GAMEPADS, WITH_HIDRAW, REMOTE = (
+    devices_of(template(GAME, Requirements(**wish)))
+    for wish in ({}, {"hidraw": True}, {"preset": "kiosk"})
+)
+MARKED = {"annotations": {ADDED: "game"}}
+ACCESS = "can still read every device"
+WARNINGS = {
+    "unprivileged": (workload_with(), GAMEPADS, []),
+    "a hand-written claim": (workload_with(**PRIVILEGED), OWN_CLAIM, ["at its first sleep", ACCESS]),
+    "with the variable": (workload_with(env=[HIDAPI_OFF], **PRIVILEGED), GAMEPADS, [ACCESS]),
+    "a value of the user": (workload_with(env=[ON], **PRIVILEGED), GAMEPADS, [ACCESS]),
+    "only a remote": (workload_with(**PRIVILEGED), REMOTE, [ACCESS]),
+    "hidraw": (workload_with(**PRIVILEGED), WITH_HIDRAW, ["arrives twice", ACCESS]),
+    "hidraw and the variable": (workload_with(env=[HIDAPI_OFF]), WITH_HIDRAW, ["gets no gyro"]),
+    "a leftover": (workload_with(env=[HIDAPI_OFF], metadata=MARKED), GAMEPADS, ["no longer privileged"]),
+    "the user's own variable": (workload_with(env=[HIDAPI_OFF]), GAMEPADS, []),
+    "the node's udev": (workload_with(UDEV, env=[ON], **PRIVILEGED), OWN_CLAIM, ["player 1", ACCESS]),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("item", "devices", "expected"), WARNINGS.values(), ids=WARNINGS)
+def test_doctor_says_what_can_break(item, devices, expected):
+    spec = item["spec"]["template"]["spec"]
+    place = cluster_with(PAD, TV), Program(GAME, item), spec, spec["containers"][0]
+    found = list(privilege.warnings(*place, devices))
+    assert len(found) == len(expected)
+    for finding, words in zip(found, expected, strict=True):
+        assert words in finding.text

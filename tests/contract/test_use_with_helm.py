@@ -107,10 +107,11 @@ class Game:
                 await self.presses(pad, number)
 
     async def presses(self, pad, number):
+        times = self.output().count(f"player{number} BTN_SOUTH 1") + 1
         await pad.controller.press("BTN_SOUTH")
-        await self.prints(f"player{number} BTN_SOUTH 1")
+        await self.prints(f"(?s)(player{number} BTN_SOUTH 1.*){{{times}}}")
         await pad.controller.release("BTN_SOUTH")
-        await self.prints(f"player{number} BTN_SOUTH 0")
+        await self.prints(f"(?s)(player{number} BTN_SOUTH 0.*){{{times}}}")
 
     @asynccontextmanager
     async def counting_pods(self):

@@ -103,7 +103,7 @@ async def test_a_claim_on_a_media_bus_gets_the_bus_socket_and_no_device_node(bui
 REFUSALS: dict[str, tuple[dict[str, Any], Claim, str]] = {
     "no mirror yet": (
         {"relay": "nothing"}, claim(),
-        "has no input node on node node-1 yet. Switch it on once",
+        "has no device file on node node-1 yet. Switch it on once",
     ),
     "no relay": ({"relay": None}, claim(), "The relay on this node does not answer"),
     "malformed parameters": ({}, claim(PAD, {"inputs": []}), "must name at least one class"),
@@ -116,7 +116,7 @@ REFUSALS: dict[str, tuple[dict[str, Any], Claim, str]] = {
         "sends no events, because its HID descriptor is missing. Pair it again.",
     ),
     "a controller that is being unpaired": (
-        {"cluster": "deleted"}, claim(), "is being unpaired. Claim another controller.",
+        {"cluster": "deleted"}, claim(), "is being unpaired. The next pod gets another controller. Use kubectl rollout restart",
     ),
     "an unknown device": ({}, claim("pad0"), "'pad0' is not a device of this driver"),
     "a radio of another node": ({}, claim("11-22-33-44-55-66-media"), "Node node-1 has no radio for '11-22-33-44-55-66-media'"),
@@ -153,7 +153,7 @@ async def test_a_sleeping_controller_is_prepared_where_taints_and_tolerations_ar
     ("taints_supported", "advice"),
     [
         (True, "have the old device files and are evicted"),
-        (False, "Delete the pods with these claims"),
+        (False, "The pods with these claims have to end"),
     ],
 )
 def test_a_pod_is_only_said_to_be_evicted_where_taints_exist(build: Any, taints_supported, advice):
@@ -170,3 +170,9 @@ async def test_a_blocked_controller_goes_to_no_new_pod_but_a_pod_that_has_it_can
         await prepared(world, claim())
     world = replace(world, prepared=(build.claim(nodes=[build.mirror()]),))
     assert [node.minor for node in (await prepared(world, claim())).device_nodes] == [71]
+
+
+async def test_a_claim_on_a_pad_that_was_unpaired_meanwhile_gets_no_advice_to_switch_it_on(build):
+    world = build.world(cluster=build.cluster(peripherals=[]), relay=build.observed())
+    with pytest.raises(Refused, match=r"no longer paired with node node-1.*rollout restart"):
+        await ControllerHandler(lambda: world).prepare(claim())

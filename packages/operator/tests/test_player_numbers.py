@@ -104,6 +104,17 @@ async def test_with_the_order_paired_the_oldest_pad_is_player_1(build, order, da
     assert [each.address for each in records if each.player == 1] == [first]
 
 
+def test_after_a_restore_the_secrets_decide_which_pad_is_the_oldest(build):
+    world = both_on(build, [(2026, None), (2026, None)])
+    years = {LOW: 2025, HIGH: 2020}
+    bonds = {
+        address: replace(bond, first_paired_at=f"{years[address]}-01-01T00:00:00Z")
+        for address, bond in world.objects.bonds.items()
+    }
+    restored = replace(world, cluster=replace(world.objects, bonds=bonds))
+    assert published(restored)[0].name == HIGH.dashes
+
+
 def test_a_game_for_one_player_gets_the_oldest_pad_that_is_on(build):
     assert published(both_on(build, [(2026, 2026), (2020, 2020)]))[0].name == HIGH.dashes
 

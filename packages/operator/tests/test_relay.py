@@ -152,7 +152,7 @@ def test_a_controller_that_returns_as_something_else_gets_new_nodes(build: Any) 
     assert pad.taints == (Taint("bluetooth.liken.sh/node-moved", "NoExecute"),)
     assert [update.mirrors for update in claims_to_update(world)] == [(new,)]
     assert reason_to_evict(world, build.pad_address) == (
-        "The device has other input nodes now, as after a firmware update or a remapped key."
+        "The device has other buttons or axes now, as after a firmware update or a remapped key."
         " Pods with these claims have the old device files and are evicted: games/claim-c1."
     )
 

@@ -153,7 +153,7 @@ def test_a_pad_whose_radio_moved_away_is_listed_until_its_claim_is_released(buil
     (pad,) = devices(build.world(adapter=None, cluster=elsewhere, prepared=(build.claim(),)))
     assert pad == Device(
         name="a0-ab-51-33-b7-12",
-        attributes={"address": "A0:AB:51:33:B7:12", "connected": False},
+        attributes={"address": "A0:AB:51:33:B7:12", "connected": False, "unavailable": "gone"},
         taints=(DISCONNECTED, NO_NODE, MOVED),
     )
 
@@ -211,3 +211,22 @@ def test_an_unplugged_radio_with_a_bond_keeps_its_tainted_bus_beside_another_rad
     world = build.world(adapter=other, cluster=build.cluster(bonds=[build.stored()]))
     buses = {device.name: device for device in devices(world)}
     assert buses[f"{build.radio_address.dashes}-media"].taints
+
+
+@pytest.mark.parametrize("taints", [True, False], ids=["with taints", "without taints"])
+@pytest.mark.parametrize(
+    ("spec", "reason"),
+    [({}, None), ({"trusted": False}, "blocked"), ({"deleting": True}, "unpairing")],
+)
+def test_a_device_that_no_new_claim_should_get_says_so_and_loses_no_attribute(
+    build, spec, reason, taints
+):
+    def attributes(**spec):
+        cluster = build.cluster(peripherals=[build.peripheral_object(**spec)])
+        world = build.world(device=build.pad(), cluster=cluster, taints_supported=taints)
+        return devices(world)[0].attributes
+
+    found = attributes(**spec)
+    assert found.keys() >= attributes().keys()
+    assert found.get("unavailable") == reason
+    assert found["inputKind"] == ("unavailable" if reason and not taints else "gamepad")

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.kinds.resources import PERIPHERALS
+from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 
 pytestmark = [pytest.mark.looptime(noop_cycles=0), pytest.mark.asyncio]
 
@@ -66,3 +66,25 @@ async def test_a_device_that_the_node_uses_comes_last_even_while_it_is_on(home):
     s.server.update(PERIPHERALS, s.name, spec={"sharedWithNode": True})
     await writes_for(s, lambda: s.fleet.sleep(s.fleet.pads[1]))
     assert order(s) == [2, 1, 0]
+
+
+@pytest.mark.looptime(noop_cycles=0)
+@pytest.mark.parametrize("delay", [0.1, 0.5, 1.0])
+async def test_a_friends_pad_stays_second_if_its_request_is_deleted_early(story, delay):
+    """The request is deleted `delay` seconds after the pad has got its key."""
+    home = await story()
+    owner, friend = home.fleet.pads[:2]
+    await asyncio.sleep(60)
+    request = home.fleet.request(home.radio, friend)
+    home.fleet.hold_buttons(friend, home.home)
+    while not friend.key:  # noqa: ASYNC110 - the simulated pad signals nothing
+        await asyncio.sleep(0.001)
+    await asyncio.sleep(delay)
+    home.server.delete(PAIRINGREQUESTS, request)
+    await asyncio.sleep(30)
+    for pad in (owner, friend):
+        home.fleet.wake(pad)
+    await asyncio.sleep(60)
+    listed = home.server.stored["ResourceSlice", f"{home.home.name}-bluetooth.liken.sh"]
+    order = [device["name"] for device in listed["spec"]["devices"]]
+    assert order[:2] == [owner.address.dashes, friend.address.dashes]

@@ -51,6 +51,8 @@ NAMESPACE_LABEL = f"{GROUP}/namespace"
 REQUEST_ANNOTATION = f"{GROUP}/request"
 # On a bond Secret: the number of the pairing that made its keys; see `kinds.ledger`.
 PAIRING_ANNOTATION = f"{GROUP}/pairing"
+# On a bond Secret: when the device was first paired, which decides the order of the players.
+FIRST_PAIRED_ANNOTATION = f"{GROUP}/first-paired-at"
 # On a bond Secret: "true" if the device is blocked, so that the block outlasts its Peripheral.
 BLOCKED_ANNOTATION = f"{GROUP}/blocked"
 # On a Secret with a held key: the radio. It replaces ADAPTER_LABEL, because every release of the

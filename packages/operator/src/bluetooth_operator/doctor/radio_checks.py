@@ -29,7 +29,7 @@ SWITCH_CONTROLLERS = re.compile("v057Ep200[679]")  # drivers/hid/hid-ids.h
 def modules(facts: Facts) -> Iterator[Finding]:
     """Check that the kernel modules uhid and uinput, which create input devices, are loaded."""
     effects = {
-        "uhid": "controllers connect, but have no input node",
+        "uhid": "controllers connect, but have no device file",
         "uinput": "pods get no device files",
     }
     if facts.files.misc is None:

@@ -66,6 +66,9 @@ class StoredBond:
     is_blocked: bool = False
     # For a held key, which waits for a user's decision, its receipt. Empty in an ordinary Secret.
     held: str = ""
+    # When the device was first paired, as an RFC 3339 time. It is empty for an imported bond, and
+    # for a Secret that a release up to 0.4.0 has written.
+    first_paired_at: str = ""
 
     @property
     def is_identity(self) -> bool:
@@ -133,6 +136,7 @@ def parse_secret(raw: RawObject) -> StoredBond:
     request = annotations.get(names.REQUEST_ANNOTATION, "")
     bond = StoredBond(adapter, device, {}, namespace=namespace, request=request)
     bond = replace(bond, pairing=_pairing(metadata), version=metadata.version, held=held)
+    bond = replace(bond, first_paired_at=annotations.get(names.FIRST_PAIRED_ANNOTATION, ""))
     marker = annotations.get(names.BLOCKED_ANNOTATION)
     bond = replace(bond, is_blocked=marker == "true")
     if problem := format_problem(annotations.get(names.FORMAT_ANNOTATION)):
@@ -233,6 +237,7 @@ def secret_manifest(bond: StoredBond, namespace: str) -> dict[str, Any]:
         names.FORMAT_ANNOTATION: FORMAT,
         names.REQUEST_ANNOTATION: bond.request,
         names.PAIRING_ANNOTATION: str(bond.pairing or ""),
+        names.FIRST_PAIRED_ANNOTATION: bond.first_paired_at,
         names.BLOCKED_ANNOTATION: "" if bond.is_identity else str(bond.is_blocked).lower(),
     }
     return {

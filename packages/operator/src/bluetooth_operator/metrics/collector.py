@@ -263,7 +263,7 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
     ),
     (
         "bluetooth_peripheral_failed_input_nodes",
-        "Input nodes that the relay cannot read, or cannot create a device file for",
+        "Real device files that the relay cannot read, or cannot copy for pods",
         PERIPHERAL,
         _per_controller(_failed_nodes),
     ),

@@ -29,7 +29,7 @@ from .actions import (
     SetTrusted,
     WriteStatus,
 )
-from .claims.eviction_after_device_change import reason_to_evict
+from .claims.eviction_after_device_change import HOW_TO_RESTART, reason_to_evict
 from .claims.input_ready import input_ready
 from .claims.tolerations import has_expired
 from .controllers.battery import battery, last_battery, recorded_battery
@@ -132,9 +132,8 @@ def _unpairing(world: World, controller: Controller) -> str:
     )
     if not claims:
         return "The device is being unpaired."
-    if world.taints_supported:
-        return f"The device is in use. The pods that use these claims have to end: {claims}."
-    return f"The device is in use. Delete the pods that use these claims: {claims}."
+    message = f"The device is in use. The pods that use these claims have to end: {claims}."
+    return message if world.taints_supported else f"{message} {HOW_TO_RESTART}"
 
 
 def _spec(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:

@@ -11,12 +11,16 @@ from ...claims.input_classes import input_classes
 from ...claims.parameters import Parameters
 from ...claims.players_and_admin_access import parameters_of
 from ...kinds.reasons import Reason
+from ...plan.claims.eviction_after_device_change import HOW_TO_RESTART
 from ...plan.claims.input_ready import relay_error, sends_nothing
 from ...plan.claims.resource_slice import devices
+from ...plan.controllers.controller import controllers
 from ...plan.controllers.descriptions import input_kind_of
 from ...plan.controllers.trust import is_untrusted
 from ...plan.controllers.unpairing import is_being_unpaired
 from ...world import World
+
+_CHOOSE_AGAIN = f"The next pod gets another controller. {HOW_TO_RESTART}"
 
 
 def refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
@@ -28,7 +32,7 @@ def refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
     parameters = parameters_of(claim, allocation)
     mirrors = world.mirrors(address)
     if is_being_unpaired(world, address):
-        message = f"Controller {address} is being unpaired. Claim another controller."
+        message = f"Controller {address} is being unpaired. {_CHOOSE_AGAIN}"
         raise Refused(message, Reason.UNPAIRING)
     if is_untrusted(world, address) and not world.claims_on(address):
         message = f"Controller {address} is blocked. Set spec.trusted of its Peripheral to true."
@@ -38,9 +42,14 @@ def refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
         raise Refused(message, Reason.RELAY_UNAVAILABLE)
     if not mirrors and (error := relay_error(world, address)):
         raise Refused(error, Reason.RELAY_ERROR)
+    if not mirrors and _is_gone(world, address):
+        message = (
+            f"Controller {address} is no longer paired with node {world.node}. {_CHOOSE_AGAIN}"
+        )
+        raise Refused(message, Reason.NO_INPUT_NODE)
     if not mirrors:
         raise Refused(
-            f"Controller {address} has no input node on node {world.node} yet. Switch it on once"
+            f"Controller {address} has no device file on node {world.node} yet. Switch it on once"
             " while the operator runs, or claim another controller.",
             Reason.NO_INPUT_NODE,
         )
@@ -52,6 +61,13 @@ def refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
             raise Refused(message, "InvalidParameters")
     if not world.taints_supported:
         _refuse_untolerated(world, allocation)
+
+
+def _is_gone(world: World, address: Address) -> bool:
+    """Return whether a controller was unpaired or has moved, as opposed to not being read yet."""
+    is_known = world.cluster is not None and address not in world.objects.unread
+    has_started = is_known and world.bluez.available and not world.unread_radios()
+    return has_started and all(controller.address != address for controller in controllers(world))
 
 
 def address_of(allocation: Allocation) -> Address:

@@ -19,6 +19,13 @@ from ...world import World
 from ..actions import UpdateClaimNodes
 from ..controllers.descriptions import input_kind_of
 
+# If the pod of a Deployment is deleted, its successor starts before the old pod has released its
+# controllers.
+HOW_TO_RESTART = (
+    "Use kubectl rollout restart for a Deployment or a StatefulSet, and delete only a pod without"
+    " an owner."
+)
+
 
 def claims_to_update(world: World) -> Iterator[UpdateClaimNodes]:
     """Yield an action that rewrites a claim's CDI file, for each controller with old nodes in it.
@@ -44,7 +51,7 @@ def reason_to_evict(world: World, address: Address) -> str:
     """
     mirrors = world.mirrors(address)
     prepared_claims = world.claims_on(address)
-    end = "the pod is evicted" if world.taints_supported else "delete its pod"
+    end = "the pod is evicted" if world.taints_supported else "its pod has to be restarted"
     if file := world.foreign_files.get(address.dashes):
         return f"The Go operator has given the device to a claim in {file}, so {end}."
     if world.corrupt_files and not prepared_claims:
@@ -66,7 +73,7 @@ def reason_to_evict(world: World, address: Address) -> str:
         why = _why_moved(world, address, moved)
         fate = "have the old device files and are evicted"
     if not world.taints_supported:
-        return f"{why} Delete the pods with these claims: {claims}."
+        return f"{why} The pods with these claims have to end: {claims}. {HOW_TO_RESTART}"
     return f"{why} Pods with these claims {fate}: {claims}."
 
 
@@ -84,4 +91,4 @@ def _why_moved(world: World, address: Address, moved: Sequence[PreparedControlle
         return f"The hidraw device is gone: {hidraw.error}."
     if {node.fingerprint for node in nodes} <= {node.fingerprint for node in present}:
         return "The relay had to create the device files again."
-    return "The device has other input nodes now, as after a firmware update or a remapped key."
+    return "The device has other buttons or axes now, as after a firmware update or a remapped key."

@@ -46,7 +46,7 @@ def input_ready(world: World, controller: Controller) -> Condition:
             message = usb_cable_message(world, controller)
             return condition("InputReady", False, Reason.ON_USB_CABLE, message)
         message = (
-            "The device is connected, but has no input node. The operator ends the connection; if"
+            "The device is connected, but has no device file. The operator ends the connection; if"
             ' it stays off then, press a button. If this lasts, run "dmesg" on node'
             f" {world.node} to see why its driver has failed."
         )
@@ -77,10 +77,10 @@ def input_ready(world: World, controller: Controller) -> Condition:
 def _why_no_node(world: World, controller: Controller) -> str:
     """Return the message that says why no input node of a controller is known, and what to do."""
     if is_connected(world, controller):
-        return "The device has no input nodes yet. They appear a few seconds after the pairing."
+        return "The device has no device files yet. They appear a few seconds after the pairing."
     if _lacks_service_records(controller):
         return "The pairing ended before the services of the device were read. Pair it again."
-    return "The input nodes of the device are not known yet. Switch the device on once."
+    return "The buttons of the device are not known yet. Switch the device on once."
 
 
 def relay_error(world: World, address: Address) -> str:

@@ -24,6 +24,8 @@ from ...world import World
 from ..controllers.controller import Controller, controllers, is_reachable
 from ..controllers.descriptions import classes_of, description_of, input_kind_of
 from ..controllers.snapshots import snapshots_of
+from ..controllers.trust import is_untrusted
+from ..controllers.unpairing import is_being_unpaired
 from .taints import taints_of
 from .which_controller_pods_get import preferred
 
@@ -82,7 +84,7 @@ def _moved_away(address: Address) -> Device:
     """
     return Device(
         name=address.dashes,
-        attributes={"address": address.colons, "connected": False},
+        attributes={"address": address.colons, "connected": False, "unavailable": "gone"},
         taints=(
             Taint(names.TAINT_DISCONNECTED, "NoExecute"),
             Taint(names.TAINT_NO_INPUT_NODE, "NoSchedule"),
@@ -104,11 +106,24 @@ def _controller(world: World, controller: Controller) -> Device:
     }
     if input_kind := input_kind_of(world, controller.address):
         attributes["inputKind"] = input_kind
+    if reason := _why_unavailable(world, controller):
+        attributes["unavailable"] = reason
+        if input_kind and not world.taints_supported:
+            # Nothing else keeps the scheduler from giving the controller to a claim that does not
+            # know the attribute above. A missing attribute would make selectors fail with an error.
+            attributes["inputKind"] = "unavailable"
     return Device(
         name=controller.address.dashes,
         attributes=attributes,
         taints=tuple(taints_of(world, controller)),
     )
+
+
+def _why_unavailable(world: World, controller: Controller) -> str:
+    """Return why no new claim should get a controller: "unpairing", "blocked", or "" if one may."""
+    if is_being_unpaired(world, controller.address):
+        return "unpairing"
+    return "blocked" if is_untrusted(world, controller.address) else ""
 
 
 def _feedback_attributes(snapshots: Sequence[Snapshot]) -> dict[str, AttributeValue]:

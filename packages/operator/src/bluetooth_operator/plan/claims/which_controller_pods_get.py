@@ -49,11 +49,14 @@ def _rank(world: World, controller: Controller) -> tuple[bool, bool, float]:
 
 
 def _first_paired_at(world: World, controller: Controller) -> float:
-    """Return the time of a controller's first pairing, or 0 if it was imported or restored.
+    """Return the time of a controller's first pairing in seconds since the epoch, or 0.
 
-    This is the creation time of its Peripheral, in seconds since the epoch. `status.pairedAt`
-    changes with each pairing, but the Peripheral remains from the first pairing.
+    The Secret records that time, so it outlasts a restore. For a Secret of an earlier release, the
+    creation of the Peripheral counts, because `status.pairedAt` changes with each pairing. The time
+    of an imported bond is not known.
     """
+    if controller.stored is not None and (recorded := seconds(controller.stored.first_paired_at)):
+        return recorded
     peripheral = world.objects.peripherals.get(controller.address)
     if peripheral is None or not peripheral.status.paired_at:
         return 0

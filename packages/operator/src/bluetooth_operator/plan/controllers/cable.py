@@ -25,7 +25,7 @@ def usb_cable_message(world: World, controller: Controller) -> str:
     plugged_in = f"The device is on a USB cable of node {world.node}"
     if may_use_cable(world, controller):
         return (
-            f"{plugged_in}, but it has no input nodes there that match its device files. If this"
+            f"{plugged_in}, but it has other buttons or axes there than over Bluetooth. If this"
             " lasts, unplug the cable and plug it in again."
         )
     message = (

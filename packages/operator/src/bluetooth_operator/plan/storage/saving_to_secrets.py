@@ -97,9 +97,11 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
         return replace(here, files=files)
     owner = (stored or world.ledger.stored.get(key, StoredPairing({}))).namespace
     bond = StoredBond(adapter, address, dict(files), namespace=owner, pairing=_number(world, key))
-    return _made_with(
-        pairing_record, replace(bond, is_blocked=stored is not None and stored.is_blocked)
-    )
+    if stored is not None:
+        bond = replace(bond, is_blocked=stored.is_blocked, first_paired_at=stored.first_paired_at)
+    elif pairing_record is not None and (peripheral := world.objects.peripherals.get(address)):
+        bond = replace(bond, first_paired_at=peripheral.metadata.created_at)
+    return _made_with(pairing_record, bond)
 
 
 def _number(world: World, key: BondKey) -> int:

@@ -13,6 +13,7 @@ roll_out() {
     unfinished=$(cat "$STATE/unfinished" 2>/dev/null || true)
     mkdir -p "$STATE"
     if is_first_installation; then undo_on_failure=true; echo first; else echo update; fi >"$STATE/unfinished"
+    was_first_installation=$undo_on_failure
     prepare_node
     components=$(chosen_components)
     say "Installing $tag on $node${components:+, with $components}"

@@ -13,6 +13,7 @@ _INTERVAL = 0.2  # seconds
 # The seconds until a deleted pod has ended. A real kubelet needs about this long. With much less,
 # the claim of an evicted pod would often be released before the next pod is scheduled.
 _ENDS_AFTER = 1.5
+_IDENTITY = ("name", "namespace", "uid")
 _ENDED = {"terminated": {"exitCode": 1, "reason": "Error"}}
 # The name of an image -> the members of the status that a kubelet reports for such a container.
 BROKEN_IMAGES: dict[str, Object] = {
@@ -45,6 +46,33 @@ def _started(pod: Object) -> Object:
     return {"phase": "Running", "conditions": [ready], "containerStatuses": statuses}
 
 
+def _can_start(client: ApiClient, pod: Object) -> bool:
+    """Return whether a pod's claims are reserved for it, and its ConfigMaps exist.
+
+    A missing ConfigMap is reported with the kubelet's event.
+    """
+    metadata = pod["metadata"]
+    place = f"namespaces/{metadata['namespace']}"
+    conditions = pod["status"].get("conditions", ())
+    # Only the scheduler sets this condition, and only the scheduler allocates claims.
+    is_scheduled = any(condition["type"] == "PodScheduled" for condition in conditions)
+    if "resourceClaims" in pod["spec"] and not is_scheduled:
+        return False
+    for volume in pod["spec"].get("volumes", ()):
+        name = volume.get("configMap", {}).get("name")
+        if name and client.call("GET", f"/api/v1/{place}/configmaps/{name}").error:
+            event = {
+                "metadata": {"name": metadata["name"]},
+                "involvedObject": {"kind": "Pod", **{key: metadata[key] for key in _IDENTITY}},
+                "type": "Warning",
+                "reason": "FailedMount",
+                "message": f'MountVolume.SetUp failed: configmap "{name}" not found',
+            }
+            client.call("POST", f"/api/v1/{place}/events", event)
+            return False
+    return True
+
+
 @contextmanager
 def kubelets(client: ApiClient, namespace: str) -> Iterator[set[str]]:
     """Act as the kubelet for the scheduled pods of a namespace while the block runs.
@@ -63,7 +91,8 @@ def kubelets(client: ApiClient, namespace: str) -> Iterator[set[str]]:
                 own = f"{path}/{pod['metadata']['name']}"
                 seen.add(uid)
                 if "deletionTimestamp" not in pod["metadata"]:
-                    if "nodeName" in pod["spec"] and pod["status"]["phase"] == "Pending":
+                    is_waiting = "nodeName" in pod["spec"] and pod["status"]["phase"] == "Pending"
+                    if is_waiting and _can_start(client, pod):
                         client.patch(f"{own}/status", {"status": _started(pod)})
                 elif time.monotonic() > ending.setdefault(uid, time.monotonic()) + _ENDS_AFTER:
                     client.patch(f"{own}/status", {"status": {"phase": "Succeeded"}})

@@ -3,23 +3,24 @@
 One of the pads is off when the program starts.
 """
 
+import asyncio
 import re
 import shlex
+from functools import partial
 from pathlib import Path
 
 import pytest
 import pytest_asyncio
-from draplugin.kube import PODS
 
 from harness.bluetooth.controllers import DualSense
 from harness.pages import ROOT, block
 from harness.scenario.plugin import expect, succeed
-from harness.scenario.programs import wait_for_line
 from harness.scenario.scenario import DUALSENSE
+from harness.scenario.waiting import until
 
 from .test_conversion import doctor, run_as_printed
 from .test_shared_radio import modelled
-from .test_use_with_helm import DEPLOYMENTS, Game, pair
+from .test_use_with_helm import DEPLOYMENTS, SECONDS, Game, pair
 
 pytestmark = [
     pytest.mark.cluster,
@@ -27,6 +28,8 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1800),
 ]
+# Seconds for which a tap holds the button, so that a program that polls sees it.
+HOLD = 1.0
 TURNS = ("docs/how-to/workloads.md", "Let two programs take turns")
 
 
@@ -89,9 +92,14 @@ async def deploy(game, name, image, script, security=None):
 
 async def taps_until(game, pad, pattern):
     """Programs do not say when they begin to read, so the pad's button is tapped again and again."""
-    (pod,) = await game.client.list(PODS, game.room)
-    await pad.follow_pod(pod["metadata"]["name"])
-    await wait_for_line(pad, pattern, while_tapping=True)
+
+    async def tap():
+        for change in (pad.controller.press, pad.controller.release):
+            await change("BTN_SOUTH")
+            await asyncio.sleep(HOLD)
+        return game.output()
+
+    await until(pattern, tap, partial(re.search, pattern), logs=game.logs, seconds=SECONDS)
 
 
 @pytest.mark.parametrize("name", ["Blue", "Red"])

@@ -18,6 +18,7 @@ from kubectl_bluetooth import read_cluster
 from kubectl_bluetooth.doctor.workloads import findings
 from kubectl_bluetooth.kubectl import Kubectl
 
+from harness.cluster.scheduling import NO_INPUT_NODE
 from harness.waiting import wait_until
 
 from .test_workloads import (  # noqa: F401 - home and nodes are fixtures
@@ -35,6 +36,8 @@ from .test_workloads import (  # noqa: F401 - home and nodes are fixtures
 pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
 
 HAND = NAMES["hand"]
+# The taints of a node without heartbeats.
+UNHEARD = ("not-ready", "unreachable")
 RECREATE = {"type": "Recreate"}
 
 
@@ -212,6 +215,122 @@ def was_blocked(den):
     den.kubectl("patch", "peripheral", HAND, "--type=merge", "-p", '{"spec":{"trusted":false}}')
 
 
+def with_pod(**spec):
+    """The game, whose pods avoid a cordoned node as usual."""
+    item = game()
+    not_ready = [{"key": f"node.kubernetes.io/{it}", "operator": "Exists"} for it in UNHEARD]
+    item["spec"]["template"]["spec"] |= {"tolerations": not_ready, **spec}
+    return item
+
+
+def refuses_and_is_forced(den, words):
+    """`use` keeps the running program, unless it is forced."""
+    den.kubectl("rollout", "status", "deployment/game", "--timeout=60s", timeout=70)
+    assert words in den.plugin("use", "game", "--dry-run", status=3)
+    den.plugin("use", "game", "--timeout=0", "--force")
+
+
+def names_its_node(den):
+    den.kubectl("label", "node", "den", "kubernetes.io/hostname=den", "--overwrite")
+    den.apply(with_pod(nodeName="den"))
+    refuses_and_is_forced(den, "bypasses the scheduler")
+
+
+def selects_another_node(den):
+    den.kubectl("label", "node", "attic", "room=attic", "--overwrite")
+    den.apply(with_pod(nodeSelector={"room": "attic"}))
+    refuses_and_is_forced(den, "asks for room=attic")
+
+
+def node_is_cordoned(den):
+    den.apply(with_pod())
+    den.kubectl("cordon", "den")
+    refuses_and_is_forced(den, "node den is cordoned")
+
+
+def has_two_replicas(den):
+    item = game()
+    item["spec"]["replicas"] = 2
+    den.apply(item)
+    refuses_and_is_forced(den, "only enough for 1")
+
+
+def quota_refuses_the_claim(den):
+    den.kubectl(
+        "create", "quota", "none", "--hard=bluetooth-input.deviceclass.resource.k8s.io/devices=2"
+    )
+    use(den, "--players=4")
+
+
+def config_map_is_missing(den):
+    use(den, item=with_pod(volumes=[{"name": "games", "configMap": {"name": "games"}}]))
+    den.wait_for("hand")
+    # This lets the minute pass.
+    scheduled = {
+        "type": "PodScheduled",
+        "status": "True",
+        "lastTransitionTime": "2020-01-01T00:00:00Z",
+    }
+    (pod,) = wait_until(
+        partial(den.items, "pods"), "one scheduled pod", accept=is_one_scheduled_pod
+    )
+    change = json.dumps({"status": {"conditions": [scheduled]}})
+    den.kubectl("patch", "pod", pod["metadata"]["name"], "--subresource=status", "-p", change)
+
+
+def is_one_scheduled_pod(pods):
+    return ["nodeName" in pod["spec"] for pod in pods] == [True]
+
+
+def volume_is_unbound(den):
+    spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    head = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "states"}}
+    den.apply(head | {"spec": spec})
+    use(
+        den,
+        item=with_pod(volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": "states"}}]),
+    )
+
+
+def rule_taints_the_pad(den):
+    if "devicetaintrules" not in den.kubectl("api-resources", "--api-group=resource.k8s.io"):
+        pytest.skip("this Kubernetes does not serve DeviceTaintRules")
+    taint = {"key": "example.com/broken", "effect": "NoSchedule"}
+    spec = {"deviceSelector": {"driver": DRIVER, "device": HAND}, "taint": taint}
+    head = {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceTaintRule"}
+    den.apply(head | {"metadata": {"name": "broken"}, "spec": spec})
+    use(den)
+
+
+def is_paused(den):
+    den.apply(game())
+    den.kubectl("rollout", "status", "deployment/game", "--timeout=60s", timeout=70)
+    den.kubectl("rollout", "pause", "deployment/game")
+    den.plugin("use", "game")
+
+
+def friend_has_left(den):
+    """The operator keeps the pad listed until its claim has ended. No taint evicts the pod."""
+    den.publish(on="hand friend")
+    use(den, "--players=2")
+    den.wait_for("friend", "hand")
+    metadata = {"name": NAMES["friend"], "finalizers": [f"{DRIVER}/unpair"]}
+    den.apply({"apiVersion": f"{DRIVER}/v1alpha1", "kind": "Peripheral", "metadata": metadata})
+    den.kubectl("delete", "peripheral", NAMES["friend"], "--wait=false")
+    den.publish(on="hand friend", more={"friend": {"unavailable": "unpairing"}})
+
+
+def follow_and_finish_unpairing(den, finding):
+    den.follow(finding)
+    den.wait_for("hand")
+    change = '{"metadata":{"finalizers":null}}'
+    den.kubectl("patch", "peripheral", NAMES["friend"], "--type=merge", "-p", change)
+
+
+def remove_the_volume(den, _):
+    patch_pods(den, volumes=None)
+
+
 def fix_image(den, _):
     den.kubectl("set", "image", "deployment/game", "game=x")
 
@@ -269,6 +388,16 @@ MISHAPS = [
     Mishap(annotation_on_the_deployment, "belongs on its pods"),
     Mishap(quota_refuses_the_pod, "cannot create its pod.*exceeded quota", lift_the_quota),
     Mishap(was_blocked, "is blocked.*unblock", unblock),
+    Mishap(names_its_node, "sets nodeName, which bypasses the scheduler.*kubectl patch"),
+    Mishap(selects_another_node, "has to run where.*room=attic", lambda den, _: patch_pods(den, nodeSelector=None)),
+    Mishap(node_is_cordoned, "has to run where.*cordoned.*kubectl uncordon den"),
+    Mishap(has_two_replicas, "2 replicas.*only enough for 1.*--replicas=1"),
+    Mishap(quota_refuses_the_claim, "A quota forbids its claim.*devices=4", lift_the_quota),
+    Mishap(config_map_is_missing, 'more than a minute.*configmap "games"', lambda den, _: den.kubectl("create", "configmap", "games")),
+    Mishap(volume_is_unbound, "Pending. The scheduler says: .*unbound", remove_the_volume),
+    Mishap(rule_taints_the_pad, "DeviceTaintRule broken", lambda den, _: den.kubectl("delete", "devicetaintrule", "broken")),
+    Mishap(is_paused, "It is paused.*kubectl rollout resume"),
+    Mishap(friend_has_left, "friend .* is being unpaired.*kubectl rollout restart", follow_and_finish_unpairing),
 ]  # fmt: skip
 
 
@@ -304,12 +433,13 @@ def diagnosis(den, status, pattern):
 
 
 def has_its_new_pod(deployment):
-    """Return whether a Deployment has created the pod of its current template, or is refused."""
+    """Return whether a Deployment has created the pods of its current template, or never will."""
     status = deployment["status"]
     if status.get("observedGeneration") != deployment["metadata"]["generation"]:
         return False
     conditions = {condition["type"] for condition in status.get("conditions", ())}
-    return status.get("updatedReplicas") == 1 or "ReplicaFailure" in conditions
+    is_updated = status.get("updatedReplicas") == deployment["spec"]["replicas"]
+    return is_updated or "ReplicaFailure" in conditions or deployment["spec"].get("paused")
 
 
 @pytest.mark.parametrize("mishap", MISHAPS, ids=lambda mishap: mishap.happen.__name__)
@@ -372,6 +502,25 @@ def test_use_asks_before_it_removes_mounts_and_undo_puts_them_back_in_their_orde
     (after,) = den.items("deployments")
     assert after["spec"] == before
     assert DRIVER not in json.dumps(list(after["metadata"]["annotations"]))
+
+
+def test_end_after_ends_the_game_whose_pad_is_off_and_a_pod_that_then_waits_is_no_problem(den):
+    if not den.has_taints():
+        assert "needs device taints" in use_refused(den, "--end-after=1s")
+        return
+    running(den, "--end-after=1s")
+    den.publish(off="hand", taints=[NO_INPUT_NODE | {"value": "toleration-expired"}])
+    diagnosis(den, "warning", "Pending. hand .* is off.*Press a button")
+    assert "loses the earlier option --end-after 1s" in den.plugin(
+        "use", "game", "--dry-run", "--force"
+    )
+    den.publish(on="hand")
+    diagnosis(den, "ok", "It has hand")
+
+
+def use_refused(den, *arguments):
+    den.apply(game())
+    return den.plugin("use", "game", *arguments, status=3)
 
 
 def test_a_second_use_shows_both_selections_and_the_command_that_keeps_both(den):

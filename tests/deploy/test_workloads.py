@@ -80,8 +80,11 @@ class Home:
             check=True,
         ).stderr
 
-    def publish(self, on="", off="", node="den", taints=(), alias=""):
-        """`on` and `off` are names of DEVICES; `taints` are further ones of those that are off."""
+    def publish(self, on="", off="", node="den", taints=(), alias="", more=None):
+        """`on` and `off` are names of DEVICES; `taints` are further ones of those that are off.
+
+        `more` has further attributes for some devices.
+        """
         listed = [
             device(
                 NAMES[name],
@@ -90,12 +93,21 @@ class Home:
                 connected=name in on.split(),
                 name=alias or name,
                 **DEVICES[name],
+                **(more or {}).get(name, {}),
             )
             for name in f"{on} {off}".split()
         ]
         found = resource_slice(DRIVER, listed)
         found["metadata"]["name"] = found["spec"]["nodeName"] = found["spec"]["pool"]["name"] = node
         self.apply(found)
+
+    def has_taints(self):
+        """Whether the API server keeps the taints of a device."""
+        probe = resource_slice(DRIVER, [device("probe", DISCONNECTED)])
+        stored = self.kubectl(
+            "create", "--dry-run=server", "-o=json", "-f=-", stdin=json.dumps(probe)
+        )
+        return "taints" in json.loads(stored)["spec"]["devices"][0]
 
     def items(self, kind):
         return json.loads(self.kubectl("get", kind, "-o=json"))["items"]
@@ -491,7 +503,9 @@ def test_doctor_names_each_other_cause(home, kubectl):
     home.apply(limited, readme_claim(), *workloads)
     for number, words in enumerate(causes):
         finding = home.doctor(words)
-        assert (finding["status"], f"/w{number}:" in finding["text"]) == ("problem", True)
+        # A pod that waits for its controller to be switched on does what it should.
+        status = "warning" if words.startswith("is off") else "problem"
+        assert (finding["status"], f"/w{number}:" in finding["text"]) == (status, True)
         if finding["command"].startswith("kubectl get"):
             home.follow(finding)
     home.follow(home.doctor("has an extendedResourceName"))

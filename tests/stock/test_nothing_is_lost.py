@@ -88,7 +88,9 @@ def test_a_sensor_that_needs_a_bond_is_paired_and_is_no_broken_controller(instal
     assert re.search(
         rf"{address} +(paired|connected)", installed.type("sudo kubectl bluetooth list")
     )
-    assert "node's system bus" in " ".join(installed.type("sudo kubectl bluetooth doctor").split())
+    assert "node's system bus" in " ".join(
+        installed.type("sudo kubectl bluetooth doctor --all").split()
+    )
 
 
 @pytest.mark.parametrize(

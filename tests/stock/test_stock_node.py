@@ -111,7 +111,7 @@ def test_the_manuals_way_without_sudo_lists_the_gamepad(playing):
 
 
 def test_doctor_finds_no_problem_and_shows_the_version_of_bluez(installed):
-    assert re.search(r"BlueZ.* \d+\.\d+", installed.type("sudo kubectl bluetooth doctor"))
+    assert re.search(r"BlueZ.* \d+\.\d+", installed.type("sudo kubectl bluetooth doctor --all"))
 
 
 # Opens an invitation as a browser does whose user has accepted the page's own certificate.

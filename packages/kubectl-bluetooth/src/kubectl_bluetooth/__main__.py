@@ -54,7 +54,7 @@ FORMATS = ("json", "yaml", "name")
 # argparse accepts an abbreviation of an option. These options were added after release 0.3.0, and
 # must not make an abbreviation ambiguous: `claim --play 2` still means `--player 2`.
 _LATER_OPTIONS = {
-    "claim": ("--players", "--preset"),
+    "claim": ("--players", "--preset", "--class"),
     "use": ("--remove-mounts", "--hidraw"),
     "test": ("--hidraw",),
 }
@@ -143,7 +143,9 @@ def parser() -> argparse.ArgumentParser:
     unpair = add("unpair", "Unpair a device", formats=())
     unpair.add_argument("device", metavar="DEVICE", help="the address or the name of the device")
     unpair.add_argument(
-        "--force", action="store_true", help="unpair the device even if a pod uses it"
+        "--force",
+        action="store_true",
+        help="unpair the device even if a pod uses it, and restart nothing",
     )
     for verb, text in (
         ("block", "Keep a device from connecting, without unpairing it"),
@@ -178,7 +180,13 @@ def parser() -> argparse.ArgumentParser:
         "name", metavar="NAME", help="the name of the person, or the ID of one login"
     )
     commands.add_parser("version", help="Print the version of the plugin")
-    add("doctor", "Find out why something does not work", formats=("json", "yaml"))
+    doctor = add("doctor", "Find out why something does not work", formats=("json", "yaml"))
+    doctor.add_argument(
+        "--all",
+        dest="shows_all",
+        action="store_true",
+        help="also print the checks that have passed; a file or a pipe always gets them",
+    )
     _add_key_options(
         add("backup", "Save the keys and the settings of all devices in a file", formats=()),
         add("restore", "Write the keys and the settings of a backup to the cluster", formats=()),
@@ -221,6 +229,16 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     )
     add("--hidraw", action="store_true", help=text)
     add(
+        "--end-after",
+        type=durations_and_addresses.duration,
+        default=0,
+        metavar="DURATION",
+        help=(
+            "end the pod when a controller has been off for this long, such as 10m; the next pod"
+            " waits until the controller is switched on"
+        ),
+    )
+    add(
         "--page-only",
         action="store_true",
         help="allow the web page to restart the workload, and leave its controllers as they are",
@@ -230,8 +248,8 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     text = "remove the workload's mounts of the node's /dev/input and /run/udev without asking"
     add("--remove-mounts", action="store_true", help=text)
     text = (
-        "continue even if no matching controller is free, or if a mount of the node's"
-        " /run/udev cannot be removed"
+        "continue even if the next pod cannot start, for example because no controller is free,"
+        " or if a mount of the node's /run/udev cannot be removed"
     )
     add("--force", action="store_true", help=text)
     add(
@@ -272,6 +290,7 @@ def _add_claim_options(command: argparse.ArgumentParser) -> None:
         action="store_true",
         help="print a ResourceClaimTemplate instead of a ResourceClaim",
     )
+    _add_class_option(command)
     _add_parameter_options(command)
 
 
@@ -622,7 +641,7 @@ def run(options: argparse.Namespace) -> int:
         case _:
             from .doctor.command import doctor
 
-            return doctor(kubectl, terminal, options.output)
+            return doctor(kubectl, terminal, options.output, shows_all=options.shows_all)
 
 
 def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
@@ -669,7 +688,9 @@ def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Te
             from .devices.claim_command import print_claim
 
             arguments = (options.device, options.name, options.template, options.output)
-            return print_claim(kubectl, terminal, *arguments, _parameters(options))
+            return print_claim(
+                kubectl, terminal, *arguments, _parameters(options), options.device_class
+            )
 
 
 def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:

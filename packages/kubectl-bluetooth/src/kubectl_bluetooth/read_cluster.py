@@ -1,8 +1,8 @@
 """Reads the Kubernetes objects that show whether workloads have received their controllers.
 
 These are pods, workloads, nodes, ResourceClaims and their templates, DeviceClasses, ResourceSlices,
-Peripherals, and the Events about claims that the kubelet could not prepare. `shared.diagnosis`
-examines them.
+Peripherals, and for a pod that waits, the Events and DeviceTaintRules. `shared.diagnosis` examines
+them.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ CLAIMS, TEMPLATES, CLASSES, SLICES = (
     for plural in ("resourceclaims", "resourceclaimtemplates", "deviceclasses", "resourceslices")
 )
 OUR_SLICES = (SLICES, f"--field-selector=spec.driver={GROUP}")
-_EVENTS = ("events", "--field-selector=reason=FailedPrepareDynamicResources")
+_EVENTS = ("events", "--field-selector=involvedObject.kind=Pod")
 _NEEDED = ("pods", CLAIMS, TEMPLATES, CLASSES, PERIPHERALS)
 _OPTIONAL = ("deployments.apps", "statefulsets.apps", "daemonsets.apps", "nodes")
 
@@ -34,10 +34,15 @@ def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
     kubectl = kubectl.without_namespace()
     with ThreadPoolExecutor() as pool:
         slices = pool.submit(_items, kubectl, namespace, *OUR_SLICES)
-        events = pool.submit(_items, kubectl, namespace, *_EVENTS)
         by_kind: dict[str, dict[str, Object]] = defaultdict(dict)
         for item in _objects(kubectl, namespace):
             by_kind[item["kind"]][key_of(item)] = item
+        events: list[Object] = []
+        rules: list[Object] = []
+        if any(map(_waits_with_claim, by_kind["Pod"].values())):
+            reading = pool.submit(_taint_rules, kubectl)
+            events = _items(kubectl, namespace, *_EVENTS)
+            rules = reading.result()
     kinds = ("Deployment", "StatefulSet", "DaemonSet")
     return Cluster(
         pods=by_kind["Pod"],
@@ -48,8 +53,21 @@ def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
         slices={key_of(item): item for item in slices.result()},
         peripherals=by_kind["Peripheral"],
         nodes=by_kind["Node"],
-        events={key_of(item): item for item in events.result()},
+        events={key_of(item): item for item in events},
+        taint_rules={key_of(item): item for item in rules},
     )
+
+
+def _waits_with_claim(pod: Object) -> bool:
+    return pod.get("status", {}).get("phase") == "Pending" and "resourceClaims" in pod["spec"]
+
+
+def _taint_rules(kubectl: Kubectl) -> list[Object]:
+    """List the DeviceTaintRules. Many clusters lack that kind, and many users may not read it."""
+    try:
+        return kubectl.items("devicetaintrules.resource.k8s.io")
+    except KubectlError:
+        return []
 
 
 def _objects(kubectl: Kubectl, namespace: str) -> list[Object]:

@@ -9,10 +9,15 @@ from typing import Any
 
 import pytest
 from kubectl_bluetooth import printed_commands, problem
+from kubectl_bluetooth.devices import listing
+from kubectl_bluetooth.devices.claim_command import device_class
 from kubectl_bluetooth.doctor import cluster as checks
+from kubectl_bluetooth.doctor import devices
 from kubectl_bluetooth.doctor.cluster import adapters
 from kubectl_bluetooth.doctor.command import doctor
+from kubectl_bluetooth.doctor.summary import summary
 from kubectl_bluetooth.shared.finding import Finding
+from kubectl_bluetooth.shared.objects import Peripheral
 from kubectl_bluetooth.terminal import Terminal
 
 from .conftest import OBJECTS, RecordedKubectl, objects, refused
@@ -59,7 +64,6 @@ def bindings(*names: str) -> dict[str, Any]:
     return {"items": [{"spec": {"policyName": f"{name}.bluetooth.liken.sh"}} for name in names]}
 
 
-CLASS = {"metadata": {"name": "pads"}, "spec": {"selectors": ["bluetooth.liken.sh"]}}
 KINDS = {"resources": [{"name": name} for name in checks.KINDS]}
 
 # The check, the answer, and the command of each problem, or "" if there is none.
@@ -104,7 +108,12 @@ ANSWERS: dict[str, tuple[Callable[[str], Iterator[Finding]], Any, str]] = {
         "sudo ./install",
     ),
     "a missing policy": (checks.policies, bindings("own-slices"), "sudo ./install"),
-    "a DeviceClass": (checks.device_classes, {"items": [CLASS]}, ""),
+    "a DeviceClass": (checks.device_classes, {"items": [device_class()]}, ""),
+    "only a class for sound": (
+        checks.device_classes,
+        {"items": [device_class("bluetooth-media")]},
+        "deploy/samples/bluetooth-input",
+    ),
     "no DeviceClass": (checks.device_classes, {"items": []}, "deploy/samples/bluetooth-input"),
     "no radio": (checks.adapters, {"items": []}, "kubectl describe nodes"),
 }
@@ -137,11 +146,44 @@ def test_every_state_in_which_something_does_not_work_is_a_problem(kind: str) ->
             "TraceUnavailable",
         }
         works = conditions["Ready"]["status"] == "True" and not special
+        if works and conditions.get("Connected", {}).get("reason") in LASTING:
+            assert list(check(json.dumps({"items": [recorded]}))) == []
+            continue
         (finding,) = check(json.dumps({"items": [recorded]}))
         assert (finding.status == "ok") is works
         if not works:
             shown = conditions[special.pop() if special else "Ready"]
             assert finding.text.endswith(shown["message"])
+
+
+# With these reasons a Peripheral is ready, but a press of a button does not connect the device.
+LASTING = ("OnUsbCable", "AuthenticationFailed")
+
+
+@pytest.mark.parametrize("recorded", objects("Peripheral").values(), ids=objects("Peripheral"))
+def test_doctor_and_list_give_one_verdict_for_a_device(recorded):
+    known = Peripheral.parse(recorded)
+    found = [
+        *checks.peripherals(json.dumps({"items": [recorded]})),
+        *devices.findings([known], None),
+    ]
+    worst = max((it.status for it in found), key=["ok", "warning", "problem"].index)
+    assert [worst] == ([it.status for it in listing.problems([known])] or ["ok"])
+
+
+def test_a_terminal_gets_the_devices_the_programs_and_the_problems_and_a_count_of_the_rest():
+    known = Peripheral.parse(objects("Peripheral")[next(iter(objects("Peripheral")))])
+    pad, game = Finding("problem", "Pad: It is on a cable."), Finding("ok", "kodi: It has TV.")
+    repeated = Finding("problem", f"game: {pad.text}")
+    others = [
+        Finding("problem", f"peripheral {known.name}: Pair it again."),
+        *(Finding("ok", f"check {number}") for number in range(3)),
+        Finding("not visible here", "AppArmor"),
+    ]
+    household = [pad, game, repeated]
+    shown, count = summary([*others, *household], household, [known])
+    assert [it.text for it in shown] == [game.text, f"{known}: Pair it again.", repeated.text]
+    assert count.startswith("3 other checks have passed, and 1 could not")
 
 
 WITHOUT_RIGHTS = {

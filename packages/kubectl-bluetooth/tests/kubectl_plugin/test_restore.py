@@ -4,10 +4,12 @@ import base64
 import json
 
 import pytest
-from kubectl_bluetooth.keys import backup, backup_files
+from kubectl_bluetooth.keys import backup, backup_files, stored
+from kubectl_bluetooth.keys.backup import contents
 from kubectl_bluetooth.keys.key_comparison import has_same_key
 from kubectl_bluetooth.keys.restore_plan import Restore, Step
 from kubectl_bluetooth.keys.stored import BLOCKED, Objects
+from kubectl_bluetooth.keys.stored import FIRST_PAIRED as FIRST
 from kubectl_bluetooth.problem import Problem
 
 RADIO, PAD, KEY = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12", "[LinkKey]\nKey=11\n"
@@ -100,3 +102,17 @@ def test_a_device_that_was_being_unpaired_returns_blocked_and_requests_are_left_
     (tmp_path / "file").write_text(json.dumps(listed), encoding)
     found, others = backup_files.read(None, [str(tmp_path / "file")])
     assert (found.peripherals[PAD]["spec"], others) == ({"trusted": False}, ["PairingRequest pad"])
+
+
+@pytest.mark.parametrize(
+    ("status", "recorded", "expected"),
+    [({"pairedAt": "2026"}, {}, "2020"), ({"pairedAt": "2026"}, {FIRST: "2019"}, "2019"), ({}, {}, None)],
+    ids=["a Secret of 0.4.0", "restored before", "imported"],
+)  # fmt: skip
+def test_a_backup_records_the_time_of_the_first_pairing(status, recorded, expected):
+    name = "a0-ab-51-33-b7-12"
+    metadata = {"name": name, "creationTimestamp": "2020"}
+    peripheral = {"apiVersion": "v1", "kind": "Peripheral", "metadata": metadata, "status": status}
+    secret = stored.annotated(stored.new_secret(f"bluetooth-bond-{name}", {}, {}), recorded)
+    *_, saved = contents(stored.Objects({}, {name: peripheral}, {f"bluetooth-bond-{name}": secret}))
+    assert saved["metadata"]["annotations"].get(FIRST) == expected

@@ -214,8 +214,9 @@ def test_a_user_who_may_is_asked_for_a_name(start: Start) -> None:
     session.press("2")
     session.expect("Give it a name")
     session.press("Player 2\n")
-    session.expect(f"Player 2 is paired.*claim {PAD} . kubectl apply")
+    session.expect("Player 2 is paired.*use deployment/NAME")
     assert session.finish() == problem.OK
+    assert session.plain.count("is paired") == 1
     assert '{"alias": "Player 2"}' in session.calls
     assert "apiVersion" not in session.plain
 

@@ -4,6 +4,7 @@ import pytest
 from kubectl_bluetooth.devices.disconnect import disconnect
 from kubectl_bluetooth.devices.listing import list_peripherals, rows
 from kubectl_bluetooth.devices.unpair import steps
+from kubectl_bluetooth.doctor import devices
 from kubectl_bluetooth.doctor.cluster import _conditions
 from kubectl_bluetooth.kubectl import Event
 from kubectl_bluetooth.problem import UNFINISHED, Problem
@@ -35,7 +36,6 @@ UNUSED = with_link("False", "OnUsbCable", f"Unplug it. To play over the cable, r
     [
         (USED, "connected by cable", False, "is ready. It is on its cable."),
         (USED_WITH_LIKEN_STATUS, "connected by cable", False, "is ready. It is on its cable."),
-        (UNUSED, "on a cable", True, PATCH),
         (READY, "connected", False, "is ready."),
     ],
 )
@@ -44,6 +44,12 @@ def test_the_table_and_doctor_name_the_cable(item, state, has_advice, text):
     assert (rows([known])[0].state, bool(known.advice)) == (state, has_advice)
     (finding,) = _conditions("peripheral", item, None)
     assert (finding.status, finding.text[-len(text) :]) == ("ok", text)
+
+
+def test_doctor_calls_a_gamepad_on_an_unused_cable_a_problem_and_not_ready():
+    assert list(_conditions("peripheral", UNUSED, None)) == []
+    (finding,) = devices.findings([Peripheral.parse(UNUSED)], None)
+    assert (finding.status, finding.command) == ("problem", PATCH)
 
 
 def test_list_prints_the_command_that_allows_the_cable_on_its_own_line(terminal, capsys):

@@ -135,11 +135,13 @@ def print_claim(
     template: bool,
     output: str,
     more: Mapping[str, object] | None = None,
+    class_name: str = DEVICE_CLASS,
 ) -> int:
     """Print a ResourceClaim or a ResourceClaimTemplate for a paired device.
 
     `device` is an address or a name, and `name` is the name of the claim. `output` is the format,
-    by default YAML. `more` contains further parameters of the claim. Returns the exit status.
+    by default YAML. `more` contains further parameters of the claim, and `class_name` names its
+    DeviceClass. Returns the exit status.
     """
     terminal.wait()
     found = find(kubectl, device)
@@ -148,6 +150,8 @@ def print_claim(
     elif not found.has_input:
         terminal.say(NO_INPUT)
     manifest = claim(found, name, template, kubectl.namespace, more, is_speaker)
+    if class_name != DEVICE_CLASS:
+        _first_request(manifest)["exactly"]["deviceClassName"] = class_name
     if output and output != "yaml":
         terminal.ready()
         write(manifest, output)
@@ -157,14 +161,21 @@ def print_claim(
 
 
 def print_yaml(kubectl: Kubectl, terminal: Terminal, manifest: Object) -> None:
-    """Print a claim as YAML, preceded by its DeviceClass if the cluster lacks that class."""
-    request = manifest["spec"].get("spec", manifest["spec"])["devices"]["requests"][0]
+    """Print a claim as YAML, preceded by a default DeviceClass that the cluster lacks."""
+    request = _first_request(manifest)
     name = (request.get("exactly") or request["firstAvailable"][0])["deviceClassName"]
     missing = is_missing(kubectl, name)
     terminal.ready()
-    if missing:
+    if missing and name in (DEVICE_CLASS, speakers.DEVICE_CLASS):
         print(f"{to_yaml(device_class(name))}\n---")
+    elif missing:
+        terminal.say(f"There is no DeviceClass {name} yet. A pod with this claim waits for it.")
     print(to_text(manifest))
+
+
+def _first_request(manifest: Object) -> Object:
+    request: Object = manifest["spec"].get("spec", manifest["spec"])["devices"]["requests"][0]
+    return request
 
 
 def is_missing(kubectl: Kubectl, name: str) -> bool:

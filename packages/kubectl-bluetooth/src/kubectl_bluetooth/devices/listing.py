@@ -11,10 +11,12 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from ..kubectl import Event, Kubectl, KubectlError, Object
 from ..problem import OK
+from ..shared.finding import Finding
 from ..shared.objects import (
     PERIPHERALS,
     Peripheral,
 )
+from ..shared.verdict import verdict
 from ..terminal import Terminal
 from ..terminal.output import write
 
@@ -54,26 +56,26 @@ def list_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
         table = PeripheralTable(rows(with_pods(kubectl, peripherals)), places if output else None)
         if not terminal.plain_table(table.cells):
             terminal.result(table)
-        for line in problems(peripherals):
-            _say_problem(terminal, line)
-        _say_what_programs_lack(kubectl, terminal)
+        found_problems = problems(peripherals)
+        for finding in found_problems:
+            _say_problem(terminal, finding)
+        _say_what_programs_lack(kubectl, terminal, found_problems)
     else:
         terminal.say('No device is paired. To pair one, run "kubectl bluetooth pair".')
     return OK
 
 
-def _say_problem(terminal: Terminal, line: str) -> None:
-    """Print a problem. A command at its end gets a line of its own, so that it can be copied."""
-    text, _, arguments = line.partition(" run: kubectl ")
-    terminal.say(f"\n{text} run:" if arguments else f"\n{text}")
-    if arguments:
-        terminal.say(f"    kubectl {arguments}")
+def _say_problem(terminal: Terminal, finding: Finding) -> None:
+    terminal.say(f"\n{finding.text}")
+    if finding.command:
+        terminal.say(f"    {finding.command}")
 
 
-def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal) -> None:
+def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal, said: Sequence[Finding]) -> None:
     """Print the first problem of each workload that cannot get or use the controllers it requests.
 
-    A command that helps follows, if there is one. Workloads that the user may not read are skipped.
+    A command that helps follows, if there is one. Workloads that the user may not read are skipped,
+    and so are the problems of devices, which are in `said`.
     """
     # These imports and the calls take time, so they come after the table.
     from ..read_cluster import read_if_used
@@ -83,10 +85,10 @@ def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal) -> None:
     cluster = read_if_used(kubectl)
     for program in programs(cluster):
         diagnosis = diagnose(cluster, program)
-        if diagnosis is not None and diagnosis.step is not None:
-            terminal.say(f"\n{diagnosis.finding.text}")
-            if diagnosis.finding.command:
-                terminal.say(f"    {diagnosis.finding.command}")
+        if diagnosis is None or diagnosis.step is None:
+            continue
+        if not diagnosis.finding.text.endswith(tuple(finding.text for finding in said)):
+            _say_problem(terminal, diagnosis.finding)
 
 
 def watch_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
@@ -106,6 +108,11 @@ def watch_peripherals(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
             for row in current:
                 if row not in printed:
                     print(time.strftime("%H:%M:%S"), *row, sep="  ", flush=True)
+            remaining = {row.address for row in current}
+            for row in printed:
+                if row.address not in remaining:
+                    gone = Row(row.name, row.address, "unpaired", "-", "-")
+                    print(time.strftime("%H:%M:%S"), *gone, sep="  ", flush=True)
             printed = current
     return OK
 
@@ -166,11 +173,9 @@ def _used_by(peripheral: Peripheral) -> str:
     return f"{users} (player {peripheral.player})" if users and peripheral.player else users or "-"
 
 
-def problems(peripherals: Iterable[Peripheral]) -> Iterator[str]:
-    """Yield a line for each device that has a problem, with its name and what is wrong."""
-    for peripheral in peripherals:
-        if peripheral.advice:
-            yield f"{peripheral.label} ({peripheral.address}): {peripheral.advice}"
+def problems(peripherals: Iterable[Peripheral]) -> list[Finding]:
+    """Return a finding for each device that has a problem, with its name and what is wrong."""
+    return list(filter(None, map(verdict, peripherals)))
 
 
 @dataclass(frozen=True)

@@ -5,21 +5,26 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..kubectl import Kubectl
-from ..problem import OK, UNFINISHED
+from ..problem import OK, UNFINISHED, Problem
+from ..read_cluster import read_if_used
+from ..shared.diagnosis.programs import Program
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..terminal import Terminal
 from ..terminal.operator_timeout import OperatorTimeout
 from .listing import with_pods
 from .lookup import find, is_part_of_name
+from .restarts import Restarts, restartable_users
 
 TICK = 1.0  # seconds
+_ON_CABLE = "Pods get no more input over its cable. To switch it off, unplug it."
 
 
 def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> int:
     """Unpair a device, and wait until its Peripheral is gone. Return the exit status.
 
-    The user has to confirm if a claim uses the device, unless `force` is set. The user always has
-    to confirm if `device` is only a part of the device's name.
+    The user has to confirm if a claim uses the device, unless `force` is set. That also restarts
+    the workloads of these claims. The user always has to confirm if `device` is only a part of the
+    device's name.
     """
     terminal.wait()
     peripheral = find(kubectl, device)
@@ -31,21 +36,43 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
     ):
         terminal.say("Nothing was changed.")
         return UNFINISHED
-    if peripheral.claims:
-        used_by = ", ".join(with_pods(kubectl, [peripheral])[0].users)
-        terminal.say(f"{peripheral.label} is in use by {used_by}. Its pods have to end.")
-        if not force and not terminal.confirm("Unpair it?", "To unpair it anyway, add --force."):
-            terminal.say("Nothing was changed.")
-            return UNFINISHED
-    _delete(kubectl, terminal, peripheral)
-    terminal.say(f"{peripheral.label} ({peripheral.address}) is unpaired.")
-    return OK
+    to_restart = _confirm_for_users(kubectl, terminal, peripheral, force)
+    restarts = Restarts(kubectl, terminal, peripheral, to_restart)
+    _delete(kubectl, terminal, peripheral, restarts)
+    terminal.say(f"{peripheral} is unpaired.")
+    return OK if restarts.follow() else UNFINISHED
 
 
-def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
+def _confirm_for_users(
+    kubectl: Kubectl, terminal: Terminal, peripheral: Peripheral, force: bool
+) -> list[Program]:
+    """Ask before a device is taken from its pods, and return the workloads to restart.
+
+    With `force`, the user is not asked and nothing is restarted. Raises Problem if the user
+    declines.
+    """
+    if not peripheral.claims:
+        return []
+    used_by = ", ".join(with_pods(kubectl, [peripheral])[0].users)
+    terminal.say(f"{peripheral.label} is in use by {used_by}. Its pods have to end.")
+    users = restartable_users(read_if_used(kubectl), peripheral)
+    if force:
+        for program in users:
+            terminal.say(f"To let {program.workload} go on without it, restart it:")
+            terminal.say(f"    {program.workload.restart}")
+        return []
+    names = " and ".join(str(program.workload) for program in users)
+    question = f"Unpair it, and restart {names}?" if users else "Unpair it?"
+    if not terminal.confirm(question, "To unpair it anyway, add --force."):
+        raise Problem("Nothing was changed.", UNFINISHED)
+    return users
+
+
+def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral, restarts: Restarts) -> None:
     """Delete a Peripheral, and print the operator's progress in unpairing it until it is gone.
 
-    Raises Problem if the operator does not answer.
+    The workloads are restarted as soon as the operator has begun. Raises Problem if the operator
+    does not answer.
     """
     is_deleted = False
     operator_timeout = OperatorTimeout(terminal, "Nothing was changed. ")
@@ -64,9 +91,17 @@ def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral) -> None:
                 terminal, "It unpairs the device when it runs again. "
             )
         current = Peripheral.parse(event.object)
+        if current.ready.reason == "Unpairing":
+            restarts.begin()
         for step in steps(known, current):
-            terminal.say(step)
+            # A person needs only what the unpairing waits for, unless the restart ends that wait.
+            is_needed = step == _ON_CABLE or (
+                step == current.ready.message and current.claims and not restarts.programs
+            )
+            if is_needed or not terminal.interactive:
+                terminal.say(step)
         known = current
+    restarts.begin()
 
 
 def steps(known: Peripheral, current: Peripheral) -> Iterator[str]:
@@ -76,8 +111,7 @@ def steps(known: Peripheral, current: Peripheral) -> Iterator[str]:
     condition. `known` is the earlier version, and `current` is the later version.
     """
     if known.connected.status == "True" != current.connected.status:
-        on_cable = "Pods get no more input over its cable. To switch it off, unplug it."
-        yield on_cable if known.is_connected_by_cable else "The device is disconnected."
+        yield _ON_CABLE if known.is_connected_by_cable else "The device is disconnected."
     if released := set(known.claims) - set(current.claims):
         yield f"Released claims: {', '.join(sorted(released))}."
     if known.bonded and not current.bonded:

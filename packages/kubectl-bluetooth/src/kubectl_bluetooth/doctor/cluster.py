@@ -15,10 +15,12 @@ from ..devices.claim_command import CLASSES, DEVICE_CLASS
 from ..kubectl import Kubectl, KubectlError, Object
 from ..migrate import go_operator
 from ..shared import authorization
+from ..shared.diagnosis.selector_mismatch import could_select_paired_device
 from ..shared.finding import Finding
 from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition, Peripheral
-from ..shared.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
+from ..shared.reasons import CONNECTED_BY_CABLE
 from ..shared.text import readable
+from ..shared.verdict import verdict
 
 # These commands need a copy of the operator's repository.
 INSTALL_KINDS = "kubectl apply --server-side -f deploy/crds.yaml"
@@ -251,7 +253,14 @@ def device_classes(answer: str) -> Iterator[Finding]:
 
     `answer` is the JSON list of the DeviceClasses.
     """
-    matching = [item for item in _items(answer) if GROUP in json.dumps(item["spec"])]
+    matching = [
+        item
+        for item in _items(answer)
+        if GROUP in json.dumps(item["spec"])
+        if could_select_paired_device(
+            [selector["cel"]["expression"] for selector in item["spec"].get("selectors", ())]
+        )
+    ]
     if names := ", ".join(item["metadata"]["name"] for item in matching):
         yield Finding("ok", f"DeviceClasses for paired devices: {names}")
     else:
@@ -325,14 +334,20 @@ def _conditions(kind: str, item: Object, served: Collection[str] | None) -> Iter
     elif not wrong and node and served is not None and node not in served:
         # The status may be out of date, because it stays unchanged when the operator stops.
         yield Finding("not visible here", f"{kind} {name}: No operator runs on its node {node}.")
-    elif not wrong:
+    elif not wrong and not (kind == "peripheral" and _cannot_connect(item)):
         yield Finding("ok", f"{kind} {name} is ready.{_about_cable(item)}")
 
 
+def _cannot_connect(item: Object) -> bool:
+    """Return whether a ready Peripheral has a lasting fault, which `doctor.devices` reports."""
+    found = verdict(Peripheral.parse(item))
+    return found is not None and found.status == "problem"
+
+
 def _about_cable(item: Object) -> str:
-    """Return a space and the operator's message if a device is on a USB cable, or else ""."""
+    """Return a space and the operator's message if a device is connected by cable, or else ""."""
     connected = Peripheral.parse(item).connected
-    return f" {connected.message}" if connected.reason in (CONNECTED_BY_CABLE, ON_USB_CABLE) else ""
+    return f" {connected.message}" if connected.reason == CONNECTED_BY_CABLE else ""
 
 
 _JSON = "--output=json"

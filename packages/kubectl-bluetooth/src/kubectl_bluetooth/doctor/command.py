@@ -14,23 +14,25 @@ from .. import read_cluster
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED
 from ..shared.finding import Finding
+from ..shared.objects import PERIPHERALS, Peripheral
 from ..terminal import Terminal
 from ..terminal.output import write
-from . import leftover_device_files
+from . import devices, leftover_device_files
 from .cluster import checks, kubernetes, run_check, who_may_read_keys
 from .keys_in_other_namespaces import left_keys
 from .nodes import on_node, running_operators
 from .page import findings as of_the_page
+from .summary import summary
 from .workloads import findings as of_workloads
 
 _STYLES = {"ok": "green", "problem": "bold red", "warning": "yellow", "not visible here": "dim"}
 
 
-def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
+def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool = False) -> int:
     """Run all checks of `kubectl bluetooth doctor`, and print the findings.
 
-    `output` is "json", "yaml", or empty for text. Returns the exit status, which is `UNFINISHED` if
-    any finding is a problem.
+    `output` is "json", "yaml", or empty for text. A terminal gets only a summary, unless
+    `shows_all` is set. Returns the exit status, which is `UNFINISHED` if any finding is a problem.
     """
     terminal.wait()
     # This check runs first and lets a KubectlError end the command. Without a connection, all other
@@ -46,7 +48,9 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
         for found in pool.map(lambda check: run_check(kubectl, check), to_run):
             findings += found
         findings += about_keys
-        findings += _workloads(kubectl)
+        peripherals = _peripherals(kubectl)
+        of_household = [*devices.findings(peripherals, served), *_workloads(kubectl)]
+        findings += of_household
         findings += leftover_device_files.findings(kubectl.without_namespace())
         findings += of_the_page(kubectl.without_namespace())
         for found in pool.map(lambda pod: on_node(kubectl, pod), pods or ()):
@@ -57,9 +61,21 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str) -> int:
             replace(finding, command=terminal.runnable(finding.command)) for finding in findings
         ]
         write({"findings": [asdict(finding) for finding in findings]}, output)
-    else:
+    elif shows_all or terminal.is_piped:
         _print(terminal, findings)
+    else:
+        shown, others = summary(findings, of_household, peripherals)
+        _print(terminal, shown)
+        terminal.result(others, _STYLES["not visible here"])
     return UNFINISHED if any(finding.status == "problem" for finding in findings) else OK
+
+
+def _peripherals(kubectl: Kubectl) -> list[Peripheral]:
+    """Read the paired devices. If that fails, the check of their conditions reports the error."""
+    try:
+        return [Peripheral.parse(item) for item in kubectl.items(PERIPHERALS)]
+    except KubectlError:
+        return []
 
 
 def _workloads(kubectl: Kubectl) -> list[Finding]:

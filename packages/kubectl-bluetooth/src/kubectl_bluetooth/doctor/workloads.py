@@ -28,6 +28,7 @@ from ..shared.diagnosis.selection import Selection
 from ..shared.diagnosis.shortage import RECREATE, is_rolling
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
+from .devices import without_claim
 
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
 
@@ -43,7 +44,7 @@ def findings(cluster: Cluster) -> list[Finding]:
         if diagnosis := diagnose(cluster, program):
             found.append(diagnosis.finding)
         found += (about(program.workload, warning) for warning in _warnings(cluster, program))
-    return list(dict.fromkeys(found))
+    return list(dict.fromkeys((*found, *without_claim(cluster))))
 
 
 def _of_class(item: Object) -> Iterator[Finding]:

@@ -12,7 +12,7 @@ from ..kubectl import Kubectl, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..terminal import Terminal
 from . import stored
-from .stored import BLOCKED, KEY, Objects
+from .stored import BLOCKED, FIRST_PAIRED, KEY, Objects
 from .which_namespace import operator_namespace
 
 
@@ -77,14 +77,20 @@ def contents(cluster: Objects) -> list[Object]:
 
 
 def _marked(secret: Object, peripheral: Object | None) -> Object:
-    """Return the Secret of a bond with an annotation that says whether its device is blocked.
+    """Return the Secret of a bond with the annotations that a restore needs from its Peripheral.
 
-    The value comes from the Peripheral, because the operator may not have copied a recent block to
-    the Secret yet. Other Secrets, and a bond without a Peripheral, are returned unchanged.
+    They say whether the device is blocked, which the operator may not have copied to the Secret
+    yet, and when it was first paired, which releases up to 0.4.0 did not record there. Other
+    Secrets, and a bond without a Peripheral, are returned unchanged.
     """
-    is_known_bond = stored.role(secret["metadata"]["name"]) == "bond" and peripheral is not None
-    blocked = str(stored.is_blocked(peripheral, secret)).lower()
-    return stored.annotated(secret, {BLOCKED: blocked}) if is_known_bond else secret
+    if stored.role(secret["metadata"]["name"]) != "bond" or peripheral is None:
+        return secret
+    annotations = {BLOCKED: str(stored.is_blocked(peripheral, secret)).lower()}
+    created_at = peripheral["metadata"].get("creationTimestamp")
+    is_paired_here = created_at and peripheral.get("status", {}).get("pairedAt")
+    if is_paired_here and FIRST_PAIRED not in stored.marks(secret, "annotations"):
+        annotations[FIRST_PAIRED] = created_at
+    return stored.annotated(secret, annotations)
 
 
 def _is_deleted(item: Object) -> bool:

@@ -31,6 +31,8 @@ RADIO, IDENTITY, HELD, KEY = (
 BLOCKED, FORMAT, PAIRING, REQUEST = (
     f"{GROUP}/{annotation}" for annotation in ("blocked", "format", "pairing", "request")
 )
+# The annotation with the time of a device's first pairing, which decides the order of the players.
+FIRST_PAIRED = f"{GROUP}/first-paired-at"
 # The arguments of `kubectl get` that list the operator's DaemonSets.
 OPERATORS = (
     "daemonsets",

@@ -90,6 +90,8 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
             terminal.say("To try again, run the same command.")
         return UNFINISHED
     if options.output:
+        if terminal.interactive:
+            terminal.say("The device is paired.")
         write(kubectl.get(REQUESTS, name), options.output)
         return OK
     from . import offer_restart_or_use

@@ -18,6 +18,7 @@ from ..shared.objects import OPEN, Request, SeenDevice
 _KEYS = string.digits[1:] + string.ascii_lowercase
 _ENTER = "\r\n"
 _BACKSPACE = "\b\x7f"
+_SUCCESS = ("SavingBond", "Paired")
 
 
 class Question(Enum):
@@ -84,6 +85,8 @@ def progress_lines(
         yield request.likely_cause
     if request.message == known.message or (interactive and asked is not Question.NOTHING):
         return
+    if interactive and request.reason in _SUCCESS:
+        return  # the command says so once, after the user has named the device
     if pattern and asked is Question.DEVICE:
         yield f"Looking for a device whose name matches {pattern}."
     else:
@@ -102,7 +105,7 @@ def _with_name(request: Request, known: Request) -> str:
     if not name or name in request.sentence:
         return request.sentence
     if request.reason == "DeviceNotSeen":  # the user has just held its buttons
-        return f"Waiting for {name} ({request.device}). {request.likely_cause}".rstrip()
+        return f"Waiting for {name}. {request.likely_cause}".rstrip()
     return request.sentence.replace(request.device, f"{name} ({request.device})", 1)
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import shlex
 import time
 from dataclasses import replace
-from itertools import chain
 
 from .. import read_cluster
 from ..devices.lookup import find
@@ -100,25 +99,22 @@ def _suggest_use(
         if both := selection_change.combined(cluster, program, before, after):
             terminal.say(f"To add it to {program.workload}, run:")
             terminal.say(both.command(program.workload))
-    for line in chain(*commands_for(paired, kubectl.namespace)):
+    for_deployment, _ = commands_for(paired, kubectl.namespace)
+    for line in for_deployment:
         terminal.say(line)
 
 
 def _restart(kubectl: Kubectl, terminal: Terminal, program: Program, paired: Peripheral) -> int:
     """Restart a workload, and check that it has taken the new device. Return the exit status."""
     workload = program.workload
-    old = {pod["metadata"]["uid"] for pod in program.pods}
-    place = kubectl.without_namespace().with_namespace(workload.namespace)
     try:
-        place.run("rollout", "restart", f"{workload.kind}/{workload.name}")
+        is_new = rollout.restart(kubectl, program)
     except KubectlError as error:
         terminal.say(f"The device is paired, but {workload} was not restarted: {error}")
         return UNFINISHED
-    if not rollout.follow(
-        place, terminal, workload, lambda pod: pod["metadata"]["uid"] not in old, _RESTART_TIMEOUT
-    ):
+    if not rollout.follow(kubectl, terminal, workload, is_new, _RESTART_TIMEOUT):
         return UNFINISHED
-    cluster = read_cluster.read(place, workload.namespace)
+    cluster = read_cluster.read(kubectl, workload.namespace)
     if all(
         controller.name != paired.name
         for controller in allocated_to(cluster, program_of(cluster, workload))

@@ -169,6 +169,9 @@ class Peripheral:
             spec.get("useCable", False),
         )
 
+    def __str__(self) -> str:
+        return f"{self.label} ({self.address})"
+
     @property
     def is_connected_by_cable(self) -> bool:
         """Whether pods get the input of the device over a USB cable of its node."""

@@ -15,6 +15,8 @@ class Words(NamedTuple):
     sentence: str = ""
     # Whether the state needs no action from the user.
     is_normal: bool = False
+    # Whether a press of a button cannot end the state, although the device may count as ready.
+    is_lasting: bool = False
 
 
 # The reasons of the condition Connected for a device on a USB cable of its node. Pods get its input
@@ -33,8 +35,8 @@ _WORDS = {
         _DISCONNECTED,
     ),
     "NotAnInputDevice": Words("paired", is_normal=True),
-    ON_USB_CABLE: Words("on a cable"),
-    "AuthenticationFailed": Words("key refused"),
+    ON_USB_CABLE: Words("on a cable", is_lasting=True),
+    "AuthenticationFailed": Words("key refused", is_lasting=True),
     "KeyMissing": Words("key refused"),
     "NotTrusted": Words("blocked", "It cannot connect until it is unblocked."),
     "PinRequired": Words(

@@ -51,6 +51,11 @@ class Terminal:
         return is_terminal and not self._console(stderr=True).is_dumb_terminal
 
     @property
+    def is_piped(self) -> bool:
+        """Whether the results go to a file or to another program, and not to a person."""
+        return not sys.stdout.isatty()
+
+    @property
     def width(self) -> int:
         """The number of columns that are available for output on stdout."""
         return self._console(stderr=False).width

@@ -19,7 +19,7 @@ from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED, Problem
 from ..read_cluster import OUR_SLICES
 from ..shared.diagnosis.cluster import Cluster, Workload, key_of
-from ..shared.objects import PERIPHERALS, Peripheral
+from ..shared.objects import GROUP, PERIPHERALS, Peripheral
 from ..shared.text import readable
 from ..terminal import Terminal
 from . import pod
@@ -27,6 +27,7 @@ from .sensors import Sensors
 from .steps_and_report import DeviceTest
 
 _TICK = 0.1  # seconds
+_PAUSED = f"{GROUP}/paused"
 _SHARE = 'Please paste this into an issue of the kind "Controller report", even if all has passed:'
 
 
@@ -106,8 +107,9 @@ def _lacks_hidraw(kubectl: Kubectl, device: Peripheral) -> bool:
 def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
     """Yield the lines that tell the user how to stop the workload that uses a device.
 
-    For a Deployment or a StatefulSet, they are the commands that scale it to 0 and back. For any
-    other workload, the command deletes it. Nothing is yielded if the workload cannot be read.
+    For a Deployment or a StatefulSet, they are the commands that scale it to 0 and back. A
+    DaemonSet gets a selector that no node has, and a Job or a single pod is deleted. Nothing is
+    yielded if the workload cannot be read.
     """
     for namespace, _, name in (user.partition("/") for user in device.pods[:1]):
         place = kubectl.without_namespace().with_namespace(namespace)
@@ -118,7 +120,12 @@ def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
                 yield f"    kubectl scale {workload.arguments} --replicas=0"
                 yield "After the test, start it again:"
                 yield f"    kubectl scale {workload.arguments} --replicas={replicas}"
-            else:
+            elif workload.kind == "daemonset":
+                stop, start = ({"spec": {"nodeSelector": {_PAUSED: on}}} for on in ("true", None))
+                yield f"    {workload.patch_command(stop)}"
+                yield "That stops it on all nodes. After the test, start it again:"
+                yield f"    {workload.patch_command(start)}"
+            elif workload.kind in ("job", "pod"):
                 yield f"    kubectl delete {workload.arguments}"
 
 

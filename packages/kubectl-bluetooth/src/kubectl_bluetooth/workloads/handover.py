@@ -7,6 +7,7 @@ waits for the same gamepad has to stop too, because it would take the gamepad fi
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -72,6 +73,26 @@ def plan(cluster: Cluster, program: Program, claims: Sequence[Object]) -> Handov
         if workload != program.workload and workload not in used
     ]
     return Handover(best.controllers, used, waiting)
+
+
+def capacity(cluster: Cluster, program: Program, devices: Object) -> dict[str, int]:
+    """Return how many pods of a workload can get controllers on each node, if no other one stops.
+
+    `devices` is the `devices` field of each pod's claim. As in the scheduler, each pod takes its
+    best alternative, so one pod for four players can leave no gamepad for a second pod.
+    """
+    free: dict[str, list[Workload]] = {
+        controller.name: []
+        for controller in cluster.controllers
+        if _holders(cluster, program, controller) == []
+    }
+    counts: Counter[str] = Counter()
+    for node in sorted({controller.node for controller in cluster.controllers}):
+        while (choice := _choice(cluster, [devices], node, free)) and choice.controllers:
+            counts[node] += 1
+            for controller in choice.controllers:
+                del free[controller.name]
+    return counts
 
 
 def _holders(cluster: Cluster, program: Program, controller: Controller) -> list[Workload] | None:

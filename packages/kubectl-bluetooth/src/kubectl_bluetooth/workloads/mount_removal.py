@@ -8,14 +8,16 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ..kubectl import Object
 from ..problem import UNFINISHED, Problem
 from ..shared.diagnosis import mount_collisions
-from ..shared.diagnosis.cluster import Workload, annotations_of
+from ..shared.diagnosis.cluster import Controller, Workload, annotations_of
 from ..shared.diagnosis.mount_collisions import Collision
+from ..shared.diagnosis.privilege import is_privileged
 from ..shared.diagnosis.programs import source_of
 from ..shared.objects import GROUP
 from ..shared.text import readable
@@ -126,19 +128,31 @@ def restored_paths(item: Object) -> list[str]:
     return [record.mount["mountPath"] for record in _missing(item)]
 
 
-def notes_for_undo(item: Object) -> Iterator[str]:
-    """Yield a note for each unprivileged container to which `use --undo` gives a mount back.
+def notes_for_undo(item: Object, held: Sequence[Controller]) -> Iterator[str]:
+    """Yield notes about what a container can read after `use --undo` has given it /dev/input back.
 
-    Such a container cannot open the devices in the node's /dev/input.
+    `held` are the controllers that the workload has now.
     """
-    names = {record.container for record in _missing(item)}
+    names = {
+        record.container
+        for record in _missing(item)
+        if mount_collisions.shows_input(record.mount, record.volume)
+    }
     for container in item["spec"]["template"]["spec"]["containers"]:
-        is_privileged = container.get("securityContext", {}).get("privileged")
-        if container["name"] in names and not is_privileged:
+        if container["name"] in names and not is_privileged(container):
             yield (
                 f"Its container {container['name']} is not privileged, so it cannot open the"
                 " devices in the node's /dev/input."
             )
+    if not names:
+        return
+    yield (
+        "While the operator is installed, a paired controller delivers no input through the node's"
+        " /dev/input. To change that, share it with the node, and switch it off and on:"
+    )
+    change = shlex.quote('{"spec":{"sharedWithNode":true}}')
+    for name in [controller.name for controller in held] or ["NAME"]:
+        yield f"    kubectl patch peripheral {name} --type=merge -p {change}"
 
 
 def other_ways_to_input(container: Object) -> Iterator[str]:

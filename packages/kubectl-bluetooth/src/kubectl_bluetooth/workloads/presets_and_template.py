@@ -11,7 +11,7 @@ from ..devices.claim_command import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, 
 from ..devices.hidraw_parameters import HIDRAW, fitted
 from ..kubectl import Object
 from ..shared.diagnosis.cluster import MAX_NAME, Cluster, Workload, digest
-from ..shared.diagnosis.selector_mismatch import ATTRIBUTES, GAMEPAD, REMOTE
+from ..shared.diagnosis.selector_mismatch import ATTRIBUTES, AVAILABLE, GAMEPAD, REMOTE
 from ..shared.objects import GROUP, Peripheral
 from ..shared.workloads import LABEL
 
@@ -49,6 +49,8 @@ class Requirements:
     by_pairing: bool = False
     # Whether the requests with the preset "game" also ask for the hidraw device.
     hidraw: bool = False
+    # After how many seconds a controller that is off ends the pod; 0 for never.
+    end_after: int = 0
 
 
 def knows_order_paired(cluster: Cluster) -> bool:
@@ -160,11 +162,16 @@ def _option(requirements: Requirements, *expressions: str) -> Object:
     """Return one alternative of a device request, with the DeviceClass and these CEL selectors.
 
     It tolerates the taint of a disconnected device, so that the pod is not evicted when its
-    controller sleeps.
+    controller sleeps, or only after `end_after`.
     """
-    selectors = {"selectors": [{"cel": {"expression": text}} for text in expressions]}
-    option = {"deviceClassName": requirements.device_class, **(selectors if expressions else {})}
-    return {**option, "tolerations": [TOLERATES_SLEEP]}
+    toleration: Object = dict(TOLERATES_SLEEP)
+    if requirements.end_after:
+        toleration["tolerationSeconds"] = requirements.end_after
+    return {
+        "deviceClassName": requirements.device_class,
+        "selectors": [{"cel": {"expression": text}} for text in (*expressions, AVAILABLE)],
+        "tolerations": [toleration],
+    }
 
 
 def _one(requirements: Requirements, name: str, *expressions: str) -> Object:

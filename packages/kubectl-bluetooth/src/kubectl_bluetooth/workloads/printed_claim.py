@@ -32,6 +32,7 @@ class Options:
     name: str = ""
     template: bool = False
     output: str = ""
+    device_class: str = claim_command.DEVICE_CLASS
 
 
 def print_claim(
@@ -47,7 +48,11 @@ def print_claim(
     with suppress(KubectlError):  # without the slices, the claim suits every operator version
         cluster = Cluster(slices={key_of(item): item for item in kubectl.items(*OUR_SLICES)})
     requirements = Requirements(
-        named, options.players, options.preset, by_pairing=knows_order_paired(cluster)
+        named,
+        options.players,
+        options.preset,
+        options.device_class,
+        by_pairing=knows_order_paired(cluster),
     )
     devices = devices_for(requirements)
     given = {key: value for key, value in more.items() if value or value is False}

@@ -10,7 +10,7 @@ from .. import read_cluster
 from ..kubectl import Kubectl, Object
 from ..shared.diagnosis.checks_in_order import Diagnosis, Step, about, diagnose
 from ..shared.diagnosis.cluster import Cluster, Workload, annotations_of, claims_of
-from ..shared.diagnosis.programs import containers_with, program_of
+from ..shared.diagnosis.programs import Program, containers_with, program_of
 from ..shared.finding import Finding
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from ..terminal import Terminal
@@ -39,6 +39,7 @@ def follow(
     end = time.monotonic() + timeout
     running_since = None
     printed = set()
+    last_printed = ""
     while True:
         asked_at = time.monotonic()
         diagnosis = progress(read_cluster.read(kubectl, workload.namespace), workload, is_new)
@@ -51,12 +52,25 @@ def follow(
             has_failed = finding.status == "problem" and diagnosis.step in _FINAL
             is_decided = has_failed or time.monotonic() >= end
         if is_decided:
-            terminal.finding(finding)
+            if finding.text != last_printed or terminal.is_piped:
+                terminal.result(finding.text)
+            if finding.command:
+                terminal.result(f"    {finding.command}")
             return diagnosis.can_play
         if not diagnosis.can_play and finding.text not in printed:
-            terminal.say(finding.text)
+            terminal.say(finding.text.removeprefix(f"{workload}: "))
             printed.add(finding.text)
+            last_printed = finding.text
         time.sleep(MUST_RUN_FOR if diagnosis.can_play else INTERVAL)
+
+
+def restart(kubectl: Kubectl, program: Program) -> Callable[[Object], bool]:
+    """Restart a workload, and return the function that tells its new pods from its old pods."""
+    workload = program.workload
+    old = {pod["metadata"]["uid"] for pod in program.pods}
+    place = kubectl.without_namespace().with_namespace(workload.namespace)
+    place.run("rollout", "restart", f"{workload.kind}/{workload.name}")
+    return lambda pod: pod["metadata"]["uid"] not in old
 
 
 def progress(now: Cluster, workload: Workload, is_new: Callable[[Object], bool]) -> Diagnosis:

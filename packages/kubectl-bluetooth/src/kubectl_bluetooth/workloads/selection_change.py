@@ -21,11 +21,16 @@ def comparison(
 ) -> Iterator[str]:
     """Yield lines for the user that say which controllers a workload gets before and after `use`.
 
-    If possible, they include a command that keeps both selections. If both selections describe the
-    same controllers, only the loss of the hidraw device is reported.
+    If possible, they include a command that keeps both selections. The lines also name each earlier
+    option that the new command lacks.
     """
     if before.hidraw and not after.hidraw:
         yield "The workload has the hidraw device. Without --hidraw it loses that device."
+    for option, values in before.settings.items():
+        # The words about the controllers already show the loss of a preset that selects one.
+        is_told = option == "--hidraw" or (option == "--preset" and before.any_other)
+        if option not in after.settings and not is_told:
+            yield f"It loses the earlier option {' '.join((option, *values))}. To keep it, add it."
     if str(before) == str(after):
         return
     yield f"Until now it gets: {before}. Afterwards it gets: {after}."

@@ -17,7 +17,6 @@ from ..shared.diagnosis.cluster import (
     CONTAINER_ANNOTATION,
     Cluster,
     Workload,
-    claims_of,
     devices_of,
     key_of,
 )
@@ -26,6 +25,7 @@ from ..shared.diagnosis.programs import (
     REVISION,
     PodClaim,
     Program,
+    allocated_to,
     is_of_gitops,
     is_of_helm,
     our_claims,
@@ -34,7 +34,6 @@ from ..shared.diagnosis.programs import (
     source_of,
 )
 from ..shared.diagnosis.selection import Selection
-from ..shared.diagnosis.shortage import shortage
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
 from ..shared.text import readable
@@ -42,10 +41,10 @@ from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
 from . import (
-    handover,
     hidapi_variable,
     hidraw_option,
     mount_removal,
+    preflight,
     restart_permission,
     rollout,
     scaling,
@@ -78,6 +77,7 @@ class Options:
     page_only: bool = False
     remove_mounts: bool = False
     hidraw: bool = False
+    end_after: int = 0
 
 
 @dataclass(frozen=True)
@@ -114,7 +114,14 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     item, devices = workload_and_devices(kubectl, options.workload, options.devices)
     options = replace(options, devices=devices)
     has_selection = any(
-        (options.devices, options.players, options.preset, options.output, options.hidraw)
+        (
+            options.devices,
+            options.players,
+            options.preset,
+            options.output,
+            options.hidraw,
+            options.end_after,
+        )
     )
     if options.undo and has_selection:
         raise Problem("--undo takes all controllers away, so it needs only the workload.", USAGE)
@@ -167,10 +174,13 @@ def _goal(
         wake_press=options.wake_press,
         by_pairing=knows_order_paired(now),
         hidraw=options.hidraw,
+        end_after=options.end_after,
     )
     wanted = template(program.workload, requirements)
     if options.hidraw:
         hidraw_option.refuse_without_effect(wanted, options.preset)
+    if options.end_after:
+        preflight.refuse_without_taints(kubectl, wanted)
     container = container_of(item, options.container, program.stated_container)
     wanted["metadata"]["annotations"] = _marks(program, wanted, container["name"], options)
     with_udev = mount_collisions.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
@@ -226,15 +236,19 @@ def _give(
         f"remove {' and '.join(paths)} from its mounts" if paths else "",
         hidapi_variable.description(item, goal.without_hidapi),
     )
+    giving = f"give it {Selection.of(goal.template)}"
     own_steps = [
         *_creations(kubectl, now, program, goal.template, options.device_class),
-        *_changes(kubectl, now, item, change, phrases),
+        *_changes(kubectl, terminal, now, item, change, *phrases, of_claims=giving),
     ]
     plan = [*own_steps, *restart_permission.granting(kubectl, workload)]
     steps.show(terminal, plan, [*_notes(now, program, goal), *_notes_on_mounts(goal, removed)])
     takes_turns = False
     if own_steps and not options.force:
-        takes_turns = _check_controllers(kubectl, terminal, now, program, goal, options.dry_run)
+        may_ask = not options.dry_run
+        takes_turns = preflight.check(
+            kubectl, terminal, now, program, goal.template, may_ask=may_ask
+        )
     if options.dry_run:
         terminal.say(steps.DRY_RUN)
     else:
@@ -349,31 +363,41 @@ def _creations(
 
 
 def _changes(
-    kubectl: Kubectl, now: Cluster, item: Object, change: Object, phrases: Sequence[str]
+    kubectl: Kubectl,
+    terminal: Terminal,
+    now: Cluster,
+    item: Object,
+    change: Object,
+    *phrases: str,
+    of_claims: str,
 ) -> Iterator[Step]:
     """Yield the steps that patch a workload, and delete the pods that it would not replace itself.
 
-    Each step is a description and a function to call. `change` is the patch. `phrases` say what
-    the patch does to the volume mounts and the variables, and can be empty strings.
+    `change` is the patch. `of_claims` says what it does to the claims of the pods, and `phrases`
+    say what it does to their mounts and variables. A phrase can be empty.
     """
+    if not change:
+        return
     workload = Workload.of(item)
     spec = change.get("spec", {})
     annotations = spec.get("template", {}).get("metadata", {}).get("annotations", {})
-    is_annotated = any(annotations.values())
-    parts = {
-        f"give its pods the annotation {CLAIM_ANNOTATION}": is_annotated,
-        "change the claims of its pods": not is_annotated and workload_patch.changes_claims(change),
-        **{phrase: bool(phrase) for phrase in phrases},
-        f"set its strategy to {spec.get('strategy', {}).get('type')}": "strategy" in spec,
-        "restart it": "template" in spec,
-    }
-    if change:
-        listed = ", ".join(text for text, is_due in parts.items() if is_due) or "mark it"
-        arguments = (f"{workload.kind}s.apps", workload.name, f"--patch={json.dumps(change)}")
-        yield f"Change {workload}: {listed}", partial(kubectl.run, "patch", *arguments)
-    for pod in rollout.pods_not_replaced(now, item) if "template" in spec else ():
-        text = f"Delete the pod {pod}, which the StatefulSet would not replace"
-        yield text, partial(kubectl.delete, "pod", pod)
+    parts = [phrase for phrase in phrases if phrase]
+    if "strategy" in spec:
+        parts.append(f"set its strategy to {spec['strategy'].get('type')}")
+    if "template" in spec:
+        parts.append("restart it")
+    if any(annotations.values()):
+        parts.insert(0, f"give its pods the annotation {CLAIM_ANNOTATION}")
+    elif workload_patch.changes_claims(change):
+        # Scripts may look for the wording of release 0.4.0.
+        parts.insert(0, "change the claims of its pods" if terminal.is_piped else of_claims)
+    arguments = (f"{workload.kind}s.apps", workload.name, f"--patch={json.dumps(change)}")
+    text = f"Change {workload}: {', '.join(parts) or 'mark it'}"
+    yield text, partial(kubectl.run, "patch", *arguments)
+    if "template" in spec:
+        for pod in rollout.pods_not_replaced(now, item):
+            text = f"Delete the pod {pod}, which the StatefulSet would not replace"
+            yield text, partial(kubectl.delete, "pod", pod)
 
 
 def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
@@ -403,6 +427,9 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
         yield "helm upgrade keeps this, unless the chart sets the same fields itself."
     if is_of_gitops(item):
         yield "Argo CD or Flux can undo this. With -o yaml you get it for your repository instead."
+    selection = Selection.of(goal.template)
+    if selection.end_after and len(selection.named) + selection.players > 1:
+        yield "With --end-after, the pod ends when any one of its controllers is off that long."
     if item["spec"].get("replicas", 1) > 1:
         yield "It has several replicas, and each of them needs controllers of its own."
 
@@ -416,47 +443,6 @@ def _notes_on_mounts(goal: _Goal, removed: Sequence[Collision]) -> Iterator[str]
             "--undo puts the mounts back. Remove them from your manifest too, or kubectl apply"
             " adds them again."
         )
-
-
-def _check_controllers(
-    kubectl: Kubectl, terminal: Terminal, now: Cluster, program: Program, goal: _Goal, dry_run: bool
-) -> bool:
-    """Check that the next pod can get its controllers, and return whether it has to take turns.
-
-    If other workloads have the controllers, the user is offered a workload without replicas, which
-    `kubectl bluetooth switch` starts. In all other cases of a shortage this raises Problem, because
-    the change would stop the running program and leave its next pod pending.
-    """
-    workload = program.workload
-    pods = [pod for pod in now.pods.values() if Workload.of(pod) == workload]
-    ending = {key for pod in pods for entry, key in claims_of(pod) if entry["name"] == OWN_CLAIM}
-    classes = {claim_command.DEVICE_CLASS: claim_command.device_class(), **now.classes}
-    now = replace(now, classes=classes)
-    devices = devices_of(goal.template)
-    found = shortage(now, workload, devices, ending)
-    if found is None or found.status != "problem":
-        return False
-    refusal = "Nothing was changed. To let its pod wait, add --force."
-    planned = handover.plan(now, program, [devices])
-    items = [goal.item, *(now.workloads[holder] for holder in planned.holders)] if planned else []
-    if len(items) < 2 or any(scaling.who_would_undo(kubectl, item) for item in items):
-        lines = (readable(found.text), found.command and f"    {found.command}", refusal)
-        raise Problem("\n".join(filter(None, lines)), UNFINISHED)
-    assert planned is not None
-    for holder, held in planned.holders.items():
-        verb = "is" if len(held) == 1 else "are"
-        terminal.say(readable(f"{' and '.join(map(str, held))} {verb} in use by {holder}."))
-    if goal.item["spec"].get("replicas") == 0:
-        return True
-    turns = 'The workloads can take turns with "kubectl bluetooth switch".'
-    if dry_run or not terminal.interactive:
-        scale = f"kubectl scale {workload.arguments} --replicas=0"
-        advice = f"{turns} For that, stop this one, and repeat your command:\n    {scale}"
-        raise Problem(f"{advice}\n{refusal}", UNFINISHED)
-    terminal.say(turns)
-    if not terminal.confirm(f"Stop {workload}, and set it up with zero replicas?", ""):
-        raise Problem(refusal, UNFINISHED)
-    return True
 
 
 def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> int:
@@ -475,14 +461,16 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
     paths = mount_removal.restored_paths(item)
     of_mounts = f"mount {' and '.join(paths)} again" if paths else ""
     phrases = of_mounts, hidapi_variable.description(item, "")
+    taking = "take its controllers away"
     plan = [
         *restart_permission.revoking(kubectl, workload),
-        *_changes(kubectl, cluster, item, change, phrases),
+        *_changes(kubectl, terminal, cluster, item, change, *phrases, of_claims=taking),
     ]
     for name in (found["metadata"]["name"] for found in program_of(cluster, workload).templates):
         text = f"Delete the ResourceClaimTemplate {name}"
         plan.append((text, partial(kubectl.delete, TEMPLATES, name)))
-    steps.show(terminal, plan, mount_removal.notes_for_undo(item))
+    held = allocated_to(cluster, program_of(cluster, workload))
+    steps.show(terminal, plan, mount_removal.notes_for_undo(item, held))
     if plan and dry_run:
         terminal.say(steps.DRY_RUN)
     elif plan:

@@ -16,7 +16,7 @@ from ..finding import Finding, Status
 from ..objects import Object
 from ..text import readable
 from ..workloads import OWN_CLAIM
-from . import mount_collisions
+from . import mount_collisions, waiting
 from .annotation_mistakes import misplaced, mistakes
 from .better_controller_available import better_controller
 from .cluster import (
@@ -25,9 +25,6 @@ from .cluster import (
     Workload,
     annotations_of,
     claims_of,
-    describe_command,
-    options,
-    requests,
 )
 from .containers import not_running
 from .mount_collisions import Collision
@@ -44,7 +41,7 @@ from .programs import (
     source_of,
 )
 from .selection import Selection
-from .shortage import can_get, matching, shortage, unmatched
+from .shortage import can_get, unmatched
 
 
 class Step(Enum):
@@ -55,6 +52,7 @@ class Step(Enum):
     ALLOCATION = auto()  # the scheduler has allocated the claim, and the operator has prepared it
     CONTAINER = auto()  # the program's container uses the claim
     DEVICE_FILES = auto()  # nothing in the pod hides the device files
+    CREATION = auto()  # the kubelet has created the pod's containers, or has only just begun
     RUNNING = auto()  # that container is running
     NEXT_START = auto()  # the next pod would find the controller again
     BEST_CONTROLLERS = auto()  # a restart would not get more or better controllers
@@ -193,11 +191,7 @@ def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Fin
     ours = cluster.our_names(known, namespace)
     meant = get_close_matches(name, ours, 1)
     if name in ours:
-        text = (
-            "Its claim was not created yet. A quota can prevent that; the pod's events show the"
-            " cause:"
-        )
-        yield Finding("warning", text, describe_command(pod))
+        yield waiting.without_claim(cluster, pod)
     elif f"{namespace}/{name}" not in known and (meant or entry["name"] == OWN_CLAIM):
         text = f"It waits for the {kind} {name}, which does not exist."
         hint = f" Did you mean {meant[0]}?" if meant else ""
@@ -208,18 +202,42 @@ def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """Yield findings if no controller matches a claim, or an allocated one is gone or unusable."""
     for _, claim in _claims(cluster, program.pods):
         if not claim.is_allocated and (finding := unmatched(cluster, claim.devices)):
-            yield replace(finding, text=f"Its pod is Pending. {finding.text}")
-        elif claim.is_allocated and not claim.held:
+            yield waiting.without_controllers(cluster, program.workload, claim, finding)
+        elif claim.has_lost_controller:
             text = (
                 "Its controller is not listed any more. It was unpaired, or the operator on its"
                 " node is not running."
             )
-            yield Finding("problem", text, "kubectl bluetooth list")
+            yield _by_restart(program, f"{text} If it was unpaired, its pod has to start again")
     if cluster.is_partial and not allocated_to(cluster, program) and _wants_pods(program):
         for _, claim in _claims(cluster, program.all_pods):
             yield from filter(None, [unmatched(cluster, claim.devices)])
-    for controller in allocated_to(cluster, program):
+    yield from _unusable(cluster, program)
+
+
+def _unusable(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield findings if an allocated controller is gone or unusable, or if none can connect."""
+    held = allocated_to(cluster, program)
+    for controller in held:
+        if cluster.paired(controller.name).is_deleted:
+            yield _by_restart(program, f"{controller} is being unpaired, so its pod has to end")
+        elif controller.attributes.get("unavailable") == "gone":
+            text = f"{controller} is no longer paired with its node, so its pod has to start again"
+            yield _by_restart(program, text)
+        elif cluster.paired(controller.name).ready.reason == "NodeMoved":
+            text = f"The device files of {controller} have changed, so its pod has to start again"
+            yield _by_restart(program, text)
         yield from filter(None, [cluster.fault_of(controller)])
+    # The web page shows such a fault on the controller itself.
+    if not cluster.is_partial and all(map(cluster.link_fault_of, held)):
+        yield from filter(None, map(cluster.link_fault_of, held))
+
+
+def _by_restart(program: Program, text: str) -> Finding:
+    """Return a problem that a new pod solves. `text` lacks its full stop."""
+    if command := program.workload.restart:
+        return Finding("problem", f"{text}:", command)
+    return Finding("problem", f"{text}. Delete the pod, and create it again.")
 
 
 def _allocation(cluster: Cluster, program: Program) -> Iterator[Finding]:
@@ -230,30 +248,15 @@ def _allocation(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """
     for pod, claim in _claims(cluster, program.pods):
         if not (claim.is_allocated and pod["spec"].get("nodeName")):
-            yield _pending(cluster, program.workload, pod, claim)
-        elif pod["status"].get("phase") == "Pending" and (refusal := cluster.refusal_of(pod)):
-            yield Finding("problem", refusal, "kubectl bluetooth list")
+            yield waiting.unscheduled(cluster, program, pod, claim)
+        else:
+            yield from filter(None, [waiting.refused(cluster, pod, claim)])
 
 
-def _pending(cluster: Cluster, workload: Workload, pod: Object, claim: PodClaim) -> Finding:
-    """Return a finding that explains why a pod with a claim for controllers is not scheduled."""
-    if not claim.is_allocated and (found := shortage(cluster, workload, claim.devices)):
-        return replace(found, text=f"Its pod is Pending. {found.text}")
-    wanted = (option for request in requests(claim.devices) for option in options(request))
-    nodes = ", ".join(
-        sorted({controller.node for option in wanted for controller in matching(cluster, option)})
-    )
-    conditions = pod.get("status", {}).get("conditions", ())
-    message = next(
-        (
-            condition.get("message")
-            for condition in conditions
-            if condition["type"] == "PodScheduled"
-        ),
-        None,
-    )
-    text = f"Its pod is Pending. It has to run where its controllers are: {nodes}. {message or ''}"
-    return Finding("problem" if message else "warning", text, describe_command(pod))
+def _creation(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield a finding for each scheduled pod whose containers the kubelet has not created."""
+    for pod, _ in _claims(cluster, program.pods):
+        yield from filter(None, [waiting.stuck(cluster, pod)])
 
 
 def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
@@ -365,6 +368,9 @@ def _running(cluster: Cluster, program: Program) -> Iterator[Finding]:
             yield Finding("warning", "Its pod is not ready.", describe)
     elif refusal := _why_no_pod(program.item):
         yield Finding("problem", f"It cannot create its pod: {refusal}", describe)
+    elif not any(_claims(cluster, program.pods)) and program.item["spec"].get("paused"):
+        resume = f"kubectl rollout resume {program.workload.arguments}"
+        yield Finding("problem", "It is paused, so it creates no pod with the claim.", resume)
     elif not any(_claims(cluster, program.pods)):
         yield Finding("warning", "It has not created a pod with the claim yet.", describe)
 
@@ -426,7 +432,9 @@ def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _best_controllers(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    """Yield a finding for each claim that could get more or better controllers by a restart."""
+    """Yield findings if one of the controllers cannot connect, or a restart gets better ones."""
+    if not cluster.is_partial:
+        yield from filter(None, map(cluster.link_fault_of, allocated_to(cluster, program)))
     for pod, claim in _claims(cluster, program.pods):
         assert claim.claim is not None
         yield from filter(None, [better_controller(cluster, pod, claim.entry, claim.claim)])
@@ -459,6 +467,7 @@ _CHECKS: dict[Step, Callable[[Cluster, Program], Iterator[Finding]]] = {
     Step.ALLOCATION: _allocation,
     Step.CONTAINER: _container,
     Step.DEVICE_FILES: _device_files,
+    Step.CREATION: _creation,
     Step.RUNNING: _running,
     Step.NEXT_START: _next_start,
     Step.BEST_CONTROLLERS: _best_controllers,

@@ -12,13 +12,14 @@ import json
 import re
 import shlex
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
 from ..finding import Finding
 from ..objects import GROUP, Object, Peripheral, address_of
+from ..verdict import verdict
 from ..workloads import LABEL
 
 # Names the container that gets the claim. A pod carries it together with CLAIM_ANNOTATION.
@@ -82,6 +83,12 @@ class Workload(NamedTuple):
         """
         is_known = self.kind in ("deployment", "statefulset")
         return f"kubectl bluetooth use {self.arguments}" if is_known else ""
+
+    @property
+    def restart(self) -> str:
+        """The command line that replaces the workload's pods; empty if kubectl cannot do that."""
+        can_restart = self.kind in ("deployment", "statefulset", "daemonset")
+        return f"kubectl rollout restart {self.arguments}" if can_restart else ""
 
     @property
     def switch(self) -> str:
@@ -171,8 +178,10 @@ class Cluster:
     peripherals: Mapping[str, Object] = field(default_factory=dict)
     # The Nodes. Empty if the user may not list them.
     nodes: Mapping[str, Object] = field(default_factory=dict)
-    # The events that say why the kubelet could not prepare a claim.
+    # The events of pods. They are read only while a pod with a claim is pending.
     events: Mapping[str, Object] = field(default_factory=dict)
+    # The DeviceTaintRules, which are read in the same case.
+    taint_rules: Mapping[str, Object] = field(default_factory=dict)
     # True if this contains only what the web page may read: the Peripherals, the templates, and
     # some workloads.
     is_partial: bool = False
@@ -227,12 +236,34 @@ class Cluster:
                     name: next(iter(typed_value.values()))
                     for name, typed_value in device.get("attributes", {}).items()
                 },
-                device.get("taints", ()),
+                [*device.get("taints", ()), *self._taints_from_rules(found, device["name"])],
                 holders.get(device["name"], ""),
             )
             for found in self.slices.values()
             for device in found["spec"].get("devices") or ()
         ]
+
+    def _taints_from_rules(self, resource_slice: Object, device: str) -> Iterator[Object]:
+        """Yield the taints that DeviceTaintRules give a device, each with its `rule`."""
+        pool = resource_slice["spec"].get("pool", {}).get("name")
+        own = {"driver": GROUP, "pool": pool, "device": device}
+        for name, rule in self.taint_rules.items():
+            selector = rule["spec"].get("deviceSelector")
+            if selector is not None and selector.items() <= own.items():
+                yield {**rule["spec"]["taint"], "rule": name}
+
+    @cached_property
+    def switched_on(self) -> Cluster:
+        """A copy of these cluster objects as they would be if the user switched all controllers on.
+
+        Unlike `all_connected`, the copy also lacks the taints of a controller that is off.
+        """
+
+        def without_taints(device: Object) -> Object:
+            taints = [taint for taint in device.get("taints", ()) if not _is_for_sleep(taint)]
+            return {**device, "taints": taints}
+
+        return self.all_connected._with_devices(without_taints)
 
     @cached_property
     def all_connected(self) -> Cluster:
@@ -257,21 +288,22 @@ class Cluster:
             return Finding("problem", f"{controller}: {known.ready.message}", describe)
         return None
 
-    def refusal_of(self, pod: Object) -> str:
-        """Return the latest error message from the kubelet's attempts to prepare a pod's claims.
+    def link_fault_of(self, controller: Controller) -> Finding | None:
+        """Return a problem if a ready controller cannot connect, as on a cable."""
+        found = verdict(self.paired(controller.name))
+        return found if found is not None and found.status == "problem" else None
 
-        The message comes from the pod's events. The result is empty if there is no such event, or
-        if the pod has since got past the creation of its containers.
-        """
-        statuses = pod["status"].get("containerStatuses", ())
-        reasons = {status.get("state", {}).get("waiting", {}).get("reason") for status in statuses}
-        if not reasons <= {"ContainerCreating", "PodInitializing"}:
-            return ""
+    def events_of(self, pod: Object) -> list[Object]:
+        """Return the events of a pod, beginning with the event that has occurred last."""
+
+        def last_time(event: Object) -> str:
+            observed = (event.get("series") or {}).get("lastObservedTime")
+            return str(observed or event.get("lastTimestamp") or event.get("eventTime") or "")
+
         uid = pod["metadata"]["uid"]
-        events = [
-            event for event in self.events.values() if event["involvedObject"].get("uid") == uid
-        ]
-        return str(events[-1]["message"]) if events else ""
+        own = (event for event in self.events.values() if event["involvedObject"].get("uid") == uid)
+        # The API server lists the events of a pod in the order of their creation.
+        return sorted(own, key=last_time)[::-1]
 
     def with_attribute(self, name: str, value: object, device: str = "") -> Cluster:
         """Return a copy of this cluster in which a device's attribute `name` is set to `value`.
@@ -283,6 +315,10 @@ class Cluster:
             attributes = {**found.get("attributes", {}), name: {"value": value}}
             return {**found, "attributes": attributes} if device in ("", found["name"]) else found
 
+        return self._with_devices(changed)
+
+    def _with_devices(self, changed: Callable[[Object], Object]) -> Cluster:
+        """Return a copy of this cluster in which a function has changed each device."""
         slices = {
             key: {
                 "spec": {
@@ -324,6 +360,11 @@ class Cluster:
         )
         specs = [self.classes.get(name, {}).get("spec") for name in classes]
         return GROUP in json.dumps([devices, specs])
+
+
+def _is_for_sleep(taint: Object) -> bool:
+    """Return whether the operator removes a taint as soon as the controller connects."""
+    return taint["key"] == f"{GROUP}/disconnected" or taint.get("value") == "toleration-expired"
 
 
 def key_of(item: Object) -> str:
@@ -403,6 +444,8 @@ def _device_of(known: Peripheral) -> Object:
         **({"name": name} if name else {}),
         "connected": known.connected.status == "True",
         **({"input": True} if known.has_input else {}),
+        **({"unavailable": "blocked"} if known.is_blocked else {}),
+        **({"unavailable": "unpairing"} if known.is_deleted else {}),
         **({"inputKind": known.input_kind} if known.input_kind else {}),
     }
     attributes = {key: {"value": value} for key, value in values.items()}

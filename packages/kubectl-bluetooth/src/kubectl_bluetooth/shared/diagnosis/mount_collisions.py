@@ -86,6 +86,23 @@ def mounts_udev(spec: Object, container: Object) -> bool:
     )
 
 
+def shows_input(mount: Object, volume: Object) -> bool:
+    """Return whether a mount shows the node's /dev/input, or something in that folder."""
+    return _contains(_INPUT, _host_path(mount, volume))
+
+
+def reads_input_of_node(spec: Object) -> bool:
+    """Return whether a pod mounts the node's /dev/input in order to read real devices there.
+
+    A streaming host reads the devices that it creates, and a device plugin only offers devices to
+    other pods.
+    """
+    mounts = [found for container in spec["containers"] for found in _mounts(spec, container)]
+    is_plugin = any(_host_path(*found).endswith("/device-plugins") for found in mounts)
+    has_input = any(shows_input(*found) for found in mounts)
+    return has_input and not (is_plugin or creates_devices_with(spec))
+
+
 def creates_devices_with(spec: Object) -> str:
     """Return the device file, resource or claim through which a pod can create input devices.
 

@@ -5,9 +5,41 @@ This is not a scheduler. It knows nothing of affinities, taints or resources.
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from ..finding import Finding
 from ..objects import Object
 from .cluster import Cluster
+from .programs import Program, source_of
+
+_HOSTNAME = "kubernetes.io/hostname"
+
+
+def bypass(cluster: Cluster, program: Program, spec: Object) -> Finding | None:
+    """Return a problem if a pod names its node, so that the scheduler never allocates its claim.
+
+    `spec` is the spec of a pod whose claim is not allocated, or of the workload's next pod.
+    """
+    node = spec.get("nodeName")
+    if not node:
+        return None
+    labels = cluster.nodes.get(node, {}).get("metadata", {}).get("labels", {})
+    hostname = labels.get(_HOSTNAME, node)
+    source = source_of(program.item) if program.item is not None else ""
+    text = (
+        "Its pod sets nodeName, which bypasses the scheduler, and only the scheduler gives a pod"
+        f" its controllers. Replace nodeName with the nodeSelector {_HOSTNAME}={hostname} in"
+        f" {source or 'your manifest'}"
+    )
+    change = {"spec": {"nodeName": None, "nodeSelector": {_HOSTNAME: hostname}}}
+    command = "" if source else program.workload.patch_command(change)
+    return Finding("problem", f"{text}, and with this command:" if command else f"{text}.", command)
+
+
+def obstacle_on_all(cluster: Cluster, spec: Object, nodes: Collection[str]) -> Finding | None:
+    """Return the first node's `obstacle` if each of these nodes has one, and otherwise None."""
+    found = [obstacle(cluster, spec, node) for node in nodes]
+    return found[0] if found and all(found) else None
 
 
 def obstacle(cluster: Cluster, spec: Object, node: str) -> Finding | None:

@@ -58,6 +58,11 @@ class PodClaim:
         """Whether the scheduler has given devices to the claim."""
         return bool(results(self.claim or {}))
 
+    @property
+    def has_lost_controller(self) -> bool:
+        """Whether a device that is allocated to the claim is no longer in any ResourceSlice."""
+        return len({result["device"] for result in results(self.claim or {})}) > len(self.held)
+
 
 @dataclass(frozen=True)
 class Program:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from ..objects import Object, parse_address
 from .cluster import Workload, devices_of, options, requests
-from .selector_mismatch import compared_with
+from .selector_mismatch import AVAILABLE, compared_with
 
 DEVICE_CLASS = "bluetooth-input"
 
@@ -34,6 +34,8 @@ class Selection:
     hidraw: bool = False
     # Whether named gamepads have the parameters of the preset "kiosk" instead of "game".
     is_kiosk: bool = False
+    # After how many seconds a controller that is off ends the pod; 0 for never.
+    end_after: int = 0
 
     @classmethod
     def of(cls, template: Object) -> Selection:
@@ -46,16 +48,19 @@ class Selection:
         players = 0
         any_other = ""
         device_class = DEVICE_CLASS
+        end_after = 0
         for request in requests(devices):
             option = options(request)[0]
             selectors = [selector["cel"]["expression"] for selector in option.get("selectors", ())]
             device_class = option["deviceClassName"]
+            for toleration in option.get("tolerations", ()):
+                end_after = toleration.get("tolerationSeconds", end_after)
             if "firstAvailable" in request:
                 players = option.get("count", 1)
             elif name := compared_with("name", selectors) or compared_with("address", selectors):
                 named.append(name)
             else:
-                any_other = "kiosk" if selectors else "reader"
+                any_other = "kiosk" if set(selectors) - {AVAILABLE} else "reader"
         blocks = [
             config.get("opaque", {}).get("parameters", {}) for config in devices.get("config", ())
         ]
@@ -70,7 +75,15 @@ class Selection:
             "joydev" in block.get("discovery", ()) and "feedback" not in block for block in blocks
         )
         return cls(
-            tuple(named), players, any_other, is_reader, device_class, wake_press, hidraw, is_kiosk
+            tuple(named),
+            players,
+            any_other,
+            is_reader,
+            device_class,
+            wake_press,
+            hidraw,
+            is_kiosk,
+            end_after,
         )
 
     def __str__(self) -> str:
@@ -78,6 +91,25 @@ class Selection:
         others = {"kiosk": "any one remote or keyboard", "reader": "any one controller"}
         named = (text if parse_address(text) == text else f'"{text}"' for text in self.named)
         return " and ".join(filter(None, (*named, gamepads, others.get(self.any_other))))
+
+    @property
+    def settings(self) -> dict[str, list[str]]:
+        """The options of `use` besides --players that are not defaults, with their values."""
+        found = {}
+        if self.is_reader:
+            found["--preset"] = ["reader"]
+        elif self.is_kiosk or self.any_other:
+            found["--preset"] = [self.any_other or "kiosk"]
+        if self.device_class != DEVICE_CLASS:
+            found["--class"] = [self.device_class]
+        if not self.wake_press:
+            found["--no-wake-press"] = []
+        if self.hidraw:
+            found["--hidraw"] = []
+        if self.end_after:
+            minutes, seconds = divmod(self.end_after, 60)
+            found["--end-after"] = [f"{self.end_after}s" if seconds else f"{minutes}m"]
+        return found
 
     def command(self, workload: Workload, *more: str) -> str:
         """Return the `kubectl bluetooth use` command line that gives a workload these controllers.
@@ -87,16 +119,8 @@ class Selection:
         words = []
         if self.players:
             words += ["--players", str(self.players)]
-        if self.is_reader:
-            words += ["--preset", "reader"]
-        elif self.is_kiosk or self.any_other:
-            words += ["--preset", self.any_other or "kiosk"]
-        if self.device_class != DEVICE_CLASS:
-            words += ["--class", self.device_class]
-        if not self.wake_press:
-            words.append("--no-wake-press")
-        if self.hidraw:
-            words.append("--hidraw")
+        for option, values in self.settings.items():
+            words += [option, *values]
         words += more
         if any(text.startswith("-") for text in self.named):
             words.append("--")

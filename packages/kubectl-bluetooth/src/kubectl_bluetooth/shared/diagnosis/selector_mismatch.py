@@ -25,6 +25,10 @@ _EARLIER_REMOTE = (
 )
 GAMEPAD = f'{_KIND} == "gamepad" || ({_KIND} == "" && {_EARLIER_GAMEPAD})'
 REMOTE = f'{_KIND} in ["keyboard", "remote"] || ({_KIND} == "" && {_EARLIER_REMOTE})'
+# Without device taints, only this selector keeps a claim from a controller that is blocked or is
+# being unpaired.
+AVAILABLE = f"!has({ATTRIBUTES}.unavailable)"
+_UNAVAILABLE = {"blocked": "is blocked", "unpairing": "is being unpaired", "gone": "was unpaired"}
 
 _CLASSES = ("joystick", "key", "keyboard", "mouse", "touchpad", "accelerometer")
 # The attributes of a hypothetical controller that is not paired yet. None stands for any value.
@@ -82,7 +86,8 @@ def describe(selectors: Sequence[str]) -> str:
         return "a gamepad"
     if _EARLIER_REMOTE in selectors or wanted_kinds(selectors) == ["keyboard", "remote"]:
         return "a remote or a keyboard"
-    conditions = " && ".join(selectors).replace(f"{ATTRIBUTES}.", "")
+    own = (selector for selector in selectors if selector != AVAILABLE)
+    conditions = " && ".join(own).replace(f"{ATTRIBUTES}.", "")
     conditions = conditions.replace(f'device.driver == "{GROUP}" &&', "").strip()
     return f"a device for which this holds: {conditions}" if conditions else "a controller"
 
@@ -112,6 +117,8 @@ def _why_not(selectors: Sequence[str], controller: Controller) -> str:
     attributes = controller.attributes
     failed = [selector for selector in selectors if not may_match(selector, attributes)]
     referenced = list(dict.fromkeys(re.findall(r"\]\.\??(\w+)", " ".join(failed))))
+    if reason := attributes.get("unavailable"):
+        return _UNAVAILABLE.get(reason, "is unavailable")
     if "input" not in attributes:
         return "is not an input device"
     if fits(selectors, attributes, connected=True):
@@ -143,10 +150,8 @@ def _advice(selectors: Sequence[str], free: Sequence[Controller]) -> tuple[str, 
     `free` lists the paired controllers to consider. Pairing is advised only if it can help. The
     command can be empty.
     """
-    for controller in free:
-        is_unknown = _has_never_connected(controller) and wanted_kinds(selectors)
-        if is_unknown or fits(selectors, controller.attributes, connected=True):
-            return f"Press a button on {controller}.", ""
+    if advice := _advice_for_paired(selectors, free):
+        return advice
     if name := compared_with("name", selectors):
         for controller in free:
             if fits(selectors, controller.attributes, name=name, connected=True):
@@ -163,6 +168,36 @@ def _advice(selectors: Sequence[str], free: Sequence[Controller]) -> tuple[str, 
     if wanted_kinds(selectors):
         return "Pair one:", _PAIR
     return "Compare the selector with their attributes:", "kubectl get resourceslices -o yaml"
+
+
+def _advice_for_paired(
+    selectors: Sequence[str], free: Sequence[Controller]
+) -> tuple[str, str] | None:
+    """Return advice and a command if a controller only has to be switched on or unblocked."""
+    for controller in free:
+        if "unavailable" in controller.attributes:
+            continue
+        is_unknown = _has_never_connected(controller) and wanted_kinds(selectors)
+        if is_unknown or fits(selectors, controller.attributes, connected=True):
+            return f"Press a button on {controller}.", ""
+    for controller in free:
+        if _would_fit_unblocked(selectors, controller):
+            return "Unblock it:", f"kubectl bluetooth unblock {address_of(controller.name)}"
+    return None
+
+
+def _would_fit_unblocked(selectors: Sequence[str], controller: Controller) -> bool:
+    attributes = dict(controller.attributes)
+    if attributes.pop("unavailable", "") != "blocked":
+        return False
+    if attributes.get("inputKind") == "unavailable":
+        del attributes["inputKind"]
+    return fits(selectors, attributes, connected=True)
+
+
+def could_select_paired_device(selectors: Sequence[str]) -> bool:
+    """Return whether CEL selectors may match a paired device, and not only a media bus."""
+    return "mediaBus" not in " ".join(selectors) or fits(selectors, _OF_ANY_DEVICE)
 
 
 def _could_be_a_gamepad(controller: Controller) -> bool:

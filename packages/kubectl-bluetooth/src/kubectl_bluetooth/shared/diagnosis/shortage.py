@@ -144,6 +144,9 @@ def _obstacle(
         return None
     if fault := cluster.fault_of(controller):
         return fault
+    if rule := next((taint["rule"] for taint in taints if "rule" in taint), ""):
+        text = f"The DeviceTaintRule {rule} keeps {controller} from new pods, until it is deleted."
+        return Finding("problem", text, f"kubectl describe devicetaintrule {rule}")
     is_expired = any(taint.get("value") == "toleration-expired" for taint in taints)
     why = f"the claim does not tolerate {taints[0]['key']}"
     why = "a claim's tolerationSeconds have run out" if is_expired else why
@@ -169,11 +172,28 @@ def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Fin
     if holder == workload and is_deployment and spec.get("replicas") == 1 and is_rolling(spec):
         text = f"Its old pod has {controller}, and a rolling update waits for the new one."
         return Finding("problem", text, f"kubectl patch {workload.arguments} {RECREATE}")
+    if holder == workload and spec.get("replicas", 1) > 1:
+        served = {
+            user["metadata"]["uid"]
+            for other in cluster.controllers
+            for user in cluster.users(other.claim)
+            if Workload.of(user) == workload
+        }
+        return too_many_replicas(workload, spec["replicas"], len(served))
     if holder == workload:
         text = f"Its pod {pod['name']} has {controller} in the claim {controller.claim}."
         return Finding("problem", text, f"kubectl describe {workload.arguments}")
     text = f"{controller} is in use by {holder}. Pair another controller, or stop that workload."
     return Finding("problem", text, holder.use and f"kubectl scale {holder.arguments} --replicas=0")
+
+
+def too_many_replicas(workload: Workload, replicas: int, possible: int) -> Finding:
+    """Return the problem that only `possible` replicas of a workload can get controllers."""
+    text = (
+        f"It has {replicas} replicas, and each needs controllers of its own. There are only enough"
+        f" for {possible}, so reduce the replicas:"
+    )
+    return Finding("problem", text, f"kubectl scale {workload.arguments} --replicas={possible}")
 
 
 def is_rolling(spec: Object) -> bool:

@@ -1,0 +1,200 @@
+"""When a pod that has not started is a problem, and which workloads miss a controller."""
+
+import json
+from dataclasses import replace
+
+import pytest
+from kubectl_bluetooth.devices import listing
+from kubectl_bluetooth.doctor.devices import without_claim
+from kubectl_bluetooth.kubectl import Event
+from kubectl_bluetooth.problem import Problem
+from kubectl_bluetooth.shared.diagnosis import waiting
+from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, devices_of
+from kubectl_bluetooth.shared.diagnosis.programs import PodClaim, Program
+from kubectl_bluetooth.shared.diagnosis.selection import Selection
+from kubectl_bluetooth.shared.diagnosis.shortage import unmatched
+from kubectl_bluetooth.workloads import mount_removal, preflight
+from kubectl_bluetooth.workloads.presets_and_template import Requirements, template
+from kubectl_bluetooth.workloads.selection_change import comparison
+
+from .conftest import RecordedKubectl, refused
+from .test_diagnosis import (
+    GAME,
+    INPUT,
+    PAD,
+    UDEV,
+    cluster_with,
+    collisions_of,
+    controller,
+    same_path,
+    workload_with,
+)
+from .test_peripherals import READY, changed
+
+CREATED = "1970-01-01T00:00:00Z"
+MOUNT = ("Warning", "FailedMount", 'configmap "games" not found')
+PULLING = ("Normal", "Pulling", "Pulling image")
+INIT = {"initContainerStatuses": [{"name": "nas", "state": {"running": {}}}]}
+LATE = {"type": "PodScheduled", "status": "True", "lastTransitionTime": "1970-01-01T00:01:30Z"}
+
+
+def pending(*events, now=100, **status):
+    metadata = {"name": "p", "namespace": "games", "uid": "u", "creationTimestamp": CREATED}
+    pod = {"metadata": metadata, "spec": {}, "status": {"phase": "Pending", **status}}
+    listed = {
+        number: dict(zip(("type", "reason", "message"), event, strict=True))
+        | {"involvedObject": {"uid": "u"}}
+        for number, event in enumerate(events)
+    }
+    return replace(cluster_with(PAD), events=listed, now=now), pod
+
+
+WAITS = {
+    "a missing ConfigMap": (pending(MOUNT), ("problem", "configmap")),
+    "the same after half a minute": (pending(MOUNT, now=30), None),
+    "it has only just been scheduled": (pending(MOUNT, conditions=[LATE]), None),
+    "a large image": (pending(MOUNT, PULLING), ("warning", "pulling")),
+    "an init container": (pending(**INIT), ("warning", "init container nas")),
+    "no event": (pending(), ("problem", "No event says why")),
+    "it runs": (pending(MOUNT, phase="Running"), None),
+}
+
+
+@pytest.mark.parametrize(("state", "expected"), WAITS.values(), ids=WAITS)
+def test_a_wait_is_a_problem_after_a_minute_unless_it_has_a_purpose(state, expected):
+    found = waiting.stuck(*state)
+    assert (found and found.status) == (expected and expected[0])
+    assert not expected or expected[1] in found.text
+
+
+def test_a_refusal_of_the_operator_loses_the_kubelet_s_words_and_names_the_pad():
+    message = (
+        "Failed to prepare dynamic resources: prepare dynamic resources: NodePrepareResources failed"
+        " for ResourceClaim game-x: Controller A0:00:00:00:00:00 is blocked."
+    )
+    cluster, pod = pending(("Warning", "FailedPrepareDynamicResources", message))
+    found = waiting.refused(cluster, pod, PodClaim({}, {}, held=cluster.controllers))
+    assert found.text == "Its pod cannot start. Ben (A0:00:00:00:00:00) is blocked."
+
+
+def test_a_claim_that_is_only_about_to_be_created_is_not_blamed_on_a_quota():
+    found = waiting.without_claim(*pending(now=1))
+    assert (found.status, "quota" in found.text) == ("warning", False)
+
+
+WISHES = [Requirements(), Requirements(players=4), Requirements(preset="reader")]
+WISHES += [Requirements([(controller("Ben"), by_name)]) for by_name in (True, False)]
+
+
+@pytest.mark.parametrize("wish", WISHES, ids=range(len(WISHES)))
+@pytest.mark.parametrize(("reason", "verb"), [("blocked", "unblock"), ("unpairing", "pair")])
+def test_no_claim_of_use_gets_an_unavailable_controller(wish, reason, verb):
+    devices = devices_of(template(GAME, wish))
+    assert unmatched(cluster_with(PAD), devices) is None
+    found = unmatched(cluster_with(PAD | {"unavailable": reason}), devices)
+    assert found.command.startswith(f"kubectl bluetooth {verb}")
+
+
+def node(**spec):
+    return {"den": {"metadata": {"labels": {"room": "den"}}, "spec": spec}}
+
+
+# The pod's spec, the replicas, the players and the Nodes -> words of the refusal. Two pads are free.
+PLACES = {
+    "nothing is in the way": ({"nodeSelector": {"room": "den"}}, 2, 1, node(), None),
+    "nodeName": ({"nodeName": "den"}, 1, 1, node(), "bypasses the scheduler"),
+    "another room": ({"nodeSelector": {"room": "attic"}}, 1, 1, node(), "asks for room=attic"),
+    "nodes cannot be read": ({"nodeSelector": {"room": "attic"}}, 1, 1, {}, None),
+    "a cordon": ({}, 1, 1, node(unschedulable=True), "is cordoned"),
+    "three replicas": ({}, 3, 1, node(), "only enough for 2"),
+    "the first replica takes both pads": ({}, 2, 4, node(), "only enough for 1"),
+}
+
+
+@pytest.mark.parametrize(
+    ("spec", "replicas", "players", "nodes", "words"), PLACES.values(), ids=PLACES
+)
+def test_use_knows_when_the_next_pod_would_not_start(spec, replicas, players, nodes, words):
+    item = workload_with()
+    item["spec"]["replicas"] = replicas
+    item["spec"]["template"]["spec"] |= spec
+    cluster = replace(cluster_with(PAD, PAD), nodes=nodes)
+    devices = devices_of(template(GAME, Requirements(players=players)))
+    found = preflight.misplacement(cluster, Program(GAME, item), devices)
+    assert found is None if words is None else words in found.text
+
+
+LIMITED = template(GAME, Requirements(end_after=600))
+
+
+@pytest.mark.parametrize(
+    ("minor", "stored", "is_refused"),
+    [
+        ("34", LIMITED, True),
+        ("35+", {"spec": {}}, True),
+        ("35", LIMITED, False),
+        ("36", refused("Forbidden"), False),
+    ],
+)
+def test_end_after_is_refused_on_a_cluster_without_taints(minor, stored, is_refused):
+    version = {"serverVersion": {"major": "1", "minor": minor}}
+    kubectl = RecordedKubectl({"version": version, "create --dry-run=server": stored})
+    if is_refused:
+        with pytest.raises(Problem, match="needs device taints"):
+            preflight.refuse_without_taints(kubectl, LIMITED)
+    else:
+        preflight.refuse_without_taints(kubectl, LIMITED)
+        assert len(kubectl.calls) == 2
+
+
+def test_every_alternative_gets_the_time_limit_and_the_command_can_be_read_back():
+    assert json.dumps(LIMITED).count('"tolerationSeconds": 600') == 2
+    assert Selection.of(LIMITED).command(GAME).endswith("--end-after 10m")
+
+
+def test_the_plan_names_each_option_that_a_second_use_drops():
+    before = Selection(players=2, device_class="den", end_after=90, wake_press=False)
+    lines = comparison(Cluster(), Program(GAME), before, Selection(players=2, wake_press=False))
+    assert [line.split(".")[0] for line in lines] == [
+        "It loses the earlier option --class den",
+        "It loses the earlier option --end-after 90s",
+    ]
+
+
+FREE = changed(claims=[], pods=[], inputs=["joystick"], node="den")
+# The mounts of a pod without a claim, and the paired gamepad -> whether doctor warns.
+MISSES = {
+    "the old privileged game": ([INPUT], FREE, True),
+    "no mount": ([], FREE, False),
+    "a storage driver": ([same_path("/dev")], FREE, False),
+    "a streaming host": ([INPUT, same_path("/dev/uinput")], FREE, False),
+    "a device plugin": ([INPUT, same_path("/var/lib/kubelet/device-plugins")], FREE, False),
+    "the pad is shared": ([INPUT], FREE | {"spec": {"sharedWithNode": True}}, False),
+    "the pad is in use": ([INPUT], changed(claims=["a/b"], inputs=["joystick"], node="den"), False),
+    "the pad is on another node": ([INPUT], changed(claims=[], inputs=["joystick"], node="attic"), False),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("mounts", "pad", "warns"), MISSES.values(), ids=MISSES)
+def test_doctor_warns_of_a_workload_that_waits_for_a_pad_in_dev_input(mounts, pad, warns):
+    spec = workload_with(*mounts)["spec"]["template"]["spec"] | {"nodeName": "den"}
+    owner = {"kind": "StatefulSet", "name": "game", "controller": True}
+    metadata = {"name": "game-0", "namespace": "games", "ownerReferences": [owner]}
+    pods = {"games/game-0": {"kind": "Pod", "metadata": metadata, "spec": spec}}
+    found = without_claim(Cluster(pods=pods, peripherals={pad["metadata"]["name"]: pad}))
+    command = "kubectl bluetooth use statefulset/game -n games --players 4"
+    assert [it.command for it in found] == ([command] if warns else [])
+
+
+@pytest.mark.parametrize(("mount", "notes"), [(INPUT, 3), (UDEV, 0)])
+def test_undo_speaks_of_dev_input_only_if_that_mount_returns(mount, notes):
+    before = workload_with(mount)
+    item = workload_with(metadata=mount_removal.removing(before, collisions_of(before))["metadata"])
+    assert len(list(mount_removal.notes_for_undo(item, []))) == notes
+
+
+def test_watch_prints_a_line_for_an_unpairing(terminal, capsys):
+    free = changed(claims=[])
+    events = [Event("ADDED", free), None, Event("DELETED", READY), None]
+    listing.watch_peripherals(RecordedKubectl({}, events), terminal, "")
+    assert "  unpaired  " in capsys.readouterr().out.splitlines()[-1]

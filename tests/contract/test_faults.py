@@ -16,7 +16,7 @@ import pytest
 import pytest_asyncio
 import yaml
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from bluetooth_operator.observe import unresponsive_radio_reset
+from bluezclient.kernel import _liveness
 from dbus_fast import Variant
 from draplugin.kube import EVENTS
 
@@ -176,13 +176,11 @@ async def test_a_slow_radio_on_a_node_that_stands_still_is_not_reset(pad, remote
     line = dongle.line
     resets = line.resets
     await pad.sleep()  # it sends reports all the time, so its radio is never probed
-    line.delay = 1.5 * unresponsive_radio_reset.ANSWER_WITHIN
+    line.delay = 1.5 * _liveness.ANSWER_WITHIN
     try:
         await probes(line, 1)
         with frozen(product.cgroup(await product.container(OPERATOR, "operator"))):
-            await asyncio.sleep(
-                unresponsive_radio_reset.UNANSWERED_PROBES * unresponsive_radio_reset.ANSWER_WITHIN
-            )
+            await asyncio.sleep(_liveness.UNANSWERED_PROBES * _liveness.ANSWER_WITHIN)
         await probes(line, 2)
     finally:
         line.delay = 0

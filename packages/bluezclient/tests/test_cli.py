@@ -19,6 +19,7 @@ import pytest
 from bluezclient import Address, BluezError, PairingRejected, PairingTimedOut, PinRequired, cli
 from bluezclient.cli.commands import COMMANDS
 from bluezclient.cli.output import Output, plain
+from bluezclient.kernel import with_blocks
 from bluezclient.testing import FakeBluez, Peer
 from rich.console import Console
 
@@ -463,3 +464,16 @@ async def test_a_table_survives_a_latin_1_terminal_and_has_no_address_as_a_name(
         shown = (await process.communicate())[0].decode("latin-1")
     assert (process.returncode, "Küche ????" in shown) == (0, True)
     assert ADAPTER.dashes.upper() not in shown
+
+
+async def test_adapters_shows_a_block_that_bluetoothd_has_forgotten(
+    private_bus_address: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """After a refused attempt to switch the radio on, its PowerState is "off"."""
+    (tmp_path / "rfkill0").mkdir()
+    for name, text in {"type": "bluetooth", "name": "hci0", "soft": "1", "hard": "0"}.items():
+        (tmp_path / "rfkill0" / name).write_text(text)
+    monkeypatch.setattr(with_blocks, "__defaults__", (tmp_path,))
+    async with FakeBluez.on_bus(private_bus_address) as fake:
+        fake.add_adapter(ADAPTER, Powered=False, PowerState="off")
+        assert "blocked (rfkill)" in await run("--bus", private_bus_address, "adapters")

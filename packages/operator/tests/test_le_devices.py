@@ -11,7 +11,6 @@ import pytest
 from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.bluez.le_commands import LeCommands
 from bluetooth_operator.names import HID_OVER_GATT
-from bluetooth_operator.observe.kernel_links import Links
 from bluetooth_operator.observe.le_failure_timeouts import LeFaultWatch
 from bluetooth_operator.plan.actions import Disconnect, Reset, SetPowered
 from bluetooth_operator.plan.controllers.devices_delaying_restart import devices_in_use
@@ -22,6 +21,7 @@ from bluetooth_operator.settings.defaults import Timing
 from bluetooth_operator.settings.validation import check
 from bluetooth_operator.world import LeFaults, Privacy
 from bluezclient import Address, Reason
+from bluezclient.kernel import Links
 
 from .conftest import PAD, RADIO, REMOTE_NODE
 from .test_peripherals import conditions

@@ -6,18 +6,17 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator.doctor import radio_checks
-from bluetooth_operator.doctor import radios as doctor_radios
 from bluetooth_operator.doctor.facts import Cluster, Facts, NodeFiles
 from bluetooth_operator.kinds.resources import ADAPTERS
 from bluetooth_operator.metrics.exporter import Metrics
-from bluetooth_operator.observe import hci, radio_faults
-from bluetooth_operator.observe.rfkill import Block
 from bluetooth_operator.plan.actions import Reset, SetPowered, WriteStatus
 from bluetooth_operator.plan.pairing.open_request_limit import _is_counted
 from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.plan.radios.restart_pending_condition import waiting_reset
 from bluetooth_operator.world import LeFaults
+from bluezclient import _hci
+from bluezclient.kernel import Block, _probe, _radios, _watch, unresponsive_radios
 from bluezclient.storage import KernelAdapter
 
 from .conftest import PAD, RADIO, Build
@@ -103,9 +102,9 @@ def test_a_radio_is_not_probed_before_its_adapter_has_been_read():
 @pytest.mark.looptime
 async def test_the_running_operator_probes_only_a_used_radio(node, monkeypatch, unused):
     probe = Mock()
-    monkeypatch.setattr(hci, "open_socket", Mock())
-    monkeypatch.setattr(hci, "read_radios", lambda _: [UP])
-    monkeypatch.setattr(radio_faults, "Probe", probe)
+    monkeypatch.setattr(_hci, "open_socket", Mock())
+    monkeypatch.setattr(_radios, "read_radios", lambda _: [UP])
+    monkeypatch.setattr(_watch, "Probe", probe)
     node.server.create(ADAPTERS, {"metadata": {"name": RADIO.dashes}, "spec": {"unused": unused}})
     await node.run(asyncio.sleep(150), kill_at=None)  # seconds of a virtual clock
     assert probe.called is not unused
@@ -122,9 +121,9 @@ async def test_a_failure_to_switch_it_on_is_not_counted(unused):
 
 @pytest.mark.parametrize(("marked", "status"), [({RADIO}, "ok"), ({PAD}, "problem")])
 async def test_doctor_neither_probes_it_nor_reports_its_faults(monkeypatch, marked, status):
-    monkeypatch.setattr(doctor_radios, "kernel_radios", lambda: {0: UP})
-    monkeypatch.setattr(doctor_radios, "_is_unresponsive", AsyncMock(return_value=True))
-    assert bool(await doctor_radios.unresponsive_radios(marked)) is (status == "problem")
+    monkeypatch.setattr(_radios, "read_all", lambda: {0: UP})
+    monkeypatch.setattr(_probe, "_is_unresponsive", AsyncMock(return_value=True))
+    assert bool(await unresponsive_radios(marked)) is (status == "problem")
     facts = Facts(
         node="desk",
         radios=(KernelAdapter(0, RADIO),),

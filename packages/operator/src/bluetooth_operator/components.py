@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from bluezclient import Address, AgentRegistration, Client, State
+from bluezclient.kernel import KernelLinks, RadioWatch, with_blocks
 from draplugin import (
     NodeEnvironment,
     Plugin,
@@ -41,11 +42,8 @@ from .metrics import Measurements
 from .observe.allocations import Allocations
 from .observe.batteries import Batteries
 from .observe.datastore_restore import Restores
-from .observe.kernel_links import KernelLinks
 from .observe.le_failure_timeouts import LeFaultWatch
 from .observe.objects import Objects
-from .observe.radio_faults import RadioWatch
-from .observe.rfkill import with_blocks
 from .observe.sources import Sampled, Sources
 from .wakeup import ObservedStore, PluginRecorder, Wakeup
 from .world import World

@@ -23,6 +23,7 @@ from bluezclient.cli.prompts import TerminalPrompts
 from bluezclient.client import Client
 from bluezclient.description import DeviceDescription
 from bluezclient.errors import AdapterMissing, BluezError, PermissionDenied
+from bluezclient.kernel import with_blocks
 from bluezclient.model import Adapter, Availability, Device, Link, State
 from bluezclient.storage import Bond, read_bonds
 
@@ -61,7 +62,7 @@ class StorageUnreadable(BluezError):  # noqa: N818 -- named like the other error
 async def list_adapters(options: argparse.Namespace, output: Output) -> int:
     """List the adapters."""
     async with Client.open(options.bus, keep_connectable=False) as bluez:
-        adapters = list(bluez.require_available().adapters.values())
+        adapters = list(with_blocks(bluez.require_available()).adapters.values())
     data = [_adapter_data(adapter) for adapter in adapters]
     output.rows("Adapters", _ADAPTER_COLUMNS, map(_adapter_row, adapters), data)
     return 0

@@ -8,24 +8,14 @@ was plugged in, the kernel does not know its address yet and returns zeros.
 from __future__ import annotations
 
 import errno
-import fcntl
-import socket
 import struct
 from dataclasses import dataclass
 
+from bluezclient import _hci
 from bluezclient.address import Address
 from bluezclient.errors import PermissionDenied
 
-_AF_BLUETOOTH = 31
-_BTPROTO_HCI = 1
-_HCIGETDEVLIST = 0x800448D2
-_HCIGETDEVINFO = 0x800448D3
-_MAX_DEVICES = 16
-# struct hci_dev_list_req: u16 count, padding; then per device u16 index, padding, u32 flags.
-_LIST_HEADER = struct.Struct("=H2x")
-_LIST_ENTRY = struct.Struct("=H2xI")
-# struct hci_dev_info: u16 index, char name[8], bdaddr[6] lowest octet first, ... (under 128 bytes).
-_INFO_SIZE = 128
+# struct hci_dev_info: u16 index, char name[8], bdaddr[6] lowest octet first, and more.
 _INFO_ADDRESS = slice(10, 16)
 _NO_BLUETOOTH = (errno.EAFNOSUPPORT, errno.EPROTONOSUPPORT)
 
@@ -45,7 +35,7 @@ def has_bluetooth_sockets() -> bool:
     (`net/bluetooth/af_bluetooth.c`, bt_sock_create).
     """
     try:
-        socket.socket(_AF_BLUETOOTH, socket.SOCK_RAW, _BTPROTO_HCI).close()
+        _hci.open_socket().close()
     except OSError as error:
         return error.errno not in _NO_BLUETOOTH
     return True
@@ -58,46 +48,19 @@ def kernel_adapters() -> tuple[KernelAdapter, ...]:
     refuses to open the socket.
     """
     try:
-        with socket.socket(_AF_BLUETOOTH, socket.SOCK_RAW, _BTPROTO_HCI) as hci:
-            adapters = [_adapter(hci.fileno(), index) for index in _indexes(hci.fileno())]
+        with _hci.open_socket() as hci:
+            return tuple(map(parse_device_info, _hci.read_infos(hci)))
     except PermissionError as error:
         raise PermissionDenied(f"the kernel refuses an HCI socket: {error}") from error
     except OSError as error:
         if error.errno in _NO_BLUETOOTH:
             return ()
         raise
-    return tuple(
-        sorted(
-            (adapter for adapter in adapters if adapter is not None),
-            key=lambda adapter: adapter.index,
-        )
-    )
-
-
-def _indexes(fd: int) -> list[int]:
-    request = bytearray(_LIST_HEADER.size + _MAX_DEVICES * _LIST_ENTRY.size)
-    _LIST_HEADER.pack_into(request, 0, _MAX_DEVICES)
-    fcntl.ioctl(fd, _HCIGETDEVLIST, request, True)
-    return parse_device_list(bytes(request))
 
 
 def parse_device_list(reply: bytes) -> list[int]:
     """Return the indexes in an HCIGETDEVLIST reply."""
-    (count,) = _LIST_HEADER.unpack_from(reply)
-    entries = reply[_LIST_HEADER.size :][: count * _LIST_ENTRY.size]
-    return [index for index, _ in _LIST_ENTRY.iter_unpack(entries)]
-
-
-def _adapter(fd: int, index: int) -> KernelAdapter | None:
-    request = bytearray(_INFO_SIZE)
-    struct.pack_into("=H", request, 0, index)
-    try:
-        fcntl.ioctl(fd, _HCIGETDEVINFO, request, True)
-    except OSError as error:
-        if error.errno == errno.ENODEV:
-            return None
-        raise
-    return parse_device_info(bytes(request))
+    return _hci.indexes_in(reply)
 
 
 def parse_device_info(reply: bytes) -> KernelAdapter:

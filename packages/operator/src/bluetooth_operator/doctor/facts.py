@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from bluezclient import Address, Client, PermissionDenied, State
+from bluezclient.kernel import Block, KernelRadio, blocks, kernel_radios, unresponsive_radios
 from bluezclient.storage import KernelAdapter, has_bluetooth_sockets, kernel_adapters
 from draplugin.kube import NODES, Api, ApiError, NotConfigured, NotFound
 from uinputrelay import Client as RelayClient
@@ -26,11 +27,8 @@ from ..config import Config
 from ..kinds.adapter import Adapter
 from ..kinds.json_conversion import RawObject
 from ..kinds.resources import ADAPTERS
-from ..observe.hci import KernelRadio
-from ..observe.rfkill import Block, blocks
 from ..settings import files as settings
 from .containerd import CdiOption, read_cdi
-from .radios import kernel_radios, unresponsive_radios
 
 DEADLINE = 5.0  # seconds, for the relay and for each call to bluetoothd or the API server
 UDEV_RULE = "run/udev/rules.d/72-bluetooth.liken.sh.rules"

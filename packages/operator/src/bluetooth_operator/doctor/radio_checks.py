@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Iterator
 
 from bluezclient import Address, State
+from bluezclient.kernel import KernelRadio
 
 from ..names import FIRMWARE_ADVICE, KERNEL_LOG
-from ..observe.hci import KernelRadio
 from .facts import Facts
 from .finding import (
     INSTALL,

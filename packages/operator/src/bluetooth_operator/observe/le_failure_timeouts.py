@@ -21,11 +21,11 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Set
 
 from bluezclient import Address, Device, Reason, State
+from bluezclient.kernel import Links
 
 from ..kinds.ledger import BondKey
 from ..names import HID_OVER_GATT
 from ..world import LeFaults
-from .kernel_links import Links
 
 STALE_AFTER = 1.0  # seconds; bluetoothd learns of each disconnection a moment after the kernel
 UNENCRYPTED_AFTER = 15.0  # bluetoothd encrypts a bonded device's link before anything else

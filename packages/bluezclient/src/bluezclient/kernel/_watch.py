@@ -6,26 +6,47 @@ import asyncio
 import logging
 import socket
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
+from dataclasses import dataclass, field
 
-from bluezclient import Address, State
+from bluezclient import _hci
+from bluezclient.address import Address
+from bluezclient.kernel import _radios
+from bluezclient.kernel._liveness import ANSWER_WITHIN, Liveness, next_liveness
+from bluezclient.kernel._probe import Probe
+from bluezclient.kernel._radios import CountedRadio
+from bluezclient.model import State
 
-from ..world import RadioFaults
-from . import hci
-from .hci import KernelRadio, Probe
-from .unresponsive_radio_reset import ANSWER_WITHIN, Liveness, next_liveness
-
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("bluezclient.kernel")
 
 CHECK_EVERY = ANSWER_WITHIN
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RadioFaults:
+    """The faults and limits of radios that the kernel shows and bluetoothd does not.
+
+    `RadioWatch` finds them.
+    """
+
+    # The radios that have stopped answering commands.
+    unresponsive: frozenset[Address] = frozenset()
+    # The unresponsive radios whose reset is due.
+    to_reset: frozenset[Address] = frozenset()
+    # How often each radio has stopped answering since the watch started.
+    hangs: Mapping[Address, int] = field(default_factory=dict)
+    # The radios that support only Bluetooth Classic.
+    without_le: frozenset[Address] = frozenset()
+    # The names of the radios that the kernel could not initialise, such as hci1.
+    not_set_up: tuple[str, ...] = ()
 
 
 class RadioWatch:
     """Finds the radios that have stopped answering, lack LE, or could not be initialised.
 
-    It reads the kernel's counters of each radio, and probes a silent radio as the module
-    `unresponsive_radios` explains. `bluez` returns the current state of bluetoothd; only the radios
+    It reads the kernel's counters of each radio, and sends a silent radio a harmless
+    command. `bluez` returns the current state of bluetoothd; only the radios
     that it shows and that `probe_only` has named are probed. `changed` is called when the result of
     `faults` has changed.
     """
@@ -75,7 +96,7 @@ class RadioWatch:
         }
         shown = [radio for radio in radios if (radio.name, radio.address) in known]
         used = [radio for radio in shown if radio.address in self._allowed]
-        self._states = {radio.index: self._follow(radio, bluez) for radio in used}
+        self._states = {radio.index: self._update_liveness(radio, bluez) for radio in used}
         for index in self._probes.keys() - self._states.keys():
             self._probes.pop(index).close()
         states = {state.radio.address or Address.ZERO: state for state in self._states.values()}
@@ -91,16 +112,16 @@ class RadioWatch:
             not_set_up=tuple(radio.name for radio in radios if radio.has_failed_set_up),
         )
 
-    def _read(self) -> list[KernelRadio]:
+    def _read(self) -> list[CountedRadio]:
         try:
             # The socket stays open, because each new socket adds a line to a user's btmon trace.
-            self._socket = self._socket or hci.open_socket()
-            return hci.read_radios(self._socket)
+            self._socket = self._socket or _hci.open_socket()
+            return _radios.read_radios(self._socket)
         except OSError as error:
             _log.debug("the kernel does not list its radios: %s", error)
             return []
 
-    def _follow(self, radio: KernelRadio, bluez: State) -> Liveness:
+    def _update_liveness(self, radio: CountedRadio, bluez: State) -> Liveness:
         """Return the new record of whether a radio answers, and send it a test command if due."""
         now = asyncio.get_running_loop().time()
         fresh = Liveness(radio=radio, silent_since=now)
@@ -138,5 +159,5 @@ class RadioWatch:
         self._faults = RadioFaults()
 
 
-def _lacks_le(radio: KernelRadio) -> bool:
+def _lacks_le(radio: CountedRadio) -> bool:
     return radio.has_answered and not radio.supports_le

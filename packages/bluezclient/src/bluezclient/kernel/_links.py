@@ -13,10 +13,10 @@ from collections.abc import Callable, Mapping, Set
 from contextlib import suppress
 from dataclasses import dataclass
 
-from bluezclient import Address, PermissionDenied
+from bluezclient._hci import COMMAND_COMPLETE, COMMAND_STATUS, open_replies
+from bluezclient.address import Address
+from bluezclient.errors import PermissionDenied
 from bluezclient.storage import kernel_adapters
-
-from .hci import COMMAND_COMPLETE, COMMAND_STATUS, open_replies
 
 _HCIGETCONNLIST = 0x800448D4
 _MAX_LINKS = 64

@@ -2,7 +2,7 @@
 
 bluetoothd shows the block only until a client tries to switch the radio on. The kernel refuses that
 with a general error, and the property PowerState is "off" from then on (BlueZ 5.87, Linux 7.2). So
-the operator reads the kernel's rfkill switches itself.
+this module reads the kernel's rfkill switches itself.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from bluezclient import State
+from bluezclient.model import State
 
 SWITCHES = Path("/sys/class/rfkill")
 

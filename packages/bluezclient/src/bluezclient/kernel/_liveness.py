@@ -3,11 +3,11 @@
 The built-in radio of a Raspberry Pi can lose the framing of its serial line after some hours. It
 then passes nothing in either direction, while bluetoothd still shows it as powered and its devices
 as connected (raspberrypi/linux issue 5460). A radio whose devices are idle is just as silent, so
-silence proves nothing. After some silence the operator therefore sends the radio a probe, which is
+silence proves nothing. After some silence `RadioWatch` therefore sends the radio a probe, which is
 a harmless command. Only a radio that leaves several probes in a row unanswered, and delivers no
-data meanwhile, counts as unresponsive and is reset.
+data meanwhile, counts as unresponsive and needs a reset.
 
-The operator counts probes instead of seconds. If the node was suspended or too busy for an hour,
+This module counts probes instead of seconds. If the node was suspended or too busy for an hour,
 that hour counts as only one unanswered probe.
 """
 
@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from .hci import KernelRadio
+from bluezclient.kernel._radios import CountedRadio
 
 # Seconds of silence before a probe. A probe keeps a USB radio awake for two seconds (the default of
 # usbcore.autosuspend), so a radio without connections gets it less often.
@@ -37,7 +37,7 @@ class Liveness:
     """
 
     # The radio and its counters at the last check.
-    radio: KernelRadio
+    radio: CountedRadio
     # When the current period of silence began.
     silent_since: float
     # When the last probe was sent; None unless a probe is waiting for its answer.
@@ -57,7 +57,7 @@ class Liveness:
 
 
 def next_liveness(
-    before: Liveness, radio: KernelRadio, now: float, *, is_answered: bool, has_devices: bool
+    before: Liveness, radio: CountedRadio, now: float, *, is_answered: bool, has_devices: bool
 ) -> Liveness:
     """Return the updated record of whether a radio answers, given its current packet counters.
 

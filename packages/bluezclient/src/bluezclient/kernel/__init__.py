@@ -1,0 +1,23 @@
+"""Asks the kernel what bluetoothd does not show: whether a radio is blocked, set up and answering.
+
+Nothing here needs a Linux capability.
+"""
+
+from bluezclient.kernel._links import KernelLinks, Links
+from bluezclient.kernel._probe import unresponsive_radios
+from bluezclient.kernel._radios import KernelRadio, kernel_radios
+from bluezclient.kernel._rfkill import Block, blocks, with_blocks
+from bluezclient.kernel._watch import RadioFaults, RadioWatch
+
+__all__ = [
+    "Block",
+    "KernelLinks",
+    "KernelRadio",
+    "Links",
+    "RadioFaults",
+    "RadioWatch",
+    "blocks",
+    "kernel_radios",
+    "unresponsive_radios",
+    "with_blocks",
+]

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from bluetooth_operator.plan.controllers.idle_timeout_and_disconnect import PAUSE
+from bluetooth_operator.plan.controllers.switching_off import PAUSE
 from draplugin.kube import PODS
 
 from harness.bluetooth import inputs

@@ -12,7 +12,7 @@ from bluetooth_web.routes import routes
 from bluetooth_web.server import serve
 from bluetooth_web.settings import Settings
 from draplugin.kube import Api
-from kubectl_bluetooth.shared.login_secret_and_expiry import CERTIFICATE
+from kubectl_bluetooth.shared.login_secret import CERTIFICATE
 from kubectl_bluetooth.shared.objects import DISCONNECT
 
 from harness.cluster.client import DRY_RUN

@@ -4,7 +4,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from kubectl_bluetooth import invite_and_revoke
+from kubectl_bluetooth import logins
 from kubectl_bluetooth.shared.objects import name_of, parse_address
 
 from tools.manifests import DEPLOY
@@ -56,7 +56,7 @@ def test_a_url_is_valid_for_all_or_for_none(deployed, tmp_path, url, is_valid):
     assert {
         "installer": saved_by_the_installer(tmp_path, "web.url", url) == url,
         "chart": "web.url is not valid" not in notes,
-        "plugin": bool(invite_and_revoke._URL.fullmatch(url)),
+        "plugin": bool(logins._URL.fullmatch(url)),
     } == dict.fromkeys(("installer", "chart", "plugin"), is_valid)
 
 

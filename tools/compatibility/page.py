@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 
 from aiohttp import web
-from bluetooth_web.login_check_and_headers import COOKIE
+from bluetooth_web.middleware import COOKIE
 from bluetooth_web.routes import routes
 
 from .listing import Item

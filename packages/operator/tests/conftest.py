@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.claims.device_files_and_udev import device_nodes
+from bluetooth_operator.claims.delivery import device_nodes
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import (
     PreparedController,

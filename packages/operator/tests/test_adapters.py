@@ -16,7 +16,7 @@ from bluetooth_operator.plan.actions import (
     SetPowered,
     WriteStatus,
 )
-from bluetooth_operator.plan.objects_of_gone_nodes import leader
+from bluetooth_operator.plan.gone_nodes import leader
 from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.plan.radios.adapters import READ_BLOCKS_EVERY, adapters
 

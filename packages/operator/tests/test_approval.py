@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 from bluetooth_operator import names
 from bluetooth_operator.plan.actions import Adopt, FinishUnpairing, SetBlocked, SetPowered
-from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
+from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.controllers.blocking import devices_to_block
+from bluetooth_operator.plan.pairing.approval import approved_device
 from bluetooth_operator.plan.pairing.open_request_limit import MAX_OPEN, has_to_wait
-from bluetooth_operator.plan.pairing.which_namespace_may_pair import approved_device
 from bluetooth_operator.plan.pairing.window import desired_windows
 from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.plan.radios.adapters import adapters

@@ -23,10 +23,10 @@ from bluetooth_operator.observe.datastore_restore import Restores
 from bluetooth_operator.plan.actions import Adopt, HoldBond, SetBlocked, WriteStatus
 from bluetooth_operator.plan.controllers.blocking import devices_to_block
 from bluetooth_operator.plan.controllers.trust import is_untrusted
-from bluetooth_operator.plan.objects_of_gone_nodes import leader
+from bluetooth_operator.plan.gone_nodes import leader
 from bluetooth_operator.plan.peripherals import peripherals
-from bluetooth_operator.plan.storage.ledger_and_receipts import storage
-from bluetooth_operator.plan.storage.load_hold_remove_keys import key_actions
+from bluetooth_operator.plan.storage.key_actions import key_actions
+from bluetooth_operator.plan.storage.records import storage
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluezclient import BluezError
 

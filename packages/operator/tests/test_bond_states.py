@@ -5,14 +5,14 @@ from dataclasses import replace
 import pytest
 from bluetooth_operator.kinds.ledger import digests
 from bluetooth_operator.plan.controllers.controller import controllers
-from bluetooth_operator.plan.keys.own_and_foreign_bonds import (
+from bluetooth_operator.plan.keys.bond_states import BondState, bond_states
+from bluetooth_operator.plan.keys.ownership import (
     foreign_bonds,
     is_first_to_approve,
     owned_bonds,
     paired_device,
 )
 from bluetooth_operator.plan.keys.pairing_records import pairing_record_of
-from bluetooth_operator.plan.keys.which_key_wins import BondState, bond_states
 
 from .bond_worlds import (
     A_THIRD,

@@ -15,7 +15,7 @@ import pytest
 from bluetooth_operator.__main__ import main
 from bluetooth_operator.config import Config
 from bluetooth_operator.doctor import checks, command
-from bluetooth_operator.doctor.bluez_version_and_settings import (
+from bluetooth_operator.doctor.bluetoothd_checks import (
     bluetoothd,
     host_bus,
     other_daemons,

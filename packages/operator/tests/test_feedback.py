@@ -7,7 +7,7 @@ import pytest
 import uinputrelay
 from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.parameters import Lights, Parameters
-from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
+from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
 from draplugin import Refused
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from bluetooth_operator.names import FOLLOWED_PRIVACY_ANNOTATION
 from bluetooth_operator.plan.keys.privacy import desired, records
-from bluetooth_operator.plan.pairing.which_namespace_may_pair import approved_device
+from bluetooth_operator.plan.pairing.approval import approved_device
 from bluetooth_operator.world import Privacy
 
 from .bond_worlds import OTHER_RADIO

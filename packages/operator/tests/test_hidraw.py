@@ -11,7 +11,7 @@ from bluetooth_operator.plan.claims.eviction_after_device_change import (
     claims_to_update,
     reason_to_evict,
 )
-from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
+from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluezclient import Address
 from draplugin import DeviceNode, PreparedClaim, Refused

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.controllers.controller import controllers
-from bluetooth_operator.plan.controllers.idle_timeout_and_disconnect import idle_timeout
+from bluetooth_operator.plan.controllers.switching_off import idle_timeout
 from bluezclient import classify
 from uinputrelay import AbsInfo, Snapshot
 

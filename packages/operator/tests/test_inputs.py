@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.claims.parameters import Parameters
-from bluetooth_operator.plan.claims import relay_and_node_sharing
+from bluetooth_operator.plan.claims import relay_state
 from bluetooth_operator.plan.claims.resource_slice import devices
 
 from .conftest import PAD_NODE, REMOTE_NODE
@@ -35,7 +35,7 @@ def test_a_node_with_the_controls_of_a_gamepad_is_a_joystick_if_its_device_says_
     )
     assert ("joystick" in devices(world)[0].attributes) == expected
     assert ("joystick" in status_of(world).inputs) == expected
-    (desired,) = relay_and_node_sharing.desired_state(world).peripherals[0].nodes
+    (desired,) = relay_state.desired_state(world).peripherals[0].nodes
     assert desired.types == ({1, 3} if expected else set())
 
 

@@ -28,7 +28,7 @@ from bluetooth_operator.plan.keys.identity_keys import (
     ledger_entries,
 )
 from bluetooth_operator.plan.storage.bonds_removed_by_others import removed_bonds
-from bluetooth_operator.plan.storage.load_hold_remove_keys import key_actions
+from bluetooth_operator.plan.storage.key_actions import key_actions
 from bluetooth_operator.world import Privacy
 from bluezclient import Address
 from draplugin.kube import Conflict, Unavailable

@@ -11,7 +11,7 @@ import pytest
 from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.bluez.le_commands import LeCommands
 from bluetooth_operator.names import HID_OVER_GATT
-from bluetooth_operator.observe.le_failure_timeouts import LeFaultWatch
+from bluetooth_operator.observe.le_faults import LeFaultWatch
 from bluetooth_operator.plan.actions import Disconnect, Reset, SetPowered
 from bluetooth_operator.plan.controllers.devices_delaying_restart import devices_in_use
 from bluetooth_operator.plan.controllers.le_kernel_entries import LeDevice, le_devices

@@ -10,7 +10,7 @@ import pytest
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import SetBlocked, WriteStatus
 from bluetooth_operator.plan.claims.resource_slice import devices
-from bluetooth_operator.plan.keys.own_and_foreign_bonds import foreign_bonds
+from bluetooth_operator.plan.keys.ownership import foreign_bonds
 from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets

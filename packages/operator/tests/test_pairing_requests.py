@@ -11,7 +11,7 @@ from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
 from bluetooth_operator.names import KERNEL_LOG
 from bluetooth_operator.plan.actions import Delete, SetPowered, WriteStatus, secret_target
-from bluetooth_operator.plan.objects_of_gone_nodes import leader
+from bluetooth_operator.plan.gone_nodes import leader
 from bluetooth_operator.plan.pairing.phases import pairing_requests
 from bluetooth_operator.plan.pairing.window import DesiredWindow, desired_windows
 from bluetooth_operator.plan.plan import plan

@@ -22,7 +22,7 @@ from bluetooth_operator.plan.actions import (
     Unpair,
     WriteStatus,
 )
-from bluetooth_operator.plan.claims import relay_and_node_sharing
+from bluetooth_operator.plan.claims import relay_state
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.controllers.connected_condition import connected_condition
 from bluetooth_operator.plan.controllers.controller import controllers
@@ -293,7 +293,7 @@ def test_after_a_restart_of_the_operator_a_disconnected_device_is_still(
     restarted = build.at(restarted, build.now + 60)
     (controller,) = controllers(restarted)
     assert connected_condition(restarted, controller).reason == after
-    assert relay_and_node_sharing.desired_state(restarted).peripherals[0].awake is awake
+    assert relay_state.desired_state(restarted).peripherals[0].awake is awake
 
 
 def test_an_input_device_that_the_relay_does_not_mirror_is_named(build: Any) -> None:
@@ -408,9 +408,7 @@ def test_a_device_beyond_the_limit_of_the_relay_says_so_and_displaces_none(build
     others = [Address(f"00:00:00:00:{n >> 8:02X}:{n & 255:02X}") for n in range(256)]
     bonds = [build.stored(), *(replace(build.stored(), device=other) for other in others)]
     world = build.world(device=build.pad(), cluster=build.cluster(bonds=bonds))
-    assert PAD.colons in [
-        each.address for each in relay_and_node_sharing.desired_state(world).peripherals
-    ]
+    assert PAD.colons in [each.address for each in relay_state.desired_state(world).peripherals]
     full = Observed(tuple(PeripheralState(other.colons) for other in others))
     assert conditions(replace(world, relay=full))["Ready"] == ("False", "TooManyDevices")
 

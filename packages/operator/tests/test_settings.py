@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.doctor import bluez_version_and_settings
+from bluetooth_operator.doctor import bluetoothd_checks
 from bluetooth_operator.doctor.facts import Facts, NodeFiles
 from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.settings import files
@@ -152,7 +152,7 @@ def test_the_adapter_stays_ready_and_it_and_doctor_show_the_line(build):
     settings = check({"input.conf": b"[General]\nIdleTimeout=15 min"})
     (write,) = adapters(replace(build.world(), settings=settings))
     ready, ignored = write.status.conditions
-    (finding,) = bluez_version_and_settings.settings(
+    (finding,) = bluetoothd_checks.settings(
         Facts(node="n", files=NodeFiles(settings=settings.problems))
     )
     assert (ready.holds, ignored.type, finding.status) == (True, "SettingsIgnored", "problem")

@@ -13,8 +13,8 @@ from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.plan.actions import HoldBond, WriteStatus
 from bluetooth_operator.plan.pairing.phases import step
 from bluetooth_operator.plan.pairing.window import DesiredWindow
-from bluetooth_operator.plan.storage.ledger_and_receipts import storage
-from bluetooth_operator.plan.storage.load_hold_remove_keys import key_actions
+from bluetooth_operator.plan.storage.key_actions import key_actions
+from bluetooth_operator.plan.storage.records import storage
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from draplugin.kube import Conflict
 

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.act.kubelet.prepare import ControllerHandler
-from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
+from bluetooth_operator.plan.claims.relay_state import desired_state
 from draplugin import Allocation, Claim, OpaqueConfig, Refused
 from uinputrelay import Observed, PeripheralState
 
 from .conftest import mirror
-from .test_player_numbers import DRIVER, HIGH, LOW, home
+from .test_players import DRIVER, HIGH, LOW, home
 
 
 class Node:

@@ -2,7 +2,7 @@
 
 import pytest
 from bluetooth_operator.claims.parameters import Parameters
-from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
+from bluetooth_operator.plan.claims.relay_state import desired_state
 
 DEVICES = {
     "a remote": (None, 0x0180, True),

@@ -15,7 +15,7 @@ from unittest import mock
 
 from bluetooth_operator import names
 from bluetooth_operator.act.kubelet.udev_file_mounts import deliver
-from bluetooth_operator.claims.device_files_and_udev import delivery
+from bluetooth_operator.claims.delivery import delivery
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import (
     discovery_record,
@@ -23,7 +23,7 @@ from bluetooth_operator.claims.prepared import (
     prepared_controllers,
     record,
 )
-from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
+from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.controllers.descriptions import input_kind_of
 from draplugin import Prepared, cdi
 from draplugin.parameters import decode

@@ -16,7 +16,7 @@ from unittest import mock
 from bluetooth_operator import names
 from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.bonds.ledger_file import LedgerFile
-from bluetooth_operator.claims.device_files_and_udev import device_nodes
+from bluetooth_operator.claims.delivery import device_nodes
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers, record
 from bluetooth_operator.kinds.adapter import Adapter

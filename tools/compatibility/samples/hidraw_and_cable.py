@@ -13,7 +13,7 @@ from typing import Any
 from unittest import mock
 
 from bluetooth_operator import names
-from bluetooth_operator.claims.device_files_and_udev import delivery
+from bluetooth_operator.claims.delivery import delivery
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers, record
 from bluetooth_operator.kinds.bond_secret import secret_manifest

@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from . import __version__, durations_and_addresses, printed_commands
+from . import __version__, argument_types, printed_commands
 from .kubectl import Kubectl, KubectlError
 from .problem import FAILED, INTERRUPTED, OK, USAGE, Problem
 from .terminal import Terminal
@@ -230,7 +230,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     add("--hidraw", action="store_true", help=text)
     add(
         "--end-after",
-        type=durations_and_addresses.duration,
+        type=argument_types.duration,
         default=0,
         metavar="DURATION",
         help=(
@@ -254,7 +254,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     add("--force", action="store_true", help=text)
     add(
         "--timeout",
-        type=durations_and_addresses.duration,
+        type=argument_types.duration,
         default=120,
         metavar="SECONDS",
         help="how long to wait for the pod; the default is 120, and 0 does not wait",
@@ -273,7 +273,7 @@ def _add_switch_options(command: argparse.ArgumentParser) -> None:
     add("--dry-run", action="store_true", help="print what would be done, and change nothing")
     add(
         "--timeout",
-        type=durations_and_addresses.duration,
+        type=argument_types.duration,
         default=120,
         metavar="SECONDS",
         help="how long to wait for the pod; the default is 120, and 0 does not wait",
@@ -332,7 +332,7 @@ def _add_test_options(command: argparse.ArgumentParser) -> None:
     text = "how long to wait for the pod; the default is 120"
     add(
         "--timeout",
-        type=durations_and_addresses.duration,
+        type=argument_types.duration,
         default=120,
         metavar="SECONDS",
         help=text,
@@ -368,7 +368,7 @@ def _add_key_options(*commands: argparse.ArgumentParser) -> None:
     )
     restore.add_argument(
         "--replace",
-        type=durations_and_addresses.address,
+        type=argument_types.address,
         action="append",
         default=[],
         metavar="ADDRESS",
@@ -414,20 +414,20 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
     add(
         "--device",
         dest="chosen",
-        type=durations_and_addresses.address,
+        type=argument_types.address,
         help="import only this device; can be repeated",
         **addresses,
     )
     add(
         "--adapter",
-        type=durations_and_addresses.address,
+        type=argument_types.address,
         default="",
         metavar="ADDRESS",
         help="import only the devices of this radio",
     )
     add(
         "--share",
-        type=lambda text: text if text == "none" else durations_and_addresses.address(text),
+        type=lambda text: text if text == "none" else argument_types.address(text),
         help=(
             "a device that keeps working on the node itself, or the word none; can be repeated;"
             " by default keyboards, mice and input devices of an unknown kind keep working there"
@@ -449,7 +449,7 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
 
 def _window(text: str) -> int:
     """Parse the duration of `pair --for` into seconds, and reject it if it is out of range."""
-    if not SHORTEST <= (seconds := durations_and_addresses.duration(text)) <= LONGEST:
+    if not SHORTEST <= (seconds := argument_types.duration(text)) <= LONGEST:
         message = f"A radio can listen for {SHORTEST} to {LONGEST} seconds, not for {seconds}."
         raise argparse.ArgumentTypeError(message)
     return seconds
@@ -532,7 +532,7 @@ def _parameters(options: argparse.Namespace) -> dict[str, object]:
 
 def _add_pair_options(command: argparse.ArgumentParser) -> None:
     address: dict[str, Any] = {
-        "type": durations_and_addresses.address,
+        "type": argument_types.address,
         "default": "",
         "metavar": "ADDRESS",
     }
@@ -710,15 +710,13 @@ def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Termi
 
 
 def _run_for_logins(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
-    from . import invite_and_revoke
+    from . import logins
 
     if options.command == "invite":
-        return invite_and_revoke.invite(
-            kubectl, terminal, options.name, options.url, options.link_only
-        )
+        return logins.invite(kubectl, terminal, options.name, options.url, options.link_only)
     if options.command == "revoke":
-        return invite_and_revoke.revoke(kubectl, terminal, options.name)
-    return invite_and_revoke.list_logins(kubectl, terminal)
+        return logins.revoke(kubectl, terminal, options.name)
+    return logins.list_logins(kubectl, terminal)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -7,7 +7,7 @@ from kubectl_bluetooth.kubectl import KubectlError
 from kubectl_bluetooth.shared.objects import Peripheral
 from kubectl_bluetooth.test_command import pod
 from kubectl_bluetooth.test_command.command import _how_to_stop, obstacle
-from kubectl_bluetooth.test_command.steps_and_report import PROMPTS, DeviceTest
+from kubectl_bluetooth.test_command.device_test import PROMPTS, DeviceTest
 
 PRESS, RELEASE, OFF = {"keys": [["BTN_SOUTH", 1]]}, {"keys": [["BTN_SOUTH", 0]]}, None
 PAD = {"metadata": {"name": "a0-ab-51-33-b7-12"}}

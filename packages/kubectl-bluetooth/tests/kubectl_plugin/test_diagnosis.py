@@ -24,12 +24,12 @@ from kubectl_bluetooth.shared.objects import Condition, Peripheral
 from kubectl_bluetooth.shared.selectors import may_match
 from kubectl_bluetooth.workloads import mount_removal
 from kubectl_bluetooth.workloads.container_choice import container_of
-from kubectl_bluetooth.workloads.presets_and_template import (
+from kubectl_bluetooth.workloads.selection_change import combined
+from kubectl_bluetooth.workloads.template import (
     Requirements,
     knows_order_paired,
     template,
 )
-from kubectl_bluetooth.workloads.selection_change import combined
 
 GAME = Workload("games", "deployment", "game")
 PAD = {"input": True, "joystick": True, "inputKind": "gamepad", "name": "Ben"}

@@ -6,7 +6,7 @@ import pytest
 from kubectl_bluetooth.shared.diagnosis.cluster import Workload, devices_of
 from kubectl_bluetooth.shared.diagnosis.programs import Program
 from kubectl_bluetooth.workloads import handover, scaling
-from kubectl_bluetooth.workloads.presets_and_template import Requirements, template
+from kubectl_bluetooth.workloads.template import Requirements, template
 
 from .conftest import RecordedKubectl, refused
 from .test_diagnosis import GAME, PAD, TV, cluster_with, workload_with

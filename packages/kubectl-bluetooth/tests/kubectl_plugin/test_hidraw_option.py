@@ -13,7 +13,7 @@ from kubectl_bluetooth.shared.diagnosis.programs import Program
 from kubectl_bluetooth.shared.diagnosis.selection import Selection
 from kubectl_bluetooth.shared.diagnosis.selector_mismatch import ATTRIBUTES, fits
 from kubectl_bluetooth.workloads import hidraw_option, selection_change, use
-from kubectl_bluetooth.workloads.presets_and_template import Requirements, template
+from kubectl_bluetooth.workloads.template import Requirements, template
 
 from .conftest import RecordedKubectl
 from .test_peripherals import READY

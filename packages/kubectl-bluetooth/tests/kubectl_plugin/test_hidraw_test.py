@@ -5,8 +5,8 @@ from unittest.mock import MagicMock, Mock
 import pytest
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 from kubectl_bluetooth.test_command import command, pod
+from kubectl_bluetooth.test_command.device_test import DeviceTest
 from kubectl_bluetooth.test_command.sensors import Sensors
-from kubectl_bluetooth.test_command.steps_and_report import DeviceTest
 
 from .conftest import RecordedKubectl, refused
 from .test_device_test import PRESS

@@ -6,7 +6,7 @@ import ssl
 
 import pytest
 import segno
-from kubectl_bluetooth import invite_and_revoke, problem
+from kubectl_bluetooth import logins, problem
 
 from .conftest import RecordedKubectl, refused
 
@@ -17,7 +17,7 @@ def cluster(answers):
 
 def test_the_qr_code_has_the_link_and_the_cluster_only_its_hash(terminal, capsys):
     kubectl = cluster({"get configmap": {"data": {"URL": "https://pads.home/"}}, "create": {}})
-    assert invite_and_revoke.invite(kubectl, terminal, "Anna", "") == problem.OK
+    assert logins.invite(kubectl, terminal, "Anna", "") == problem.OK
     link, shown = capsys.readouterr()
     page, code = link.strip().split("#")
     assert page == "https://pads.home/login"
@@ -33,9 +33,7 @@ def test_the_qr_code_has_the_link_and_the_cluster_only_its_hash(terminal, capsys
 @pytest.mark.parametrize("url", ["", "pads.home", "https:///path", "ftp://pads.home"])
 def test_nobody_is_invited_without_the_address_of_the_page(url, terminal):
     with pytest.raises(problem.Problem, match="--url"):
-        invite_and_revoke.invite(
-            cluster({"get configmap": refused("NotFound")}), terminal, "Anna", url
-        )
+        logins.invite(cluster({"get configmap": refused("NotFound")}), terminal, "Anna", url)
 
 
 @pytest.mark.parametrize(
@@ -44,7 +42,7 @@ def test_nobody_is_invited_without_the_address_of_the_page(url, terminal):
 def test_the_link_leaves_out_a_path_because_the_page_is_at_the_root(
     url, has_path, terminal, capsys
 ):
-    invite_and_revoke.invite(cluster({"create": {}}), terminal, "Anna", url, link_only=True)
+    logins.invite(cluster({"create": {}}), terminal, "Anna", url, link_only=True)
     link, said = capsys.readouterr()
     assert link.startswith("https://pads.home/login#")
     assert ("ignored" in said) is has_path
@@ -58,10 +56,10 @@ def test_an_old_invitation_is_listed_as_expired_and_an_unknown_name_revokes_noth
     kubectl = cluster(
         {"get secrets": {"items": [{"metadata": {**metadata, "annotations": annotations}}]}}
     )
-    invite_and_revoke.list_logins(kubectl, terminal)
+    logins.list_logins(kubectl, terminal)
     assert "login-a  Anna  expired" in capsys.readouterr().out
     with pytest.raises(problem.Problem, match="Logins: Anna"):
-        invite_and_revoke.revoke(kubectl, terminal, "Ann")
+        logins.revoke(kubectl, terminal, "Ann")
 
 
 @pytest.mark.parametrize(
@@ -82,7 +80,7 @@ def test_without_a_url_the_link_has_the_port_of_the_pages_node(
         "get secret": {"data": {"tls.crt": certificate}},
         "create": {},
     }
-    invite_and_revoke.invite(cluster(answers), terminal, "Anna", "", link_only=True)
+    logins.invite(cluster(answers), terminal, "Anna", "", link_only=True)
     link, said = capsys.readouterr()
     assert link.startswith(f"{page}/login#")
     assert (hashlib.sha256(b"a").hexdigest().upper() in "".join(said.split())) is (

@@ -6,7 +6,7 @@ from kubectl_bluetooth.shared.diagnosis.cluster import devices_of
 from kubectl_bluetooth.shared.diagnosis.privilege import ADDED, HIDAPI, HIDAPI_OFF
 from kubectl_bluetooth.shared.diagnosis.programs import Program
 from kubectl_bluetooth.workloads import hidapi_variable
-from kubectl_bluetooth.workloads.presets_and_template import Requirements, template
+from kubectl_bluetooth.workloads.template import Requirements, template
 from kubectl_bluetooth.workloads.use import Options
 
 from tools.compatibility.samples.workloads import CASES, run_use

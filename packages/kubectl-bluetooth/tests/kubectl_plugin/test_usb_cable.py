@@ -9,7 +9,7 @@ from kubectl_bluetooth.doctor.cluster import _conditions
 from kubectl_bluetooth.kubectl import Event
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 from kubectl_bluetooth.shared.objects import Peripheral
-from kubectl_bluetooth.test_command.steps_and_report import DeviceTest
+from kubectl_bluetooth.test_command.device_test import DeviceTest
 
 from .conftest import RecordedKubectl
 from .test_device_test import PRESS

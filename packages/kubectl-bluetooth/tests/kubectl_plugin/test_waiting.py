@@ -14,8 +14,8 @@ from kubectl_bluetooth.shared.diagnosis.programs import PodClaim, Program
 from kubectl_bluetooth.shared.diagnosis.selection import Selection
 from kubectl_bluetooth.shared.diagnosis.shortage import unmatched
 from kubectl_bluetooth.workloads import mount_removal, preflight
-from kubectl_bluetooth.workloads.presets_and_template import Requirements, template
 from kubectl_bluetooth.workloads.selection_change import comparison
+from kubectl_bluetooth.workloads.template import Requirements, template
 
 from .conftest import RecordedKubectl, refused
 from .test_diagnosis import (

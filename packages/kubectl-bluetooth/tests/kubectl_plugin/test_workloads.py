@@ -11,7 +11,7 @@ from kubectl_bluetooth.shared.objects import Condition, Peripheral
 from kubectl_bluetooth.shared.selectors import may_match
 from kubectl_bluetooth.shared.workloads import workload_of
 from kubectl_bluetooth.workloads import workload_patch
-from kubectl_bluetooth.workloads.presets_and_template import Requirements, template
+from kubectl_bluetooth.workloads.template import Requirements, template
 
 HAS, GAME = 'device.attributes["bluetooth.liken.sh"]', Workload("games", "deployment", "game")
 PAD = Peripheral("a0-ab-51-33-b7-12", "A0:AB:51:33:B7:12", "Pad 1", Condition(), Condition())

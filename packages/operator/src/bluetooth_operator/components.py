@@ -42,7 +42,7 @@ from .metrics import Measurements
 from .observe.allocations import Allocations
 from .observe.batteries import Batteries
 from .observe.datastore_restore import Restores
-from .observe.le_failure_timeouts import LeFaultWatch
+from .observe.le_faults import LeFaultWatch
 from .observe.objects import Objects
 from .observe.sources import Sampled, Sources
 from .wakeup import ObservedStore, PluginRecorder, Wakeup

@@ -41,7 +41,7 @@ SYNC_MARKS = (
 )
 
 # On a Peripheral: a request to disconnect the device once; see
-# `plan.controllers.idle_timeout_and_disconnect`.
+# `plan.controllers.switching_off`.
 DISCONNECT_ANNOTATION = f"{GROUP}/disconnect"
 
 # On a Peripheral and on a bond Secret: the radio with which the device is paired.

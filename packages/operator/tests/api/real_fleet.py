@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 import pytest
-from bluetooth_operator.act.api import leader_and_node_timeout, node_lease
+from bluetooth_operator.act.api import leadership, node_lease
 from draplugin.kube import Api, Change, Resource, Unavailable
 from draplugin.kube.transport import Endpoint, Transport
 
@@ -47,9 +47,9 @@ class LeaseClock:
         monkeypatch.setattr(node_lease.NodeLease, "_renew", watched_renew)
         monkeypatch.setattr(node_lease, "RENEW_EVERY", self.ROUND)
         monkeypatch.setattr(node_lease, "RETRY_AFTER", self.ROUND)
-        monkeypatch.setattr(leader_and_node_timeout, "_now", lambda: self.rounds)
-        monkeypatch.setattr(leader_and_node_timeout, "GONE_AFTER", self.LEASE)
-        monkeypatch.setattr(leader_and_node_timeout, "LEAD_FOR", self.LEASE * 0.75)
+        monkeypatch.setattr(leadership, "_now", lambda: self.rounds)
+        monkeypatch.setattr(leadership, "GONE_AFTER", self.LEASE)
+        monkeypatch.setattr(leadership, "LEAD_FOR", self.LEASE * 0.75)
 
     async def run(self) -> None:
         while True:

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 
 from draplugin.kube import SECRETS, Api, ApiError, Object, Reflector, Resource
-from kubectl_bluetooth.shared import login_secret_and_expiry
+from kubectl_bluetooth.shared import login_secret
 from kubectl_bluetooth.shared.objects import GROUP
 
 from .settings import Settings
@@ -42,7 +42,7 @@ class Cluster:
         self.peripherals = Reflector(api, PERIPHERALS)
         self.requests = Reflector(api, REQUESTS, settings.household, OWN)
         self.logins = Reflector(
-            api, SECRETS, settings.namespace, field_selector=f"type={login_secret_and_expiry.TYPE}"
+            api, SECRETS, settings.namespace, field_selector=f"type={login_secret.TYPE}"
         )
         self._copies = (self.adapters, self.peripherals, self.requests, self.logins)
         #: A handler holds this lock from reading the cached PairingRequests until the cache

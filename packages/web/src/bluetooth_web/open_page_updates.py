@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from aiohttp import web
 
-from .login_check_and_headers import login_of
+from .middleware import login_of
 from .pages import CLUSTER
 
 MAX_STREAMS = 6  # for each login

@@ -16,9 +16,9 @@ from functools import cached_property
 
 from aiohttp import web
 from draplugin.kube import RESOURCECLAIMTEMPLATES, ApiError, Forbidden, NotFound, Object, Resource
+from kubectl_bluetooth.shared.diagnosis import predictions
 from kubectl_bluetooth.shared.diagnosis import programs as shared
-from kubectl_bluetooth.shared.diagnosis import programs_with_room
-from kubectl_bluetooth.shared.diagnosis.checks_in_order import Step, diagnose
+from kubectl_bluetooth.shared.diagnosis.checks import Step, diagnose
 from kubectl_bluetooth.shared.diagnosis.cluster import Cluster as Objects
 from kubectl_bluetooth.shared.diagnosis.cluster import Workload
 from kubectl_bluetooth.shared.diagnosis.rename_warning import broken_by_rename
@@ -83,7 +83,7 @@ class Program:
     @property
     def may_restart(self) -> bool:
         """Whether the page has the right to restart the workload, and a restart would work."""
-        return programs_with_room.can_restart(self.known)
+        return predictions.can_restart(self.known)
 
     @property
     def has_just_restarted(self) -> bool:
@@ -127,8 +127,8 @@ class Program:
 
         This is a prediction from the claim's selectors. The scheduler makes the actual decision.
         """
-        device = programs_with_room.controller_of(self.objects, controller.name)
-        return device is not None and programs_with_room.wants(self.objects, self.known, device)
+        device = predictions.controller_of(self.objects, controller.name)
+        return device is not None and predictions.wants(self.objects, self.known, device)
 
     def has_room_for(self, controller: Controller) -> bool:
         """Return whether the running workload would get this unclaimed controller after a restart.
@@ -136,10 +136,8 @@ class Program:
         The workload must already use a controller on the same node, and its claim must match this
         controller and allow more controllers than are connected.
         """
-        device = programs_with_room.controller_of(self.objects, controller.name)
-        return device is not None and self.known in programs_with_room.with_room_for(
-            self.objects, device
-        )
+        device = predictions.controller_of(self.objects, controller.name)
+        return device is not None and self.known in predictions.with_room_for(self.objects, device)
 
     def has(self, controller: Controller) -> bool:
         """Return whether a pod of the workload is using the controller."""

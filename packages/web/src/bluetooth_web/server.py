@@ -10,7 +10,7 @@ from aiohttp import web
 from draplugin.kube import Api
 
 from .cluster import Cluster
-from .login_check_and_headers import HEADERS, MAX_BODY, guard
+from .middleware import HEADERS, MAX_BODY, guard
 from .open_page_updates import STREAMS
 from .pages import CLUSTER
 from .programs import PROGRAMS, Programs

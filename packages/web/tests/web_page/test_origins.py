@@ -5,7 +5,7 @@ import ssl
 
 import pytest
 from draplugin.kube import SECRETS
-from kubectl_bluetooth.shared.login_secret_and_expiry import CERTIFICATE
+from kubectl_bluetooth.shared.login_secret import CERTIFICATE
 
 from .conftest import PAD, SETTINGS, login
 

@@ -8,7 +8,7 @@ from bluetooth_web.programs import _KINDS
 from draplugin.kube import RESOURCECLAIMTEMPLATES
 from kubectl_bluetooth.shared.diagnosis.cluster import Workload
 from kubectl_bluetooth.shared.objects import Peripheral
-from kubectl_bluetooth.workloads.presets_and_template import Requirements, template
+from kubectl_bluetooth.workloads.template import Requirements, template
 
 from .conftest import DEN, OTHER_PAD, PAD
 

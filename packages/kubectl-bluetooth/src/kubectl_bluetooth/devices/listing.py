@@ -79,7 +79,7 @@ def _say_what_programs_lack(kubectl: Kubectl, terminal: Terminal, said: Sequence
     """
     # These imports and the calls take time, so they come after the table.
     from ..read_cluster import read_if_used
-    from ..shared.diagnosis.checks_in_order import diagnose
+    from ..shared.diagnosis.checks import diagnose
     from ..shared.diagnosis.programs import programs
 
     cluster = read_if_used(kubectl)

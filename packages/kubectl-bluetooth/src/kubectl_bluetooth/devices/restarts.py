@@ -13,8 +13,8 @@ from dataclasses import replace
 from .. import read_cluster
 from ..kubectl import Kubectl, KubectlError, Object
 from ..shared.diagnosis.cluster import Cluster, Workload, key_of
+from ..shared.diagnosis.predictions import can_restart, controller_of
 from ..shared.diagnosis.programs import Program, allocated_to, our_claims, program_of, programs
-from ..shared.diagnosis.programs_with_room import can_restart, controller_of
 from ..shared.diagnosis.selection import Selection
 from ..shared.diagnosis.shortage import unmatched
 from ..shared.objects import Peripheral

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from ..shared.diagnosis.checks_in_order import about
+from ..shared.diagnosis.checks import about
 from ..shared.diagnosis.cluster import Cluster, Workload
 from ..shared.diagnosis.mount_collisions import reads_input_of_node
 from ..shared.diagnosis.programs import our_claims, programs

@@ -9,7 +9,7 @@ from ..kubectl import Kubectl, KubectlError, Object
 from ..page.address import address, found
 from ..shared.diagnosis.cluster import Workload
 from ..shared.finding import Finding
-from ..shared.login_secret_and_expiry import NAMESPACE
+from ..shared.login_secret import NAMESPACE
 from ..shared.objects import ADAPTERS, GROUP
 from ..shared.workloads import RESTART_POLICY
 from ..workloads import restart_permission

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from ..kubectl import Object
 from ..shared.diagnosis import privilege
-from ..shared.diagnosis.checks_in_order import (
+from ..shared.diagnosis.checks import (
     about,
     collisions_in,
     diagnose,

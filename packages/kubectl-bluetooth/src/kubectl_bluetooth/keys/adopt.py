@@ -16,8 +16,8 @@ from ..shared.objects import PERIPHERALS, name_of, parse_address
 from ..terminal import Terminal
 from . import stored
 from .key_comparison import has_same_key
+from .namespace import operator_namespace
 from .stored import BLOCKED, HELD, IDENTITY, RADIO
-from .which_namespace import operator_namespace
 
 
 def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, yes: bool) -> int:

@@ -12,8 +12,8 @@ from ..kubectl import Kubectl, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..terminal import Terminal
 from . import stored
+from .namespace import operator_namespace
 from .stored import BLOCKED, FIRST_PAIRED, KEY, Objects
-from .which_namespace import operator_namespace
 
 
 def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:

@@ -13,9 +13,9 @@ from ..shared.objects import address_of, name_of
 from ..terminal import Terminal
 from . import bluez_folder, import_plan
 from .bluez_folder import CONFIG, FOLDER, Bond
-from .confirm_and_write import Target
 from .import_keyboard_sharing import devices_to_share
 from .restore_plan import Restore
+from .target import Target
 
 
 @dataclass(frozen=True)

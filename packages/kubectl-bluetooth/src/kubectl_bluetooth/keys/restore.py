@@ -9,8 +9,8 @@ from ..problem import USAGE, Problem
 from ..shared.objects import name_of
 from ..terminal import Terminal
 from . import backup_files, stored
-from .confirm_and_write import Target
 from .restore_plan import Restore
+from .target import Target
 
 
 def restore(

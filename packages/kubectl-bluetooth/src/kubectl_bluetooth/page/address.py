@@ -8,7 +8,7 @@ import ssl
 from contextlib import suppress
 
 from ..kubectl import Kubectl, KubectlError, Object
-from ..shared.login_secret_and_expiry import CERTIFICATE, NAMESPACE
+from ..shared.login_secret import CERTIFICATE, NAMESPACE
 
 
 def found(kubectl: Kubectl, *arguments: str) -> Object:

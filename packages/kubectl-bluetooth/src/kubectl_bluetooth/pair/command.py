@@ -94,7 +94,7 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
             terminal.say("The device is paired.")
         write(kubectl.get(REQUESTS, name), options.output)
         return OK
-    from . import offer_restart_or_use
+    from . import next_step
 
     paired = find(kubectl, request.peripheral)
     # With --device or --name, a script may be running on this terminal.
@@ -107,13 +107,13 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         return OK
     if sys.stdout.isatty() and not is_speaker:
         terminal.say(f"{paired.label} is paired.")
-        known = offer_restart_or_use.wait_for_inputs(kubectl, paired)
-        return offer_restart_or_use.suggest_next_step(kubectl, terminal, known, may_ask=may_ask)
+        known = next_step.wait_for_inputs(kubectl, paired)
+        return next_step.suggest_next_step(kubectl, terminal, known, may_ask=may_ask)
     manifest = claim_command.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     claim_command.print_yaml(kubectl, terminal, manifest)
     terminal.say(f"\n{paired.label} is paired.")
-    for_deployment, for_pod = offer_restart_or_use.commands_for(paired, kubectl.namespace)
+    for_deployment, for_pod = next_step.commands_for(paired, kubectl.namespace)
     for line in for_pod if is_speaker else (*for_deployment, *for_pod):
         terminal.say(line)
     return OK

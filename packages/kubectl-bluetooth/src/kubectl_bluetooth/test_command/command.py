@@ -23,8 +23,8 @@ from ..shared.objects import GROUP, PERIPHERALS, Peripheral
 from ..shared.text import readable
 from ..terminal import Terminal
 from . import pod
+from .device_test import DeviceTest
 from .sensors import Sensors
-from .steps_and_report import DeviceTest
 
 _TICK = 0.1  # seconds
 _PAUSED = f"{GROUP}/paused"

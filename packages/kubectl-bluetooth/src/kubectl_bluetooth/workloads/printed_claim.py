@@ -17,7 +17,7 @@ from ..read_cluster import OUR_SLICES
 from ..shared.diagnosis.cluster import Cluster, key_of
 from ..terminal import Terminal
 from ..terminal.output import write
-from .presets_and_template import Requirements, devices_for, knows_order_paired
+from .template import Requirements, devices_for, knows_order_paired
 from .use_arguments import named_controllers
 
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from .. import read_cluster
 from ..kubectl import Kubectl, Object
-from ..shared.diagnosis.checks_in_order import Diagnosis, Step, about, diagnose
+from ..shared.diagnosis.checks import Diagnosis, Step, about, diagnose
 from ..shared.diagnosis.cluster import Cluster, Workload, annotations_of, claims_of
 from ..shared.diagnosis.programs import Program, containers_with, program_of
 from ..shared.finding import Finding

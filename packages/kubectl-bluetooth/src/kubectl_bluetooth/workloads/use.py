@@ -53,8 +53,8 @@ from . import (
     workload_patch,
 )
 from .container_choice import container_of
-from .presets_and_template import Requirements, knows_order_paired, template
 from .steps import Step
+from .template import Requirements, knows_order_paired, template
 from .use_arguments import named_controllers, workload_and_devices
 
 

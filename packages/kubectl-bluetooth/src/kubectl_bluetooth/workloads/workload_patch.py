@@ -12,7 +12,7 @@ from ..shared.diagnosis.cluster import CONTAINER_ANNOTATION, Workload, annotatio
 from ..shared.objects import GROUP
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .container_choice import claim_names, claims_of_container
-from .presets_and_template import is_made_for
+from .template import is_made_for
 
 # The annotation in which a workload stores the strategy that it had before the first `use`, as
 # JSON.

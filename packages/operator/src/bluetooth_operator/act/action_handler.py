@@ -19,7 +19,7 @@ from draplugin.kube import CRDS, NAMESPACES, Api, Conflict, NotFound
 
 from ..bonds.encryption import NO_KEYS, Keyring
 from ..bonds.identity import encrypt_identity, stored_identity
-from ..claims.device_files_and_udev import delivery
+from ..claims.delivery import delivery
 from ..claims.prepared import ADDRESS, discovery_record, place_record, record
 from ..kinds.bond_secret import identity_key
 from ..kinds.json_conversion import RawObject
@@ -46,7 +46,7 @@ from ..plan.events import NEW_IDENTITY_KEY
 from ..world import Uninstall
 from .api.calls import ApiCalls
 from .api.event_recorder import EventRecorder, regarding
-from .api.leader_and_node_timeout import Leadership
+from .api.leadership import Leadership
 from .api.write_limiter import WriteLimiter
 from .bluez.calls import call_bluez
 from .bluez.disconnect_calls import SwitchOffs

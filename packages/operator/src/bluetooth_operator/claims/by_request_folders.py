@@ -5,7 +5,7 @@ from __future__ import annotations
 from draplugin import Allocation, Claim, Refused
 
 from .parameters import NAMES
-from .players_and_admin_access import devices_of_request, parameters_of, place_of
+from .players import devices_of_request, parameters_of, place_of
 
 
 def folder_of(claim: Claim, allocation: Allocation) -> str:

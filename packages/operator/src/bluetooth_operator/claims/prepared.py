@@ -25,7 +25,7 @@ from uinputrelay.lights import PLAYERS
 
 from .. import names
 from ..kinds.formats import FORMAT, format_problem
-from .device_files_and_udev import JOYSTICK_PATH, Delivery
+from .delivery import JOYSTICK_PATH, Delivery
 from .parameters import HIDRAW, Parameters
 from .user_namespace import BY_NUMBER
 

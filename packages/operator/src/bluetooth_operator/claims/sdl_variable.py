@@ -7,8 +7,8 @@ from collections.abc import Collection
 from draplugin import Claim
 
 from .by_request_folders import folder_of
-from .device_files_and_udev import BY_REQUEST
-from .players_and_admin_access import players
+from .delivery import BY_REQUEST
+from .players import players
 
 
 def sdl_order(claim: Claim, gamepads: Collection[str]) -> dict[str, str]:

@@ -12,7 +12,7 @@ from bluezclient import Address
 from uinputrelay import NodeState, can_rumble
 from uinputrelay.lights import shown_by
 
-from .device_files_and_udev import joysticks
+from .delivery import joysticks
 from .hidraw import gets_hidraw
 from .parameters import HIDRAW, JOYDEV, RUMBLE, Lights, Parameters
 

@@ -14,7 +14,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from .bluez_version_and_settings import (
+from .bluetoothd_checks import (
     bluetoothd,
     host_bus,
     image,

@@ -12,7 +12,7 @@ key.
 
 A restore of the datastore does not change the ledger, so the ledger cannot show whether the
 datastore still knows about a key. The receipts in the node's Lease show that; see `receipt`.
-`plan.keys.which_key_wins` makes its decisions from both.
+`plan.keys.bond_states` makes its decisions from both.
 """
 
 from __future__ import annotations

@@ -8,7 +8,7 @@ from typing import Any
 from aiohttp import web
 
 from ..invitation_exchange import label_of
-from ..login_check_and_headers import login_of
+from ..middleware import login_of
 from ..open_page_updates import stream
 from ..pages import CLUSTER, Refusal, household, live_parts, page
 from ..programs import PROGRAMS

@@ -13,7 +13,7 @@ from kubectl_bluetooth.shared.objects import GROUP
 
 from ..cluster import OWN, REQUESTS
 from ..invitation_exchange import label_of
-from ..login_check_and_headers import login_of
+from ..middleware import login_of
 from ..pages import CLUSTER, Refusal
 from .common import field, go, named, routes, show, visible
 

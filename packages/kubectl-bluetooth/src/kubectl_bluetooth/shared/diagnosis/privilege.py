@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 from ..finding import Finding
 from ..objects import GROUP, Object
-from .checks_in_order import use_again
+from .checks import use_again
 from .cluster import Cluster, annotations_of
 from .mount_collisions import mounts_udev
 from .programs import Program, has_discovery, source_of

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from ..text import readable
 from .cluster import Cluster, as_attribute
+from .predictions import controller_of, wants
 from .programs import Program, programs
-from .programs_with_room import controller_of, wants
 
 
 def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:

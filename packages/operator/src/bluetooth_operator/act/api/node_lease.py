@@ -44,7 +44,7 @@ from ... import names
 from ...kinds.json_conversion import RawObject
 from ...kinds.lease import GONE_AFTER, lease_manifest, parse_lease
 from ...kinds.metadata import Version, parse_metadata, version_precondition
-from .leader_and_node_timeout import Leadership
+from .leadership import Leadership
 
 _log = logging.getLogger(__name__)
 

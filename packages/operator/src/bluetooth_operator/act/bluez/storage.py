@@ -24,7 +24,7 @@ from ...bonds.restore_at_start import write_bonds
 from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import BondKey
 from ...plan.storage.bonds_removed_by_others import FORGET_LOADS_AFTER
-from ...plan.storage.ledger_and_receipts import DesiredStorage
+from ...plan.storage.records import DesiredStorage
 from ...settings import files as settings
 from ...world import BondLoads, Privacy
 

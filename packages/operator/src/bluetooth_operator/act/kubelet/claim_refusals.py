@@ -9,7 +9,7 @@ from ... import names
 from ...claims.hidraw import conflict, gets_hidraw
 from ...claims.input_classes import input_classes
 from ...claims.parameters import Parameters
-from ...claims.players_and_admin_access import parameters_of
+from ...claims.players import parameters_of
 from ...kinds.reasons import Reason
 from ...plan.claims.eviction_after_device_change import HOW_TO_RESTART
 from ...plan.claims.input_ready import relay_error, sends_nothing

@@ -20,16 +20,16 @@ from uinputrelay import NodeState, ReservedNumber
 
 from ... import names
 from ...claims.by_request_folders import folder_of, numbered_folder_of
-from ...claims.device_files_and_udev import delivery, joysticks
+from ...claims.delivery import delivery, joysticks
 from ...claims.hidraw import gets_hidraw, hidden_twins
 from ...claims.parameters import PAIRED, RUMBLE, Parameters
-from ...claims.players_and_admin_access import in_order, parameters_of, place_of, players
+from ...claims.players import in_order, parameters_of, place_of, players
 from ...claims.prepared import discovery_record, place_record, record
 from ...claims.sdl_variable import sdl_order
 from ...claims.udev_order import is_listed_in_order, numbers_of
 from ...claims.unmet_parameters import unmet
 from ...kinds.reasons import Reason
-from ...plan.claims.which_controller_pods_get import connected_first, preferred
+from ...plan.claims.slice_order import connected_first, preferred
 from ...plan.controllers.descriptions import input_kind_of
 from ...world import World
 from .claim_refusals import address_of, refuse_unusable

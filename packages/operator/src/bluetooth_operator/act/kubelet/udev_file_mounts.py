@@ -16,7 +16,7 @@ from tempfile import NamedTemporaryFile
 from draplugin import Mount, Prepared
 
 from ... import names
-from ...claims.device_files_and_udev import Delivery
+from ...claims.delivery import Delivery
 from ...claims.user_namespace import for_user_namespace
 
 _READ_ONLY = ("ro", "nosuid", "nodev", "noexec", "bind")

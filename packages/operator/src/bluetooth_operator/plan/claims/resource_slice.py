@@ -26,8 +26,8 @@ from ..controllers.descriptions import classes_of, description_of, input_kind_of
 from ..controllers.snapshots import snapshots_of
 from ..controllers.trust import is_untrusted
 from ..controllers.unpairing import is_being_unpaired
+from .slice_order import preferred
 from .taints import taints_of
-from .which_controller_pods_get import preferred
 
 # The names of the service bits 16 to 23 in the class of device. They are published as attributes.
 _SERVICES = (

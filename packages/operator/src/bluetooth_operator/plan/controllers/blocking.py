@@ -16,7 +16,7 @@ from bluezclient import Address, Device
 
 from ...names import HID_OVER_GATT
 from ...world import World
-from ..keys.own_and_foreign_bonds import foreign_bonds
+from ..keys.ownership import foreign_bonds
 from .controller import Controller, controllers
 from .trust import is_untrusted
 

@@ -10,7 +10,7 @@ from ...world import World
 from .battery import last_battery
 from .cable import usb_cable_message
 from .controller import Controller, is_on_cable
-from .idle_timeout_and_disconnect import is_paused, last_switch_off
+from .switching_off import is_paused, last_switch_off
 
 _MESSAGES = {
     Reason.CONNECTED: "The device is connected.",

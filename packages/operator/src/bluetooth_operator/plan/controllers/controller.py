@@ -14,7 +14,7 @@ from ...kinds.bond_secret import StoredBond
 from ...kinds.conditions import rfc3339
 from ...kinds.reasons import Reason
 from ...world import World, derived
-from ..keys.own_and_foreign_bonds import owned_bonds
+from ..keys.ownership import owned_bonds
 
 
 @dataclass(frozen=True, slots=True)

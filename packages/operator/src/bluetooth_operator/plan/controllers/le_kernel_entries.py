@@ -21,8 +21,8 @@ from ...settings.defaults import Timing, resolves_addresses
 from ...world import World
 from ..keys.host_bonds import host_bonds
 from .controller import controllers
-from .idle_timeout_and_disconnect import is_paused
 from .le_connection_interval import is_gamepad, timing_of
+from .switching_off import is_paused
 from .trust import is_untrusted
 from .unpairing import is_being_unpaired
 

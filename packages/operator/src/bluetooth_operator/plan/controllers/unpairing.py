@@ -9,7 +9,7 @@ from bluezclient import Address
 from ...kinds.peripheral import Peripheral
 from ...world import World
 from ..actions import Action, Disconnect, FinishUnpairing, ObservedVersions, SetTrusted, Unpair
-from ..keys.which_key_wins import BondState, bond_states
+from ..keys.bond_states import BondState, bond_states
 from .controller import Controller
 
 

@@ -1,4 +1,4 @@
-"""Protects the identity key of each radio with the rules that `which_key_wins` applies to bonds.
+"""Protects the identity key of each radio with the rules that `bond_states` applies to bonds.
 
 With `spec.privacy`, LE devices recognise the radio only by this key, so losing it means pairing
 them all again. The key is handled as a bond of the radio with the device address zero, and the
@@ -17,7 +17,7 @@ from ...kinds.bond_secret import IDENTITY_FILE, StoredBond
 from ...kinds.ledger import Digests, StoredPairing, digests, receipt
 from ...world import World, derived
 from ..actions import HoldBond, ObservedVersions, SaveBond
-from .which_key_wins import BondState, KeyFacts, held_receipts, judge
+from .bond_states import BondState, KeyFacts, held_receipts, judge
 
 # In these states the node may overwrite its own key with the key in the Secret.
 _REPLACEABLE = (BondState.SUPERSEDED, BondState.REVOKED, BondState.HELD)

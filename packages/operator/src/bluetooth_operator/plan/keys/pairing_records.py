@@ -7,7 +7,7 @@ the gamepad and its Secret contains another, and the keys do not show which is n
 So just before each pairing, the operator writes a `PairingRecord` into its ledger. The record names
 the request and the device, and lists digests of the keys that the radio had at that moment. If the
 gamepad now has a key that is not in that list, the recorded pairing has made it.
-`plan.keys.which_key_wins` then decides whether that key replaces the key in the Secret.
+`plan.keys.bond_states` then decides whether that key replaces the key in the Secret.
 """
 
 from __future__ import annotations

@@ -30,7 +30,7 @@ from .duplicate_addresses import (
     switch_off_duplicates,
 )
 from .not_ready_reasons import radio_problem, removal_problem, unused_reason
-from .power_pairable_and_name import radio_settings
+from .radio_settings import radio_settings
 
 # The maximum number of addresses in one message.
 MAX_LISTED = 8

@@ -15,9 +15,9 @@ from bluezclient import Address, Device, DeviceDescription
 from ...kinds.conditions import Condition, condition, rfc3339
 from ...kinds.reasons import Reason
 from ...world import World
+from ..keys.bond_states import BondState, bond_states
 from ..keys.host_bonds import host_bonds
-from ..keys.own_and_foreign_bonds import foreign_bonds
-from ..keys.which_key_wins import BondState, bond_states
+from ..keys.ownership import foreign_bonds
 
 MAX_LISTED = 8  # devices in one message
 

@@ -13,9 +13,9 @@ from ...kinds.ledger import digests
 from ...world import World, derived
 from ..actions import LoadBonds, SetPowered
 from ..controllers.devices_delaying_restart import devices_in_use
+from ..keys.bond_states import BondState, bond_states
 from ..keys.pairing_records import is_pairing
 from ..keys.privacy import awaits_privacy, privacy_problem
-from ..keys.which_key_wins import BondState, bond_states
 from .bonds_removed_by_others import to_reload
 
 

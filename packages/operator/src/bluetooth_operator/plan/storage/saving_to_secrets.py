@@ -19,8 +19,8 @@ from ...world import World
 from ..actions import ObservedVersions, Precondition, SaveBond, secret_target
 from ..controllers.controller import Controller, controllers
 from ..controllers.snapshots import snapshots_of
+from ..keys.bond_states import BondState, bond_states, has_receipt
 from ..keys.pairing_records import pairing_record_of
-from ..keys.which_key_wins import BondState, bond_states, has_receipt
 
 
 def secrets(world: World) -> Iterator[SaveBond]:

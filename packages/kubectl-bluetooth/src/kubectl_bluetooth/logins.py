@@ -11,8 +11,8 @@ from typing import NamedTuple
 from .kubectl import Kubectl, Object
 from .page.address import address, fingerprint, found
 from .problem import OK, Problem
-from .shared import login_secret_and_expiry
-from .shared.login_secret_and_expiry import NAMESPACE
+from .shared import login_secret
+from .shared.login_secret import NAMESPACE
 from .shared.text import folded, readable
 from .terminal import NARROW, Terminal
 
@@ -35,17 +35,15 @@ class Login(NamedTuple):
     @classmethod
     def parse(cls, item: Object, now: datetime) -> Login:
         """Return the login that a Secret stores, with its state at the time `now`."""
-        state = (
-            "expired" if login_secret_and_expiry.has_expired(item, now.timestamp()) else "invited"
-        )
-        if not login_secret_and_expiry.is_readable(item):
+        state = "expired" if login_secret.has_expired(item, now.timestamp()) else "invited"
+        if not login_secret.is_readable(item):
             state = "needs a later plugin"
-        elif login_secret_and_expiry.SESSION in item.get("data", {}):
+        elif login_secret.SESSION in item.get("data", {}):
             state = "logged in"
         metadata = item["metadata"]
         return cls(
             metadata["name"],
-            login_secret_and_expiry.owner(item),
+            login_secret.owner(item),
             state,
             metadata["creationTimestamp"],
         )
@@ -57,7 +55,7 @@ def _in_own_namespace(kubectl: Kubectl) -> Kubectl:
 
 
 def _logins(kubectl: Kubectl) -> list[Login]:
-    items = kubectl.items("secrets", f"--field-selector=type={login_secret_and_expiry.TYPE}")
+    items = kubectl.items("secrets", f"--field-selector=type={login_secret.TYPE}")
     return [Login.parse(item, datetime.now(UTC)) for item in items]
 
 
@@ -90,7 +88,7 @@ def invite(
             " of its own."
         )
     code = secrets.token_urlsafe(16)
-    kubectl.create(login_secret_and_expiry.invitation(name, code))
+    kubectl.create(login_secret.invitation(name, code))
     link = f"{parts['origin']}/login#{code}"
     if not link_only:
         # The block characters stand for the light squares of the QR code, so the colours are fixed

@@ -14,9 +14,9 @@ from bluetooth_operator.plan.actions import (
     Unpair,
 )
 from bluetooth_operator.plan.plan import Plan, plan
-from bluetooth_operator.plan.storage.ledger_and_receipts import receipts, storage
-from bluetooth_operator.plan.storage.load_hold_remove_keys import key_actions
+from bluetooth_operator.plan.storage.key_actions import key_actions
 from bluetooth_operator.plan.storage.radio_readiness import RadioState, radio_states
+from bluetooth_operator.plan.storage.records import receipts, storage
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluetooth_operator.world import Privacy
 

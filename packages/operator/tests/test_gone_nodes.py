@@ -2,7 +2,7 @@
 
 import pytest
 from bluetooth_operator.plan.actions import FinishUnpairing, IfAbandoned
-from bluetooth_operator.plan.objects_of_gone_nodes import leader
+from bluetooth_operator.plan.gone_nodes import leader
 from bluetooth_operator.world import Uninstall
 
 from .bond_worlds import OTHER_RADIO

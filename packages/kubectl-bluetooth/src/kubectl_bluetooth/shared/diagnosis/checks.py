@@ -18,7 +18,7 @@ from ..text import readable
 from ..workloads import OWN_CLAIM
 from . import mount_collisions, waiting
 from .annotation_mistakes import misplaced, mistakes
-from .better_controller_available import better_controller
+from .better_controller import better_controller
 from .cluster import (
     CONTAINER_ANNOTATION,
     Cluster,

@@ -13,10 +13,10 @@ from dataclasses import dataclass, replace
 from ...kinds.ledger import BondKey, Ledger, digests, receipt
 from ...world import World
 from ..controllers.trust import is_untrusted
+from ..keys.bond_states import BondState, bond_states, held_receipts
 from ..keys.identity_keys import identity_receipts, ledger_entries
-from ..keys.own_and_foreign_bonds import owned_bonds
+from ..keys.ownership import owned_bonds
 from ..keys.pairing_records import loaded_keys, local_keys, open_requests, pairing_record_of
-from ..keys.which_key_wins import BondState, bond_states, held_receipts
 
 
 @dataclass(frozen=True, slots=True)

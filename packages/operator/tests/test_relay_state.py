@@ -9,12 +9,12 @@ import pytest
 from bluetooth_operator.claims.inputs_filter import event_types
 from bluetooth_operator.claims.parameters import AxisFilter, Parameters
 from bluetooth_operator.plan.actions import UpdateClaimNodes
-from bluetooth_operator.plan.claims import relay_and_node_sharing
+from bluetooth_operator.plan.claims import relay_state
 from bluetooth_operator.plan.claims.eviction_after_device_change import (
     claims_to_update,
     reason_to_evict,
 )
-from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
+from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
@@ -52,7 +52,7 @@ def test_an_input_node_delivers_the_union_of_what_claims_receive(
         build.claim(f"c{n}", parameters, [node]) for n, parameters in enumerate(claims)
     )
     world = build.world(device=build.pad(), relay=build.observed(node), prepared=prepared)
-    ((peripheral),) = relay_and_node_sharing.desired_state(world).peripherals
+    ((peripheral),) = relay_state.desired_state(world).peripherals
     assert [node.types for node in peripheral.nodes] == [types]
 
 
@@ -69,7 +69,7 @@ def test_an_axis_gets_the_largest_fuzz_and_the_largest_flat_of_all_claims(build:
     second = Parameters(None, {"ABS_RX": AxisFilter(2, 8)})
     prepared = (build.claim("c1", first), build.claim("c2", second))
     world = build.world(device=build.pad(), prepared=prepared)
-    (peripheral,) = relay_and_node_sharing.desired_state(world).peripherals
+    (peripheral,) = relay_state.desired_state(world).peripherals
     assert dict(peripheral.axes) == {0: Axis(1, 1), 3: Axis(4, 8)}
 
 
@@ -80,18 +80,18 @@ def test_only_pods_receive_the_events_unless_the_peripheral_is_shared_with_the_n
     for spec, exclusive in (({}, True), ({"sharedWithNode": True}, False)):
         peripheral = build.peripheral_object(**spec)
         cluster = build.cluster(peripherals=[peripheral], bonds=bonds)
-        (desired,) = relay_and_node_sharing.desired_state(
+        (desired,) = relay_state.desired_state(
             build.world(device=device, cluster=cluster)
         ).peripherals
         assert desired.exclusive is exclusive
-    (unknown,) = relay_and_node_sharing.desired_state(build.world(device=device)).peripherals
+    (unknown,) = relay_state.desired_state(build.world(device=device)).peripherals
     assert unknown.exclusive
 
 
 def test_the_device_numbers_of_prepared_claims_are_reserved(build: Any) -> None:
     given = build.mirror(number=7)
     world = build.world(device=build.pad(), prepared=(build.claim(nodes=[given]),))
-    assert relay_and_node_sharing.desired_state(world).reserved == (
+    assert relay_state.desired_state(world).reserved == (
         ReservedNumber(13, 71, "A0:AB:51:33:B7:12", build.pad_node.fingerprint),
     )
 
@@ -99,7 +99,7 @@ def test_the_device_numbers_of_prepared_claims_are_reserved(build: Any) -> None:
 def test_stored_input_nodes_are_desired_before_the_device_connects(build: Any) -> None:
     stored = build.stored(build.pad_node, build.remote_node)
     world = build.world(relay=None, cluster=build.cluster(bonds=[stored]))
-    (peripheral,) = relay_and_node_sharing.desired_state(world).peripherals
+    (peripheral,) = relay_state.desired_state(world).peripherals
     assert [node.snapshot for node in peripheral.nodes] == [build.pad_node, build.remote_node]
     assert peripheral.adapter == "04:4A:69:66:92:27"
 
@@ -113,7 +113,7 @@ def test_new_input_nodes_are_added_to_the_stored_ones_and_equal_ones_are_counted
         relay=build.observed(*nodes),
         cluster=build.cluster(bonds=[build.stored(build.pad_node)]),
     )
-    (peripheral,) = relay_and_node_sharing.desired_state(world).peripherals
+    (peripheral,) = relay_state.desired_state(world).peripherals
     desired = [node.snapshot for node in peripheral.nodes]
     assert desired == [build.pad_node, build.pad_node, build.remote_node]
 
@@ -142,10 +142,10 @@ def test_a_controller_that_returns_as_something_else_gets_new_nodes(build: Any) 
     # The Secret gets the new node only. The relay keeps the old one until that is written.
     (save,) = secrets(world)
     assert save.bond.snapshots == (newer,)
-    (peripheral,) = relay_and_node_sharing.desired_state(world).peripherals
+    (peripheral,) = relay_state.desired_state(world).peripherals
     assert peripheral.nodes == (DesiredNode(newer, None), DesiredNode(build.pad_node))
     written = replace(world, cluster=build.cluster(bonds=[save.bond]))
-    (peripheral,) = relay_and_node_sharing.desired_state(written).peripherals
+    (peripheral,) = relay_state.desired_state(written).peripherals
     assert peripheral.nodes == (DesiredNode(newer, None),)
     # The pod that has the old node is evicted, and the next one gets the new node.
     pad, _ = devices(world)
@@ -173,7 +173,7 @@ def test_a_controller_gets_a_wake_press_after_a_sleep_of_ten_seconds(
 ) -> None:
     device = build.pad(connected=reason is None)
     world = build.world(device=device, reason=reason, since=build.now - ago)
-    (peripheral,) = relay_and_node_sharing.desired_state(world).peripherals
+    (peripheral,) = relay_state.desired_state(world).peripherals
     assert peripheral.awake is awake
     is_due_later = reason is Reason.ASLEEP and awake is None
     assert plan(world).next_deadline == (build.now + 1 if is_due_later else None)

@@ -19,8 +19,8 @@ from ...world import World
 from ..controllers.cable import may_use_cable
 from ..controllers.controller import Controller, controllers
 from ..controllers.descriptions import description_of, input_kind_of
-from ..controllers.idle_timeout_and_disconnect import idle_timeout
 from ..controllers.snapshots import snapshots_of
+from ..controllers.switching_off import idle_timeout
 from ..controllers.wake_press import gets_wake_press, is_awake
 from .device_limit import relayed_devices
 

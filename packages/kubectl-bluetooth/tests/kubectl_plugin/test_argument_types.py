@@ -3,7 +3,7 @@
 import argparse
 
 import pytest
-from kubectl_bluetooth import __main__, durations_and_addresses, printed_commands, problem
+from kubectl_bluetooth import __main__, argument_types, printed_commands, problem
 from kubectl_bluetooth.devices.lookup import matching
 from kubectl_bluetooth.keys import backup, importing
 from kubectl_bluetooth.shared.objects import Peripheral
@@ -62,17 +62,15 @@ def test_a_workload_is_named_as_in_kubectl(words, exists, call, devices):
     [("0", 0), ("90", 90), ("180s", 180), ("5m", 300), ("1m30s", 90), ("1.5m", 90), ("2h", 7200), ("3 min", 180), ("500ms", 1)],
 )  # fmt: skip
 def test_durations(text, seconds):
-    assert durations_and_addresses.duration(text) == seconds
+    assert argument_types.duration(text) == seconds
 
 
 @pytest.mark.parametrize("text", [PAD.lower(), "a0-ab-51-33-b7-12", "A0AB5133B712", "dev_A0_AB_51_33_B7_12", f" {PAD} "])  # fmt: skip
 def test_addresses(text):
-    assert durations_and_addresses.address(text) == PAD
+    assert argument_types.address(text) == PAD
 
 
-@pytest.mark.parametrize(
-    "reader", [durations_and_addresses.duration, durations_and_addresses.address]
-)
+@pytest.mark.parametrize("reader", [argument_types.duration, argument_types.address])
 @pytest.mark.parametrize("text", ["soon", "-5", "5d", "1m30", "\u0663", PAD[:-1], f"{PAD}:00"])
 def test_other_texts_are_refused_with_an_example(reader, text):
     with pytest.raises(argparse.ArgumentTypeError, match="such as"):

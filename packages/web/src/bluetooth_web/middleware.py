@@ -14,7 +14,7 @@ from aiohttp.typedefs import Handler
 from draplugin.kube import ApiError, Forbidden, Invalid, NotFound, Object
 
 from . import invitation_exchange
-from .csrf_and_https_redirect import check_origin, encrypted_address
+from .origins import check_origin, encrypted_address
 from .pages import CLUSTER, Refusal, page
 from .rate_limits import ATTEMPTS, WRITES
 
@@ -34,7 +34,8 @@ HEADERS = {
     "Referrer-Policy": "same-origin",
     "Cache-Control": "no-store",
 }
-_log = logging.getLogger(__name__)
+# Users filter their logs by this name, which the module had in 0.4.0.
+_log = logging.getLogger("bluetooth_web.login_check_and_headers")
 
 
 def _session(request: web.Request) -> str:

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.by_request_folders import folder_of
-from bluetooth_operator.claims.players_and_admin_access import parameters_of
+from bluetooth_operator.claims.players import parameters_of
 from bluetooth_operator.claims.prepared import prepared_controllers
-from bluetooth_operator.plan.claims.relay_and_node_sharing import desired_state
+from bluetooth_operator.plan.claims.relay_state import desired_state
 from draplugin import Allocation, ClaimRef, PreparedClaim, Refused
 from draplugin.api import ResourceClaim, codec
 from draplugin.driver.cdi import Store

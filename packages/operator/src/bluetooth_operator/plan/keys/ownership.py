@@ -15,9 +15,9 @@ from bluezclient import Address, Device
 from ...kinds.ledger import BondKey
 from ...kinds.pairing_request import PairingRequest
 from ...world import World, derived
+from .bond_states import BondState, bond_states
 from .host_bonds import host_bonds
 from .pairing_records import candidate, loaded_keys, pairing_record_of
-from .which_key_wins import BondState, bond_states
 
 
 @derived

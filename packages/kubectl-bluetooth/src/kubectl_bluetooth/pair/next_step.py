@@ -11,8 +11,8 @@ from ..devices.lookup import find
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED
 from ..shared.diagnosis.cluster import Cluster, Controller
+from ..shared.diagnosis.predictions import can_restart, controller_of, wants, with_room_for
 from ..shared.diagnosis.programs import Program, allocated_to, program_of, programs
-from ..shared.diagnosis.programs_with_room import can_restart, controller_of, wants, with_room_for
 from ..shared.diagnosis.selection import Selection
 from ..shared.objects import Peripheral
 from ..terminal import Terminal

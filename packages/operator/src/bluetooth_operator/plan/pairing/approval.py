@@ -12,7 +12,7 @@ from bluezclient import Address
 from ...kinds.pairing_request import PairingRequest
 from ...kinds.reasons import Reason
 from ...world import World
-from ..keys.own_and_foreign_bonds import is_first_to_approve, paired_device
+from ..keys.ownership import is_first_to_approve, paired_device
 from ..keys.privacy import awaits_privacy, records
 from ..storage.radio_readiness import RadioState, radio_states
 

@@ -8,8 +8,8 @@ from aiohttp import web
 from draplugin.kube import SECRETS
 
 from .. import invitation_exchange
-from ..csrf_and_https_redirect import is_encrypted
-from ..login_check_and_headers import COOKIE, PLAIN_COOKIE, login_of
+from ..middleware import COOKIE, PLAIN_COOKIE, login_of
+from ..origins import is_encrypted
 from ..pages import CLUSTER, Refusal, page
 from .common import field, go, routes, show
 

@@ -12,9 +12,9 @@ from ..problem import OK, UNFINISHED, Problem
 from ..shared.objects import ADAPTERS, PERIPHERALS
 from ..terminal import Terminal
 from . import stored
+from .namespace import operator_namespace
 from .restore_plan import Step
 from .stored import Objects
-from .which_namespace import operator_namespace
 
 _KINDS = {"Adapter": ADAPTERS, "Peripheral": PERIPHERALS, "Secret": "secrets"}
 

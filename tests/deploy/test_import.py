@@ -54,7 +54,7 @@ CHANGES = {
     ids=itertools.count(),
 )
 def test_the_plugin_skips_exactly_the_bonds_that_the_operator_would_refuse(info, device):
-    content = bluez_info.modernised(info.encode())
+    content = bluez_info.in_current_spelling(info.encode())
     try:
         defect = bluez_info.defect(bluez_info.parse(content), device)
     except ValueError as error:

@@ -26,7 +26,7 @@ from bluetooth_operator.plan.controllers.trust import is_untrusted
 from bluetooth_operator.plan.gone_nodes import leader
 from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.plan.storage.key_actions import key_actions
-from bluetooth_operator.plan.storage.records import storage
+from bluetooth_operator.plan.storage.records import desired_storage
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluezclient import BluezError
 
@@ -92,7 +92,7 @@ def test_a_malformed_peripheral_does_not_lift_the_block_of_the_secret(build):
 
 @each_block
 def test_the_ledger_records_a_block_of_either_object(build, trusted, is_marked, is_blocked):
-    ledger = storage(stored_world(build, trusted, is_marked)).ledger
+    ledger = desired_storage(stored_world(build, trusted, is_marked)).ledger
     assert ledger.stored[KEY].is_blocked is (is_blocked or is_marked)
 
 

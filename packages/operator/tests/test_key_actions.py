@@ -16,7 +16,7 @@ from bluetooth_operator.plan.actions import (
 from bluetooth_operator.plan.plan import Plan, plan
 from bluetooth_operator.plan.storage.key_actions import key_actions
 from bluetooth_operator.plan.storage.radio_readiness import RadioState, radio_states
-from bluetooth_operator.plan.storage.records import receipts, storage
+from bluetooth_operator.plan.storage.records import desired_storage, receipts
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluetooth_operator.world import Privacy
 
@@ -136,7 +136,7 @@ STORAGE = {
 @pytest.mark.parametrize(("facts", "change", "expected"), STORAGE.values(), ids=STORAGE)
 def test_what_a_node_keeps_of_a_bond(build, facts, change, expected):
     world = world_with(build, **facts)
-    kept = storage(change(world) if change else world)
+    kept = desired_storage(change(world) if change else world)
     shared = kept.ledger.stored.get(KEY)
     assert (
         KEY not in kept.removed,

@@ -14,7 +14,7 @@ from bluetooth_operator.plan.actions import HoldBond, WriteStatus
 from bluetooth_operator.plan.pairing.phases import step
 from bluetooth_operator.plan.pairing.window import DesiredWindow
 from bluetooth_operator.plan.storage.key_actions import key_actions
-from bluetooth_operator.plan.storage.records import storage
+from bluetooth_operator.plan.storage.records import desired_storage
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from draplugin.kube import Conflict
 
@@ -41,7 +41,7 @@ def test_a_held_key_keeps_the_namespace_that_has_paired_it(build, ledger, facts,
 
 def test_the_ledger_records_the_namespace_of_the_secret(build):
     world = world_with(build, secret={"files": ON_DISK} | THEIRS, peripheral=RADIO)
-    assert storage(world).ledger.stored[KEY].namespace == "theirs"
+    assert desired_storage(world).ledger.stored[KEY].namespace == "theirs"
 
 
 def test_a_deleted_secret_is_written_again_with_its_namespace(build):

@@ -12,7 +12,7 @@ from kubectl_bluetooth.shared.diagnosis import waiting
 from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, devices_of
 from kubectl_bluetooth.shared.diagnosis.programs import PodClaim, Program
 from kubectl_bluetooth.shared.diagnosis.selection import Selection
-from kubectl_bluetooth.shared.diagnosis.shortage import unmatched
+from kubectl_bluetooth.shared.diagnosis.shortage import find_unmatched_request
 from kubectl_bluetooth.workloads import mount_removal, preflight
 from kubectl_bluetooth.workloads.selection_change import comparison
 from kubectl_bluetooth.workloads.template import Requirements, template
@@ -90,8 +90,8 @@ WISHES += [Requirements([(controller("Ben"), by_name)]) for by_name in (True, Fa
 @pytest.mark.parametrize(("reason", "verb"), [("blocked", "unblock"), ("unpairing", "pair")])
 def test_no_claim_of_use_gets_an_unavailable_controller(wish, reason, verb):
     devices = devices_of(template(GAME, wish))
-    assert unmatched(cluster_with(PAD), devices) is None
-    found = unmatched(cluster_with(PAD | {"unavailable": reason}), devices)
+    assert find_unmatched_request(cluster_with(PAD), devices) is None
+    found = find_unmatched_request(cluster_with(PAD | {"unavailable": reason}), devices)
     assert found.command.startswith(f"kubectl bluetooth {verb}")
 
 

@@ -385,7 +385,7 @@ class _Estimator:
             return standard(self, node, target, args)
         return _Price(ONE)
 
-    def known(self, arg: _Arg) -> Range:
+    def size_range(self, arg: _Arg) -> Range:
         """Return the size range of an argument from its expression or declaration, or unbounded."""
         return arg.size or size_of(arg.path) or UNKNOWN
 
@@ -530,8 +530,8 @@ _STANDARD: dict[str, Callable[..., _Price]] = {
 def _find(estimator: _Estimator, target: _Arg | None, args: list[_Arg], _: str) -> _Price | None:
     if target is None:
         return None
-    text = estimator.known(target)
-    cost = _pattern(text, estimator.known(args[0]))
+    text = estimator.size_range(target)
+    cost = _pattern(text, estimator.size_range(args[0]))
     return _Price(cost, Range(0, text.most))
 
 
@@ -540,14 +540,14 @@ def _search(
 ) -> _Price | None:
     if target is None:
         return None
-    length = estimator.known(target)
+    length = estimator.size_range(target)
     item = estimator.items(target)
     if item is None:
         # The target is a string or, for includes(), a value that may turn out to be a list.
         return _Price(length.times(ONE) if includes else _scan(length))
     per_item = ONE
     if item.type.kind in _TEXTS:
-        per_item = per_item.plus(_scan(estimator.known(item)))
+        per_item = per_item.plus(_scan(estimator.size_range(item)))
     return _Price(length.times(per_item))
 
 
@@ -562,25 +562,25 @@ def _scanned_target(
 ) -> _Price | None:
     if target is None:
         return None
-    found = estimator.known(target)
+    found = estimator.size_range(target)
     return _Price(_scan(found), found)
 
 
 def _scanned_argument(
     estimator: _Estimator, _: _Arg | None, args: list[_Arg], __: str
 ) -> _Price | None:
-    return _Price(_scan(estimator.known(args[0]))) if args else None
+    return _Price(_scan(estimator.size_range(args[0]))) if args else None
 
 
 def _url(estimator: _Estimator, _: _Arg | None, args: list[_Arg], __: str) -> _Price | None:
-    found = estimator.known(args[0])
+    found = estimator.size_range(args[0])
     return _Price(_scan(found), found)
 
 
 def _replace(estimator: _Estimator, target: _Arg | None, args: list[_Arg], _: str) -> _Price | None:
     if target is None:
         return None
-    text, old, new = (estimator.known(arg) for arg in (target, args[0], args[1]))
+    text, old, new = (estimator.size_range(arg) for arg in (target, args[0], args[1]))
     count_least, kept_least = _replaced_least(text, old, new)
     count_most, kept_most = _replaced_most(text, old, new)
     result = Range(count_least, count_most).times(new).plus(Range(kept_least, kept_most))
@@ -610,7 +610,7 @@ def _ceil(a: int, b: int) -> int:
 def _split(estimator: _Estimator, target: _Arg | None, args: list[_Arg], _: str) -> _Price | None:
     if target is None:
         return None
-    text = estimator.known(target)
+    text = estimator.size_range(target)
     most = text.most
     if len(args) > 1 and isinstance(args[1].node, Literal) and isinstance(args[1].node.value, int):
         most = args[1].node.value & MAX
@@ -620,17 +620,17 @@ def _split(estimator: _Estimator, target: _Arg | None, args: list[_Arg], _: str)
 def _join(estimator: _Estimator, target: _Arg | None, args: list[_Arg], _: str) -> _Price | None:
     if target is None:
         return None
-    length = estimator.known(target)
+    length = estimator.size_range(target)
     item = estimator.items(target)
-    found = length.times(estimator.known(item)) if item is not None else ZERO
+    found = length.times(estimator.size_range(item)) if item is not None else ZERO
     if args:
         between = Range(max(length.least - 1, 0), max(length.most - 1, 0))
-        found = found.plus(estimator.known(args[0]).times(between))
+        found = found.plus(estimator.size_range(args[0]).times(between))
     return _Price(_scan(found), found)
 
 
 def _canonical(estimator: _Estimator, _: _Arg | None, args: list[_Arg], __: str) -> _Price | None:
-    return _Price(_scan(estimator.known(args[0]), 2 * PER_CHARACTER))
+    return _Price(_scan(estimator.size_range(args[0]), 2 * PER_CHARACTER))
 
 
 _BYTES = Range(4, 16)
@@ -641,7 +641,7 @@ def _contains_ip(
 ) -> _Price | None:
     cost = _scan(_BYTES.plus(_BYTES))
     if overload == "containsIP ... string":
-        cost = cost.plus(_scan(estimator.known(args[0])))
+        cost = cost.plus(_scan(estimator.size_range(args[0])))
     return _Price(cost)
 
 
@@ -650,12 +650,12 @@ def _contains_cidr(
 ) -> _Price | None:
     cost = _scan(_BYTES.plus(_BYTES)).plus(_scan(_BYTES)).plus(ONE)
     if overload == "containsCIDR ... string":
-        cost = cost.plus(_scan(estimator.known(args[0])))
+        cost = cost.plus(_scan(estimator.size_range(args[0])))
     return _Price(cost)
 
 
 def _validate(estimator: _Estimator, _: _Arg | None, args: list[_Arg], __: str) -> _Price | None:
-    text = _scan(estimator.known(args[0]))
+    text = _scan(estimator.size_range(args[0]))
     return _Price(text.scaled(_NAME_PATTERN * PER_PATTERN_CHARACTER))
 
 
@@ -726,7 +726,7 @@ def _number(arg: _Arg, default: int) -> int:
 def _slice(estimator: _Estimator, target: _Arg | None, args: list[_Arg]) -> _Price | None:
     assert target is not None
     start = _number(args[0], 0)
-    end = _number(args[1], estimator.known(target).most)
+    end = _number(args[1], estimator.size_range(target).most)
     return _new_list(1, fixed(end - start & MAX))
 
 
@@ -736,20 +736,20 @@ def _range(_: _Estimator, __: _Arg | None, args: list[_Arg]) -> _Price | None:
 
 def _reverse(estimator: _Estimator, target: _Arg | None, _: list[_Arg]) -> _Price | None:
     assert target is not None
-    return _new_list(1, estimator.known(target))
+    return _new_list(1, estimator.size_range(target))
 
 
 def _flatten(estimator: _Estimator, target: _Arg | None, args: list[_Arg]) -> _Price | None:
     assert target is not None
     depth = _number(args[0], MAX) if args else 1
-    return _new_list(float(depth), estimator.known(target))
+    return _new_list(float(depth), estimator.size_range(target))
 
 
 def _squared(factor: float) -> Callable[..., _Price | None]:
     def price(estimator: _Estimator, target: _Arg | None, args: Sequence[_Arg]) -> _Price | None:
         keys = args[0] if args else target
         assert keys is not None
-        found = estimator.known(keys)
+        found = estimator.size_range(keys)
         return _new_list(factor, found.times(found))
 
     return price
@@ -757,7 +757,7 @@ def _squared(factor: float) -> Callable[..., _Price | None]:
 
 def _sets(factor: int) -> Callable[..., _Price | None]:
     def price(estimator: _Estimator, _: _Arg | None, args: Sequence[_Arg]) -> _Price | None:
-        product = estimator.known(args[0]).times(estimator.known(args[1]))
+        product = estimator.size_range(args[0]).times(estimator.size_range(args[1]))
         return _Price(product.scaled(factor).plus(ONE))
 
     return price

@@ -16,7 +16,7 @@ from ..shared.diagnosis.cluster import Cluster, Workload, key_of
 from ..shared.diagnosis.predictions import can_restart, controller_of
 from ..shared.diagnosis.programs import Program, allocated_to, our_claims, program_of, programs
 from ..shared.diagnosis.selection import Selection
-from ..shared.diagnosis.shortage import unmatched
+from ..shared.diagnosis.shortage import find_unmatched_request
 from ..shared.objects import Peripheral
 from ..terminal import Terminal
 from ..workloads import rollout
@@ -76,7 +76,9 @@ class Restarts:
         cluster = cluster.with_attribute("unavailable", "gone", self._device.name)
         program = program_of(cluster, workload)
         claims = our_claims(cluster, program.next_pod or {"spec": {}})
-        if not any(unmatched(cluster.all_connected, claim.devices) for claim in claims):
+        if not any(
+            find_unmatched_request(cluster.all_connected, claim.devices) for claim in claims
+        ):
             return rollout.follow(self._kubectl, self._terminal, workload, is_new, _TIMEOUT)
         self._terminal.say(f"{workload} waits until a controller that suits it is paired.")
         if program.templates:

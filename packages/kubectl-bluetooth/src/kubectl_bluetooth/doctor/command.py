@@ -19,7 +19,7 @@ from ..terminal import Terminal
 from ..terminal.output import write
 from . import devices, leftover_device_files
 from .cluster import checks, kubernetes, run_check, who_may_read_keys
-from .keys_in_other_namespaces import left_keys
+from .keys_in_other_namespaces import find_keys_elsewhere
 from .nodes import on_node, running_operators
 from .page import findings as of_the_page
 from .summary import summary
@@ -40,7 +40,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     findings = list(kubernetes(kubectl.run("version", "--output=json")))
     pods = running_operators(kubectl)
     served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
-    left, about_keys = left_keys(kubectl.without_namespace())
+    left, about_keys = find_keys_elsewhere(kubectl.without_namespace())
     about_rights = who_may_read_keys(kubectl)
     findings.append(about_rights)
     to_run = checks(served, left, lacks_rbac=about_rights.status == "problem")

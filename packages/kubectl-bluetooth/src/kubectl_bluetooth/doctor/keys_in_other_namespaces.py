@@ -14,7 +14,7 @@ from ..shared.finding import Finding
 _PLACES = r'--output=jsonpath={range .items[*]}{.metadata.namespace} {.metadata.name}{"\n"}{end}'
 
 
-def left_keys(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
+def find_keys_elsewhere(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
     """Find the devices whose keys are stored only in another namespace than the operator's.
 
     Returns the names of their Peripherals, and one finding for each such namespace, with a command

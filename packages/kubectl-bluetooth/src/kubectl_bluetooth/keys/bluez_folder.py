@@ -140,7 +140,7 @@ def _bond(folder: Path) -> Bond:
         raise ValueError("it has no key")
     if sum(map(len, files.values())) > _LARGEST:
         raise ValueError("its files are too large")
-    files["info"] = bluez_info.modernised(files["info"])
+    files["info"] = bluez_info.in_current_spelling(files["info"])
     try:
         info = bluez_info.parse(files["info"])
     except ValueError as error:

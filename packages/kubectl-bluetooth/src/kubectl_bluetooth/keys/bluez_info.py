@@ -62,7 +62,7 @@ def parse(content: bytes) -> Groups:
     return groups
 
 
-def modernised(info: bytes) -> bytes:
+def in_current_spelling(info: bytes) -> bytes:
     """Return BlueZ's file `info` of a bond in the spelling that every operator release loads.
 
     Up to BlueZ 5.61, the key of LE Secure Connections is only in the group SlaveLongTermKey, which

@@ -83,7 +83,7 @@ def objects(workload: Workload, policy: Object, binding: Object) -> list[Object]
     ]
 
 
-def granting(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
+def steps_to_grant(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
     """Yield a description and a function that grant the web page the right to restart a workload.
 
     The function applies a Role and a RoleBinding. Nothing is yielded if the right exists already,
@@ -100,7 +100,7 @@ def granting(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
         yield f"Let the web page restart {workload}", apply
 
 
-def revoking(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
+def steps_to_revoke(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
     """Yield a description and a function that revoke the web page's right to restart a workload.
 
     The function deletes the Role and the RoleBinding. Nothing is yielded if neither exists, or if

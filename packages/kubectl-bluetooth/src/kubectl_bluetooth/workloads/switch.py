@@ -57,7 +57,7 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if replicas and planned.holders:
         stopped[workload] = replicas
     plan = list(_steps(kubectl, terminal, now, program, planned, stopped, options.timeout))
-    _refuse_in_vain(kubectl, [*(now.workloads[other] for other in others), item], plan)
+    _check_scaling(kubectl, [*(now.workloads[other] for other in others), item], plan)
     steps.show(terminal, plan)
     if options.dry_run:
         terminal.say(steps.DRY_RUN)
@@ -137,7 +137,7 @@ def _steps(
         yield f"Start {workload}", partial(scaling.scale, kubectl, workload, replicas or 1)
 
 
-def _refuse_in_vain(kubectl: Kubectl, items: Sequence[Object], plan: Sequence[steps.Step]) -> None:
+def _check_scaling(kubectl: Kubectl, items: Sequence[Object], plan: Sequence[steps.Step]) -> None:
     """Raise an error if a tool would undo the scaling of a workload, or the user may not scale it.
 
     Otherwise one program could be stopped although the other cannot start.

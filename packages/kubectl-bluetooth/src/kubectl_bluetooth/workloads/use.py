@@ -130,7 +130,7 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     workload = Workload.of(item)
     kubectl = kubectl.without_namespace().with_namespace(workload.namespace)
     if options.page_only:
-        return _for_the_page(kubectl, terminal, item, options)
+        return _run_page_only(kubectl, terminal, item, options)
     if options.undo:
         return _undo(kubectl, terminal, item, options.dry_run)
     cluster = _read(kubectl, workload, may_fail=bool(options.output))
@@ -182,7 +182,9 @@ def _goal(
     if options.end_after:
         preflight.refuse_without_taints(kubectl, wanted)
     container = container_of(item, options.container, program.stated_container)
-    wanted["metadata"]["annotations"] = _marks(program, wanted, container["name"], options)
+    wanted["metadata"]["annotations"] = _template_annotations(
+        program, wanted, container["name"], options
+    )
     with_udev = mount_collisions.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
     collisions = mount_collisions.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)
     needs_variable = privilege.needs_variable(now, devices_of(wanted), container)
@@ -192,7 +194,9 @@ def _goal(
     return _Goal(item, wanted, container, by_annotation, collisions, without_hidapi)
 
 
-def _marks(program: Program, wanted: Object, container: str, options: Options) -> Object:
+def _template_annotations(
+    program: Program, wanted: Object, container: str, options: Options
+) -> Object:
     """Return the annotations for the claim template `wanted`: its revision, and its container.
 
     The revision marks it as the template that the workload was given last. The container is
@@ -241,7 +245,7 @@ def _give(
         *_creations(kubectl, now, program, goal.template, options.device_class),
         *_changes(kubectl, terminal, now, item, change, *phrases, of_claims=giving),
     ]
-    plan = [*own_steps, *restart_permission.granting(kubectl, workload)]
+    plan = [*own_steps, *restart_permission.steps_to_grant(kubectl, workload)]
     steps.show(terminal, plan, [*_notes(now, program, goal), *_notes_on_mounts(goal, removed)])
     takes_turns = False
     if own_steps and not options.force:
@@ -463,7 +467,7 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
     phrases = of_mounts, hidapi_variable.description(item, "")
     taking = "take its controllers away"
     plan = [
-        *restart_permission.revoking(kubectl, workload),
+        *restart_permission.steps_to_revoke(kubectl, workload),
         *_changes(kubectl, terminal, cluster, item, change, *phrases, of_claims=taking),
     ]
     for name in (found["metadata"]["name"] for found in program_of(cluster, workload).templates):
@@ -479,7 +483,7 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
     return OK
 
 
-def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: Options) -> int:
+def _run_page_only(kubectl: Kubectl, terminal: Terminal, item: Object, options: Options) -> int:
     """Run `use --page-only`: let the web page restart the workload, or revoke that with --undo."""
     workload = Workload.of(item)
     if not options.undo and workload_patch.BEFORE not in item["metadata"].get("annotations", {}):
@@ -488,7 +492,9 @@ def _for_the_page(kubectl: Kubectl, terminal: Terminal, item: Object, options: O
         problem := restart_permission.obstacle(kubectl, restart_permission.guards(kubectl))
     ):
         raise Problem(problem)
-    change = restart_permission.revoking if options.undo else restart_permission.granting
+    change = (
+        restart_permission.steps_to_revoke if options.undo else restart_permission.steps_to_grant
+    )
     plan = list(change(kubectl, workload))
     steps.show(terminal, plan)
     if not options.dry_run:

@@ -41,7 +41,7 @@ from .programs import (
     source_of,
 )
 from .selection import Selection
-from .shortage import can_get, unmatched
+from .shortage import can_get, find_unmatched_request
 
 
 class Step(Enum):
@@ -201,7 +201,7 @@ def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Fin
 def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """Yield findings if no controller matches a claim, or an allocated one is gone or unusable."""
     for _, claim in _claims(cluster, program.pods):
-        if not claim.is_allocated and (finding := unmatched(cluster, claim.devices)):
+        if not claim.is_allocated and (finding := find_unmatched_request(cluster, claim.devices)):
             yield waiting.without_controllers(cluster, program.workload, claim, finding)
         elif claim.has_lost_controller:
             text = (
@@ -211,7 +211,7 @@ def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
             yield _by_restart(program, f"{text} If it was unpaired, its pod has to start again")
     if cluster.is_partial and not allocated_to(cluster, program) and _wants_pods(program):
         for _, claim in _claims(cluster, program.all_pods):
-            yield from filter(None, [unmatched(cluster, claim.devices)])
+            yield from filter(None, [find_unmatched_request(cluster, claim.devices)])
     yield from _unusable(cluster, program)
 
 
@@ -421,7 +421,7 @@ def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
                 text = f"Its next pod will not start, because {name} was deleted. Create it again."
                 yield Finding("problem", text, use_again(program) or program.workload.use)
     for _, claim in _claims(cluster, pods):
-        if finding := unmatched(cluster.all_connected, claim.devices, held):
+        if finding := find_unmatched_request(cluster.all_connected, claim.devices, held):
             status: Status = "problem" if held else "warning"
             yield Finding(status, f"Its next pod will not start. {finding.text}", finding.command)
     for controller in held:

@@ -38,7 +38,7 @@ def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
     )
 
 
-def unmatched(
+def find_unmatched_request(
     cluster: Cluster, devices: Object, suspects: Sequence[Controller] = ()
 ) -> Finding | None:
     """Return a finding for the first request of a claim that matches no controller at all.

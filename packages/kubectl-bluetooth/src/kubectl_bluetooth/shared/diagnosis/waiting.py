@@ -16,7 +16,7 @@ from ..objects import Condition, Object, address_of
 from . import placement
 from .cluster import Cluster, Workload, describe_command, options, requests
 from .programs import PodClaim, Program
-from .shortage import can_get, matching, shortage, unmatched
+from .shortage import can_get, find_unmatched_request, matching, shortage
 
 PATIENCE = 60.0  # seconds
 _LONGEST_MESSAGE = 400  # characters
@@ -52,7 +52,8 @@ def without_controllers(
     """
     switched_on = cluster.switched_on
     if not (
-        unmatched(switched_on, claim.devices) or shortage(switched_on, workload, claim.devices)
+        find_unmatched_request(switched_on, claim.devices)
+        or shortage(switched_on, workload, claim.devices)
     ):
         wanted = (found for found in cluster.controllers if can_get(cluster, claim.devices, found))
         fault = next(filter(None, map(cluster.link_fault_of, wanted)), None)

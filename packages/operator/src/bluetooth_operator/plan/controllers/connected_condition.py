@@ -109,12 +109,12 @@ def connected_condition(world: World, controller: Controller) -> Condition:
         reason = Reason.UNSPECIFIED  # the radio works again, and the device has not connected since
     if reason not in _MESSAGES or reason is Reason.CONNECTED:
         reason = Reason.UNSPECIFIED
-    cause = _switched_off(world, controller) or _empty_battery(world, controller, reason)
+    cause = _switched_off(world, controller) or _empty_battery_message(world, controller, reason)
     message = cause or _MESSAGES[reason]
     return condition("Connected", False, reason, f"{message}{flapping}")
 
 
-def _empty_battery(world: World, controller: Controller, reason: Reason) -> str:
+def _empty_battery_message(world: World, controller: Controller, reason: Reason) -> str:
     """Return the message for a device that disconnected with an almost empty battery, or ""."""
     last = last_battery(world, controller)
     if reason not in _LEFT_BY_ITSELF or last is None or not last.low or last.percentage > _EMPTY:

@@ -21,7 +21,7 @@ from ..actions import (
 )
 from ..events import adapter_events
 from ..keys import privacy
-from ..storage.key_conditions import key_conditions, left_alone
+from ..storage.key_conditions import key_conditions, preexisting_bonds_note
 from ..storage.radio_readiness import RadioState, is_starting, radio_states
 from . import restart_pending_condition
 from .duplicate_addresses import (
@@ -198,5 +198,5 @@ def _ready(world: World, adapter: Adapter) -> Condition:
     if adapter.problem:
         message = f"{adapter.problem}. Correct this field."
         return condition("Ready", False, Reason.INVALID_SPEC, message)
-    message = f"The radio is on.{left_alone(world, adapter.address)}"
+    message = f"The radio is on.{preexisting_bonds_note(world, adapter.address)}"
     return condition("Ready", True, Reason.POWERED, message)

@@ -81,7 +81,7 @@ def _held_keys(world: World, radio: Address) -> Iterator[str]:
         )
 
 
-def left_alone(world: World, radio: Address) -> str:
+def preexisting_bonds_note(world: World, radio: Address) -> str:
     """Return a text that lists the devices which were paired with a radio before the operator ran.
 
     The text begins with a space, to be appended to a message. It is empty without such devices.

@@ -33,7 +33,7 @@ class DesiredStorage:
     removed: frozenset[BondKey] = frozenset()
 
 
-def storage(world: World) -> DesiredStorage:
+def desired_storage(world: World) -> DesiredStorage:
     """Return the desired content of the ledger, and the bonds with leftover files to delete.
 
     The ledger is the file in which this node records where its keys came from. It gets an entry for

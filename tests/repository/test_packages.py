@@ -76,6 +76,11 @@ def test_a_requirement_allows_the_current_version_and_no_incompatible_one(
     assert not requirement.specifier.contains(next_), f"{folder} would allow {dependency} {next_}"
 
 
+def test_the_page_requires_the_exact_version_of_the_plugin_whose_private_modules_it_imports():
+    requirement = dict(internal_dependencies("web"))["kubectl-bluetooth"]
+    assert str(requirement.specifier) == f"=={version('kubectl-bluetooth')}"
+
+
 def test_the_operator_depends_on_all_libraries() -> None:
     dependencies = {dependency for dependency, _ in internal_dependencies("operator")}
     assert dependencies == set(FOLDERS) - {"operator", "kubectl-bluetooth", "web"}

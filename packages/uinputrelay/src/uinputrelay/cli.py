@@ -381,10 +381,11 @@ def _run_until_stopped(engine: Engine, desired: DesiredState, *, print_path: boo
         nodes = engine.apply(desired).peripherals[0].nodes
         if errors := [node.error for node in nodes if node.path is None]:
             raise OSError(errors[0])
-        for node in nodes if print_path else ():
-            for difference in node.differences:
-                print(f"The mirror differs from the input node. {difference}", file=sys.stderr)
-            print(node.path, flush=True)
+        if print_path:
+            for node in nodes:
+                for difference in node.differences:
+                    print(f"The mirror differs from the input node. {difference}", file=sys.stderr)
+                print(node.path, flush=True)
         engine.run()
     finally:
         engine.close()

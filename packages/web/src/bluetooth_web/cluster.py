@@ -126,8 +126,9 @@ class Cluster:
             except (ApiError, TimeoutError):
                 self._is_silent = True
                 continue
-            for copy in self._copies if self._is_silent else ():
-                copy.relist()
+            if self._is_silent:
+                for copy in self._copies:
+                    copy.relist()
             self._is_silent = False
 
 

@@ -48,8 +48,10 @@ def refuse_later_format(logins: Iterable[Object], key: str, value: str) -> None:
 
 def _matching(logins: Iterable[Object], key: str, value: str) -> Object | None:
     """Return the Secret whose entry `key` is the hash of `value`, unless it is being deleted."""
+    if not value:
+        return None
     wanted = stored(value)
-    for login in logins if value else ():
+    for login in logins:
         is_same = hmac.compare_digest(login.get("data", {}).get(key, ""), wanted)
         if is_same and "deletionTimestamp" not in login["metadata"]:
             return login

@@ -122,7 +122,8 @@ def documents(text: str) -> Iterator[Parsed]:
         # At the end of the text, the mark is behind the last line.
         line = min(line, text.rstrip().count("\n"))
         problem = ", ".join(filter(None, (error.context, error.problem)))
-        problem += f"; {JOINED}" if _INNER_BOM in text else ""
+        if _INNER_BOM in text:
+            problem += f"; {JOINED}"
         raise YamlError(TOO_DEEP if "nesting depth" in problem else problem, line) from None
 
 

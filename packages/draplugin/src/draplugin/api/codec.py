@@ -220,7 +220,9 @@ class _Decoder:
         if value is None and self.null_is_unset:
             return None
         first, *others = (member for member in members if member is not type(None))
-        for member in (first, *others) if others else ():
+        if not others:
+            return self.value(first, value, path)
+        for member in (first, *others):
             attempt = _Decoder(self.strict, self.null_is_unset)
             decoded = attempt.value(member, value, path)
             if not attempt.problems:

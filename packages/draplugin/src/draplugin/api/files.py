@@ -149,7 +149,8 @@ def _json(text: str, start: int) -> tuple[Parsed, int]:
     def members(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
         result: dict[str, Any] = {}
         for key, value in pairs:
-            parsed.duplicates += [(key, 0)] if key in result else []
+            if key in result:
+                parsed.duplicates.append((key, 0))
             result[key] = value
         return result
 

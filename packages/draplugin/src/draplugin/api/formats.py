@@ -68,8 +68,10 @@ def key_problems(text: str) -> list[str]:
         return ["must have at most one '/'"]
     problems = []
     if len(parts) == 2:
-        problems += ["the part before '/' must not be empty"] if not parts[0] else []
-        problems += subdomain_problems(parts[0]) if parts[0] else []
+        if parts[0]:
+            problems += subdomain_problems(parts[0])
+        else:
+            problems.append("the part before '/' must not be empty")
     name = parts[-1]
     if not name:
         return [*problems, "the name must not be empty"]

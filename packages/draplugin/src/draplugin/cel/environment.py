@@ -89,7 +89,8 @@ def environment(
         overloads[variant.name] = (*overloads.get(variant.name, ()), variant)
     supported_macros: Macros = {}
     for since, definitions in _MACROS:
-        supported_macros |= definitions if since <= supported else {}
+        if since <= supported:
+            supported_macros |= definitions
     # Stored expressions use the newest declaration of the device, regardless of feature gates.
     has_lists = server >= (1, 36) if stored else list_attributes
     attribute = types.DYN if has_lists else types.ANY

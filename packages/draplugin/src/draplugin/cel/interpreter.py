@@ -105,10 +105,11 @@ def _fold(node: Node) -> None:
         second = node.operands[1].constant if len(node.operands) > 1 else MISSING
         if node.function in _INDEXES and second is not MISSING and not is_key(second):
             raise EvaluationError(f"invalid qualifier type: {type_name(second)}")
-        for argument in node.args if node.function in _PATTERNS else ():
-            # Like cel-go, this also checks the text in `matches(text, pattern)`.
-            if isinstance(argument, ast.Literal) and isinstance(argument.value, str):
-                compile_pattern(argument.value)
+        if node.function in _PATTERNS:
+            for argument in node.args:
+                # Like cel-go, this also checks the text in `matches(text, pattern)`.
+                if isinstance(argument, ast.Literal) and isinstance(argument.value, str):
+                    compile_pattern(argument.value)
         if node.function == "@in" and second == ():
             node.constant = False
     is_folded = isinstance(node, ast.Aggregate) or (

@@ -318,7 +318,8 @@ def render(explanation: Explanation) -> str:
         lines += ["", paint(title, "head")]
         lines += [f"  {number}. {_block(block)}" for number, block in blocks]
     notes = (*explanation.notes, *map(str, explanation.evictions))
-    lines += ["", *(f"Note: {clean(note)}" for note in notes)] if notes else []
+    if notes:
+        lines += ["", *(f"Note: {clean(note)}" for note in notes)]
     lines += ["", f"Suggested change: {clean(explanation.change)}"]
     return "\n".join(lines)
 

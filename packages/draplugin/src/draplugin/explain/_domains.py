@@ -202,9 +202,10 @@ def _meant(
     published = set()
     for device in devices:
         named = device.get(lookup.group)
-        for qualified in named if isinstance(named, Mapping) else ():
-            domain, _, name = qualified.rpartition("/")
-            published.add((domain or str(device.get("driver") or ""), name))
+        if isinstance(named, Mapping):
+            for qualified in named:
+                domain, _, name = qualified.rpartition("/")
+                published.add((domain or str(device.get("driver") or ""), name))
     known = {*drivers, *present, *installed(), *(domain for domain, _ in published)}
     domain, _, name = key.rpartition(".")
     if key not in known and domain and domain in known:
@@ -231,7 +232,7 @@ def _edits(
         end = _end(group.offset, tokens)
         yield end, end, index
         return
-    optional = "?" * (isinstance(node, Call) and "?" in node.function)
+    optional = "?" if isinstance(node, Call) and "?" in node.function else ""
     is_field = C_IDENTIFIER.match(name) and name not in KEYWORDS
     member = f".{optional}{name}" if is_field else f"[{optional}{json.dumps(name)}]"
     start = node.offset

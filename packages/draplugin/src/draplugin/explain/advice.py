@@ -270,9 +270,11 @@ def _constraints(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row
     If removing a single constraint is not enough but removing all is, the advice names all of them.
     """
     constraints = claim.spec.devices.constraints
+    if not constraints:
+        return ""
     with_devices = {row.node for row in rows if row.status is Status.AVAILABLE}
     nodes = [node for node in cluster.known_nodes() if node.name in with_devices]
-    for removed in (*zip(constraints), constraints) if constraints else ():
+    for removed in (*zip(constraints), constraints):
         kept = tuple(constraint for constraint in constraints if constraint not in removed)
         spec = replace(claim.spec, devices=replace(claim.spec.devices, constraints=kept))
         relaxed = replace(claim, spec=spec)

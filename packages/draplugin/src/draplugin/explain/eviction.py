@@ -38,10 +38,11 @@ def evictions(cluster: ClusterState, devices: Iterable[AllocatedDevice]) -> Iter
     for result in devices:
         device_id = DeviceId.of(result)
         device = _find_device(cluster, device_id)
-        for taint in device.taints if device else ():
-            seconds = _tolerated_seconds(taint, result.tolerations)
-            if taint.effect == "NoExecute" and seconds is not None:
-                yield Eviction(result.request, str(device_id), taint_text(taint), seconds)
+        if device:
+            for taint in device.taints:
+                seconds = _tolerated_seconds(taint, result.tolerations)
+                if taint.effect == "NoExecute" and seconds is not None:
+                    yield Eviction(result.request, str(device_id), taint_text(taint), seconds)
 
 
 def _tolerated_seconds(taint: DeviceTaint, tolerations: Iterable[DeviceToleration]) -> int | None:

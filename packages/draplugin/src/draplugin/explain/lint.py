@@ -309,13 +309,12 @@ def _misspellings(value: Any, known: Known) -> Iterator[Cause]:
             if correction := correct_selector(selector.expression, known):
                 yield Cause(field, "NeverEqual", str(correction))
             compiled = _compiled(selector.expression)
-            for domain in (
-                dict.fromkeys(name_read[1] for name_read in guards.names_read(compiled.root))
-                if compiled
-                else ()
-            ):
-                # If slices are known, `_check_names` reports a misspelt domain instead.
-                if not known.values and (driver := similar_name(domain, known.drivers)):
+            # If slices are known, `_check_names` reports a misspelt domain instead.
+            if not compiled or known.values:
+                continue
+            domains = (name_read[1] for name_read in guards.names_read(compiled.root))
+            for domain in dict.fromkeys(domains):
+                if driver := similar_name(domain, known.drivers):
                     yield Cause(
                         field,
                         "Misspelt",

@@ -46,7 +46,9 @@ class Usage:
         usage = Usage()
         for claim in claims:
             allocation = claim.status.allocation
-            for result in allocation.devices.results if allocation else ():
+            if not allocation:
+                continue
+            for result in allocation.devices.results:
                 if result.admin_access:
                     continue
                 device_id = DeviceId.of(result)

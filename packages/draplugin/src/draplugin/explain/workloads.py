@@ -37,9 +37,10 @@ def _annotated(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     """Yield the path and the value of each pod annotation that names a ResourceClaimTemplate."""
     steps = (*POD_SPECS[str(obj.get("kind"))][:-1], "metadata", "annotations")
     annotations = mapping_at(obj, *steps)
-    for driver in installed().values() if annotations else ():
-        if name := annotations.get(driver.claim_annotation):
-            yield f"{'.'.join(steps)}[{driver.claim_annotation}]", str(name)
+    if annotations:
+        for driver in installed().values():
+            if name := annotations.get(driver.claim_annotation):
+                yield f"{'.'.join(steps)}[{driver.claim_annotation}]", str(name)
 
 
 def _limited_classes(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

@@ -216,7 +216,9 @@ def _impersonation(user: Section) -> Iterator[tuple[str, str]]:
         headers += [(f"Impersonate-Extra-{quote(key, safe='')}", value) for value in values]
     if headers and "as" not in user:
         raise NotConfigured("the kubeconfig impersonates a group or a UID, but no user (as)")
-    for name, value in [("Impersonate-User", user["as"]), *headers] if "as" in user else ():
+    if "as" not in user:
+        return
+    for name, value in [("Impersonate-User", user["as"]), *headers]:
         if not value.isprintable():
             raise ValueError(name)
         yield name, value

@@ -35,7 +35,9 @@ def value_errors(node: Any, path: str = "", parent: str = "") -> Iterator[Cause]
     items = node if isinstance(node, list) else [node]
     for index, item in enumerate(items):
         prefix = f"{path}[{index}]" if isinstance(node, list) else path
-        for name, value in item.items() if isinstance(item, Mapping) else ():
+        if not isinstance(item, Mapping):
+            continue
+        for name, value in item.items():
             field = f"{prefix}[{name}]" if is_map else f"{prefix}.{name}".removeprefix(".")
             check = _CHECKS.get(f"{parent}.{'*' if is_map else name}")
             if check is None:

@@ -88,6 +88,8 @@ def _check_step(field: Field, numbers: dict[str, Fraction], most: Fraction) -> N
     outside = [name for name, number in numbers.items() if not 0 <= number < 2**63]
     for name in outside:
         field.at(name).add(INVALID, "must be from 0 to 2^63 - 1")
-    for name in () if outside else ("default", "max"):
+    if outside:
+        return
+    for name in ("default", "max"):
         if name in whole and (whole[name] - whole["min"]) % whole["step"]:
             field.at("step").add(INVALID, f"{name} must be a whole number of steps from min")

@@ -37,10 +37,10 @@ def _check_expression(field: Field, expression: str) -> None:
     try:
         cel.compile_new(expression, field.server)
     except cel.CompileError as error:
-        is_costly = error.issues[0].message.startswith("too complex")
-        field.add(
-            FORBIDDEN if is_costly else INVALID, str(error).removeprefix("-1:0: " * is_costly)
-        )
+        if error.issues[0].message.startswith("too complex"):
+            field.add(FORBIDDEN, str(error).removeprefix("-1:0: "))
+        else:
+            field.add(INVALID, str(error))
 
 
 def check_configuration(field: Field, opaque: OpaqueDeviceConfiguration | None) -> None:

@@ -46,8 +46,8 @@ def elsewhere(kubectl: Kubectl) -> dict[str, list[str]]:
     bonds = [(place, name) for place, name in _pairs(listed) if stored.role(name) == "bond"]
     used = {name for place, name in bonds if place in own}
     found: dict[str, list[str]] = {}
-    for place, name in bonds if own else ():
-        if name not in used:
+    for place, name in bonds:
+        if own and name not in used:
             found.setdefault(place, []).append(stored.address(name))
     return found
 

@@ -43,7 +43,8 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
         _write(path, text)
     count = sum(stored.role(item["metadata"]["name"]) == "bond" for item in secrets)
     place = "" if file == "-" else f" in {path}"
-    terminal.say(f"Saved the keys of {count} device{'s' * (count != 1)}{place}.")
+    devices = "device" if count == 1 else "devices"
+    terminal.say(f"Saved the keys of {count} {devices}{place}.")
     names = {stored.marks(item, "labels").get(KEY, "") for item in secrets}
     if "" in names:
         terminal.say("Anyone with this backup can imitate the devices, so keep it private.")

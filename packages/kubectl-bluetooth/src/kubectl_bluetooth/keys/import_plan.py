@@ -85,9 +85,10 @@ def objects(
     for radio in sorted(identities.keys() & {bond.radio for bond in bonds}):
         notes += _add_radio(new, radio, identities[radio], privacy, cluster)
     # All radios of a node need the same privacy setting, so give it to the other radios too.
-    for radio in sorted(set(plugged_in) - new.adapters.keys()) if new.adapters else ():
-        if not _exists(cluster, cluster.adapters, f"identity-{radio}"):
-            new.adapters[radio] = _object("Adapter", radio, {}, {"privacy": privacy})
+    if new.adapters:
+        for radio in sorted(set(plugged_in) - new.adapters.keys()):
+            if not _exists(cluster, cluster.adapters, f"identity-{radio}"):
+                new.adapters[radio] = _object("Adapter", radio, {}, {"privacy": privacy})
     return new, notes
 
 
@@ -138,8 +139,10 @@ def _peripheral(bond: Bond, is_shared: bool) -> Object:
     own programs get the device's input too.
     """
     spec: Object = {"alias": bond.alias} if bond.alias else {}
-    spec |= {"trusted": False} if bond.is_blocked else {}
-    spec |= {"sharedWithNode": True} if is_shared else {}
+    if bond.is_blocked:
+        spec["trusted"] = False
+    if is_shared:
+        spec["sharedWithNode"] = True
     return _object("Peripheral", bond.device, {RADIO: bond.radio}, spec)
 
 

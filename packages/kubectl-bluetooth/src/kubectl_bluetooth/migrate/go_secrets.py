@@ -59,7 +59,9 @@ def _copies(secret: Object) -> Iterator[Copy]:
         files = {"identity": data["identity"]}
         yield Copy(new_secret(_IDENTITY + radio, {IDENTITY: radio}, files), secret, radio)
     radio = labels.get(RADIO)
-    for address in sorted({key.partition(".")[0] for key in data}) if radio else ():
+    if not radio:
+        return
+    for address in sorted({key.partition(".")[0] for key in data}):
         files = {
             "info": data.get(f"{address}.info") or data.get(address),
             "cache": data.get(f"{address}.cache"),

@@ -74,8 +74,8 @@ def progress_lines(
             if device.address not in already_seen:
                 yield " ".join(filter(None, ("Found", device.address, device.kind, device.name)))
     warned = {device.address for device in known.seen if device.used_on}
-    for device in request.seen if pattern else ():
-        if device.used_on and device.address not in warned:
+    for device in request.seen:
+        if pattern and device.used_on and device.address not in warned:
             yield in_use(device.address, device.used_on)
     # The devices stay listed when discovery fails, but the operator's message is then an error and
     # not a question, so it has to be printed.

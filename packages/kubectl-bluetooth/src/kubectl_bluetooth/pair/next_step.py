@@ -86,7 +86,7 @@ def _suggest_use(
     controller: Controller | None,
 ) -> None:
     """Print the commands that add a device to a workload without taking its other devices away."""
-    for program in programs(cluster) if controller else ():
+    for program in programs(cluster):
         if not (program.templates and program.item and controller):
             continue
         before = Selection.of(program.templates[0])

@@ -25,7 +25,7 @@ def may_match(expression: str, attributes: Mapping[str, Any]) -> bool:
 
     The result is also true if this module cannot evaluate the selector.
     """
-    device = {"driver": GROUP, "attributes": {GROUP: attributes}}
+    device = {"driver": GROUP, "attributes": {GROUP: attributes}, "allowMultipleAllocations": False}
     return (
         _value(_parsed(expression), {"device": device, "true": True, "false": False}) is not False
     )

@@ -45,7 +45,8 @@ def _lines(value: Any) -> Iterator[str]:
     """Yield the lines of a JSON value as YAML."""
     if isinstance(value, dict) and value:
         for key, member in value.items():
-            yield from _member(f"{_scalar(key)}:", member, "  " * isinstance(member, dict))
+            indent = "  " if isinstance(member, dict) else ""
+            yield from _member(f"{_scalar(key)}:", member, indent)
     elif isinstance(value, Sequence) and not isinstance(value, str) and value:
         for item in value:
             first, *others = _lines(item)

@@ -82,7 +82,8 @@ class DeviceTest:
         self.moved |= {
             name for name, position in self.axes.items() if abs(position - self.rest[name]) > _MOVED
         }
-        self.moved |= {"pointer"} if line.get("pointer") else set()
+        if line.get("pointer"):
+            self.moved.add("pointer")
         if self.sensors and "hidraw" in line:
             self.sensors.read(line["hidraw"])
         if self.is_connected_by_cable and line.get("keys"):
@@ -129,10 +130,11 @@ class DeviceTest:
         For privacy, the text contains no address, no alias, and only the number of keyboard keys.
         """
         named = sorted(name for name in self.buttons if name.startswith("BTN_"))
-        keys = len(self.buttons) - len(named)
+        if keys := len(self.buttons) - len(named):
+            named.append(f"{keys} keys")
         rows = {
             **self.facts,
-            "buttons": " ".join([*named, *[f"{keys} keys"] * bool(keys)]) or "none",
+            "buttons": " ".join(named) or "none",
             "moved": " ".join(sorted(self.moved)) or "none",
             **{step: self.results.get(step, "not reached") for step in self.prompts},
         }

@@ -115,7 +115,9 @@ def pods_not_replaced(now: Cluster, item: Object) -> Iterator[str]:
     Nothing is yielded for other kinds of workload.
     """
     is_manual = item["spec"].get("updateStrategy", {}).get("type") == "OnDelete"
-    for pod in now.pods.values() if item["kind"] == "StatefulSet" else ():
+    if item["kind"] != "StatefulSet":
+        return
+    for pod in now.pods.values():
         conditions = pod.get("status", {}).get("conditions", ())
         is_ready = any(
             (condition["type"], condition["status"]) == ("Ready", "True")

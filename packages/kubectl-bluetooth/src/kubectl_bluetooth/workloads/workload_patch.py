@@ -145,7 +145,8 @@ def _pod(item: Object, annotations: dict[str, str], template: str, container: st
         if (needs_claim := present["name"] == container) != (OWN_CLAIM in claim_names(present)):
             # A patch replaces this list as a whole.
             claims = [claim for claim in claims_of_container(present) if claim["name"] != OWN_CLAIM]
-            claims += [{"name": OWN_CLAIM}] * needs_claim
+            if needs_claim:
+                claims.append({"name": OWN_CLAIM})
             containers.append({"name": present["name"], "resources": {"claims": claims or None}})
     entries = pod["spec"].get("resourceClaims", ())
     existing = next((entry for entry in entries if entry["name"] == OWN_CLAIM), None)

@@ -61,12 +61,13 @@ def delivery(
             entries |= {
                 f"{own_node.major}:{own_node.minor}": _entry(mirror, classes) for own_node in own
             }
-        for name in classes if NAMES in parameters.discovery else ():
-            named[name] += 1
-            suffix = f"-{named[name]}" if named[name] > 1 else ""
-            # CDI has no symbolic links, so this is a second node with the same number.
-            paths = (f"{BY_REQUEST}/{folder}/{name}{suffix}" for folder in folders if folder)
-            nodes += (replace(node, path=path) for path in paths)
+        if NAMES in parameters.discovery:
+            for name in classes:
+                named[name] += 1
+                suffix = f"-{named[name]}" if named[name] > 1 else ""
+                # CDI has no symbolic links, so this is a second node with the same number.
+                paths = (f"{BY_REQUEST}/{folder}/{name}{suffix}" for folder in folders if folder)
+                nodes += (replace(node, path=path) for path in paths)
     if hidraw is not None and HIDRAW in parameters.discovery:
         # hidapi finds the device in sysfs, so the node needs the same name as on the host.
         nodes.append(_node(hidraw.path, hidraw.major, hidraw.minor))

@@ -187,11 +187,12 @@ def _with_data(bond: StoredBond, data: object) -> StoredBond:
 def _decode_data(data: object) -> tuple[dict[str, bytes], str]:
     files: dict[str, bytes] = {}
     problem = ""
-    for key, text in data.items() if isinstance(data, Mapping) else ():
-        try:
-            files[str(key)] = base64.b64decode(text, validate=True)
-        except (binascii.Error, ValueError, TypeError):
-            problem = f"{key}: not base64"
+    if isinstance(data, Mapping):
+        for key, text in data.items():
+            try:
+                files[str(key)] = base64.b64decode(text, validate=True)
+            except (binascii.Error, ValueError, TypeError):
+                problem = f"{key}: not base64"
     return files, problem
 
 

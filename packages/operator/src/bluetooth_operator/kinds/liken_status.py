@@ -134,8 +134,11 @@ def _own(status: Mapping[str, Any], liken: LikenPeripheral) -> dict[str, Any]:
         "request": bond.request,
     }
     own = _with_reason({**unless_set, **status}, own_reason)
-    own |= {"adapter": adapter.dashes} if adapter else {}
-    return own | ({"battery": liken.battery.percentage} if liken.battery else {})
+    if adapter:
+        own["adapter"] = adapter.dashes
+    if liken.battery:
+        own["battery"] = liken.battery.percentage
+    return own
 
 
 def with_liken_members(

@@ -77,7 +77,9 @@ class LikenCollector(Collector):
         for own in self._own.collect():
             own.samples = [sample._replace(labels=_named(sample.labels)) for sample in own.samples]
             yield own
-        for name, samples in self._samples(self._world) if self._world else ():
+        if not self._world:
+            return
+        for name, samples in self._samples(self._world):
             labels, help_ = METRICS[name]
             metric = family(name, help_, labels)
             for values, number in samples:

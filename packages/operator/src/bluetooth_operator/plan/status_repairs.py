@@ -21,13 +21,15 @@ def repairs(world: World) -> Iterator[RepairStatus]:
     Only the leader repairs objects. Afterwards, the operator that serves the object can write its
     status again.
     """
+    if not world.is_leader:
+        return
     objects = world.objects
     for resource, of_kind in (
         (ADAPTERS, objects.adapters.values()),
         (PERIPHERALS, objects.peripherals.values()),
         (PAIRINGREQUESTS, objects.requests),
     ):
-        for known in of_kind if world.is_leader else ():
+        for known in of_kind:
             if known.malformed:
                 # A later apply cannot remove a field that a patch has set, so the fields are
                 # removed instead of corrected. The exception is the phase, which every apply sets.

@@ -49,9 +49,9 @@ class Cables:
         wired: dict[str, list[Found]] = {}
         to_hide: set[str] = set()
         for peripheral in peripherals:
-            for node in (
-                _cable.claiming(peripheral.address, input_nodes) if peripheral.cable else ()
-            ):
+            if not peripheral.cable:
+                continue
+            for node in _cable.claiming(peripheral.address, input_nodes):
                 found = read(peripheral, node)
                 if listed := found.snapshot and _cable.as_on_radio(found.snapshot, peripheral):
                     wired.setdefault(peripheral.address, []).append(found._replace(snapshot=listed))

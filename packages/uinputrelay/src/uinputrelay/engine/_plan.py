@@ -237,10 +237,9 @@ def _assign_inputs(
         else:
             index = _free_index(nodes, mirror_id, len(peripheral.nodes))
             nodes[mirror_id] = Node(snapshot, index, input_node)
-            for other in (
-                _replaced(expected, missing, snapshot) if len(assigned) == len(found) else ()
-            ):
-                nodes[other] = replace(nodes[other], replaced=True)
+            if len(assigned) == len(found):
+                for other in _replaced(expected, missing, snapshot):
+                    nodes[other] = replace(nodes[other], replaced=True)
 
 
 def _replaced(

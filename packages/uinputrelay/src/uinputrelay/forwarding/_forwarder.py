@@ -350,7 +350,8 @@ def without_repeats(data: bytes) -> bytes:
             continue
         frame.append(event)
         if (event_type, code) == (codes.EV_SYN, codes.SYN_REPORT):
-            kept += [] if removed and len(frame) == 1 else frame
+            if not removed or len(frame) > 1:
+                kept += frame
             frame = []
             removed = False
     return b"".join(kept + frame)

@@ -185,10 +185,11 @@ def _event_nodes(inputs: Path) -> dict[str, str]:
     """Map the target of each ``eventN`` link in the folder ``inputs`` to the link's name."""
     names: dict[str, str] = {}
     # Without pathlib, which needs several times as long as the system calls.
-    for name in os.listdir(inputs) if inputs.is_dir() else ():  # noqa: PTH208
-        if name.startswith("event"):
-            with suppress(FileNotFoundError):  # it was removed during the scan
-                names[os.readlink(f"{inputs}/{name}")] = name  # noqa: PTH115
+    if inputs.is_dir():
+        for name in os.listdir(inputs):  # noqa: PTH208
+            if name.startswith("event"):
+                with suppress(FileNotFoundError):  # it was removed during the scan
+                    names[os.readlink(f"{inputs}/{name}")] = name  # noqa: PTH115
     return names
 
 

@@ -59,14 +59,15 @@ class JoystickPlaceholders:
             self._devices.pop(minor).destroy()
         free = sorted((reserved & MINORS) - used_minors()) if reserved else []
         # Without the kernel module joydev, no device gets a joystick number.
-        for minor in free if free and "Name=joydev" in _HANDLERS.read_text() else ():
-            with self.only_free(minor):
-                device = self._create(minor)
-            if device.joystick == minor:
-                self._devices[minor] = device
-                self._keep(device, f"js{minor}")
-            else:  # another program took the number; its new device triggers the next attempt
-                device.close()
+        if free and "Name=joydev" in _HANDLERS.read_text():
+            for minor in free:
+                with self.only_free(minor):
+                    device = self._create(minor)
+                if device.joystick == minor:
+                    self._devices[minor] = device
+                    self._keep(device, f"js{minor}")
+                else:  # another program took the number; its new device triggers the next attempt
+                    device.close()
 
     @contextmanager
     def only_free(self, minor: int) -> Iterator[None]:

@@ -102,10 +102,10 @@ def collisions_in(cluster: Cluster, pod: Object) -> Iterator[tuple[PodClaim, lis
     Each result is a claim, together with the colliding mounts of one container that uses it.
     """
     for claim in our_claims(cluster, pod):
+        if is_for_media_bus(cluster, claim):
+            continue
         with_udev = mount_collisions.has_udev_entries(cluster, claim)
-        for container in (
-            () if is_for_media_bus(cluster, claim) else containers_with(pod, claim.name)
-        ):
+        for container in containers_with(pod, claim.name):
             if found := mount_collisions.collisions(
                 pod["spec"], container, claim.name, with_udev=with_udev
             ):

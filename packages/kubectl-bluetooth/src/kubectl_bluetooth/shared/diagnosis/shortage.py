@@ -124,7 +124,9 @@ def _shortage(
         return first
     if most >= (needed := option.get("count", 1)):
         return None
-    too_few = f"It needs {needed} controllers on one node, and can get {most}. " * (needed > 1)
+    too_few = ""
+    if needed > 1:
+        too_few = f"It needs {needed} controllers on one node, and can get {most}. "
     if first is not None:
         return Finding("problem", too_few + first.text, first.command)
     return Finding("problem", f"{too_few}Pair another one:", "kubectl bluetooth pair")

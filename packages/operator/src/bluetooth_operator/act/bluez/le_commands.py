@@ -154,10 +154,9 @@ class LeCommands:
             # Only a change of the action puts the device back on the kernel's list (mgmt.c,
             # hci_conn_params_set). Each of these commands also renews the radio's lists and its
             # scan.
-            for action in (
-                (_IF_DIRECTED, _ALWAYS) if device.is_le_only and not device.is_paused else ()
-            ):
-                await self._command(device, _ADD_DEVICE, action)
+            if device.is_le_only and not device.is_paused:
+                for action in (_IF_DIRECTED, _ALWAYS):
+                    await self._command(device, _ADD_DEVICE, action)
             is_filtered = _always_uses_accept_list() and not supported & _ADDRESS_RESOLUTION
             if device.needs_unfiltered_scan and is_filtered:
                 await self._fill_accept_list(device.radio)

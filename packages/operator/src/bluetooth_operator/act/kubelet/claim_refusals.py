@@ -111,10 +111,11 @@ def _refuse_untolerated(world: World, allocation: Allocation) -> None:
     disconnected controller is always accepted here.
     """
     device = next((listed for listed in devices(world) if listed.name == allocation.device), None)
-    for taint in device.taints if device else ():
-        if taint.key != names.TAINT_DISCONNECTED and not allocation.tolerates(taint):
-            raise Refused(
-                f"{allocation.device} is tainted {taint.key}:{taint.effect}. Run"
-                f' "kubectl describe peripheral {allocation.device}" to see why.',
-                "TaintNotTolerated",
-            )
+    if device:
+        for taint in device.taints:
+            if taint.key != names.TAINT_DISCONNECTED and not allocation.tolerates(taint):
+                raise Refused(
+                    f"{allocation.device} is tainted {taint.key}:{taint.effect}. Run"
+                    f' "kubectl describe peripheral {allocation.device}" to see why.',
+                    "TaintNotTolerated",
+                )

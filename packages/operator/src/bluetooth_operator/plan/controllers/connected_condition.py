@@ -71,11 +71,14 @@ def last_disconnection(world: World, controller: Controller) -> tuple[Reason, fl
     if link is not None and link.reason not in _NO_EVIDENCE:
         return link.reason, link.since
     peripheral = world.objects.peripherals.get(controller.address)
-    for known in peripheral.status.conditions if peripheral else ():
-        if known.type == "Connected" and (known.holds or known.reason == OwnReason.ON_USB_CABLE):
-            return Reason.UNSPECIFIED, world.now  # it disconnected while no operator ran
-        if known.type == "Connected" and known.reason in _LASTING:
-            return Reason(known.reason), seconds(known.last_transition_time) or world.now
+    if peripheral:
+        for known in peripheral.status.conditions:
+            if known.type == "Connected" and (
+                known.holds or known.reason == OwnReason.ON_USB_CABLE
+            ):
+                return Reason.UNSPECIFIED, world.now  # it disconnected while no operator ran
+            if known.type == "Connected" and known.reason in _LASTING:
+                return Reason(known.reason), seconds(known.last_transition_time) or world.now
     return Reason.NEVER_CONNECTED, world.now
 
 

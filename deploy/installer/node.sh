@@ -25,11 +25,42 @@ check_radios() {
         if [ -d "$folder" ] && [ ! -e "$folder/features" ]; then failed="$failed $radio"; else usable=$radio; fi
     done
     [ -n "$failed" ] || return 0
-    problem="could not set up the radio$failed. Usually its firmware is missing. Install the package \
-linux-firmware, or on Debian the package for its maker, such as firmware-realtek. Then plug the radio in again \
-or restart the node. This shows the cause: sudo dmesg | grep -i bluetooth"
+    problem=''
+    for radio in $failed; do
+        problem="${problem:+$problem It also }could not set up the radio $radio. $(set_up_advice "${radio#hci}")"
+    done
+    problem="$problem This shows the cause: sudo dmesg | grep -i bluetooth"
     [ -n "$usable" ] || fail "the kernel $problem"
     say "The radio $usable works, but the kernel $problem"
+}
+
+# Prints the remedy for the radio with the index $1, whose set-up has failed. The advice is that of
+# the operator's radio_advice.py.
+set_up_advice() {
+    firmware="Usually its firmware is missing. Install the package linux-firmware, or on Debian the package \
+for its maker, such as firmware-realtek. Then plug the radio in again or restart the node."
+    address="After each boot, give it the same address, which no other device has: \
+\"sudo btmgmt --index $1 public-addr ADDRESS\"."
+    case $(radio_state "$1" 2>/dev/null) in
+    unconfigured) echo "It has no address of its own. $address" ;;
+    answered) echo "It has answered at first, and then failed. Restart the node, or plug the radio in again." ;;
+    silent) echo "$firmware" ;;
+    *) echo "$firmware If that does not help, it may have no address of its own. $address" ;;
+    esac
+}
+
+# Prints how far the kernel got with the radio with the index $1. Only an ioctl tells that
+# (HCIGETDEVINFO of include/net/bluetooth/hci_sock.h), so without Python this prints nothing.
+radio_state() {
+    python3 -I - "$1" <<'END'
+import fcntl, socket, struct, sys
+
+AF_BLUETOOTH, BTPROTO_HCI, HCIGETDEVINFO, HCI_RAW = 31, 1, 0x800448D3, 1 << 8
+hci = socket.socket(AF_BLUETOOTH, socket.SOCK_RAW, BTPROTO_HCI)
+info = fcntl.ioctl(hci, HCIGETDEVINFO, struct.pack("=H126x", int(sys.argv[1])))
+flags, acl_mtu = struct.unpack_from("=16xI24xH", info)
+print("unconfigured" if flags & HCI_RAW else "answered" if acl_mtu else "silent")
+END
 }
 
 # Prints one line for each bond of the node's own bluetoothd, keyboards first. The file format is

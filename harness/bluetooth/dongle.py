@@ -32,6 +32,8 @@ _SETUP_ATTEMPTS = 6
 _HEADERS = {1: (3, 2, 1), 2: (4, 2, 2), 3: (3, 2, 1), 4: (2, 1, 1), 5: (4, 2, 2)}
 _VENDOR = 0xFF
 _CREATE_PRIMARY = 0x00
+_EXTERNAL_CONFIGURATION = 0x40  # drivers/bluetooth/hci_vhci.c
+_LE_READ_SUPPORTED_STATES = 0x201C
 _PLUG_SECONDS = 15
 
 
@@ -53,6 +55,7 @@ class Dongle:
         self, address: str = "", index: int | None = None, generation: Generation | None = None
     ) -> None:
         self._index = index
+        self._options = _CREATE_PRIMARY
         self._address = bytes.fromhex(address.replace(":", ""))[::-1]
         self._btvirt = socket.socket(socket.AF_UNIX)
         self._vhci: int | None = None
@@ -111,7 +114,7 @@ class Dongle:
 
     def _create(self) -> int:
         vhci = os.open("/dev/vhci", os.O_RDWR | os.O_NONBLOCK)
-        os.write(vhci, bytes([_VENDOR, _CREATE_PRIMARY]))
+        os.write(vhci, bytes([_VENDOR, self._options]))
         select.select([vhci], [], [], _PLUG_SECONDS)
         response = os.read(vhci, 260)
         assert response[0] == _VENDOR, response
@@ -155,6 +158,28 @@ class Dongle:
     def _to_host(self, packet: bytes) -> None:
         if self._vhci is not None:
             os.write(self._vhci, with_address(packet, self._address))
+
+
+class FailingDongle(Dongle):
+    """A radio whose set-up does not complete. `index` is its index once it is plugged in.
+
+    It ignores a late command of the set-up, as the radio of a Raspberry Pi does at some boots
+    (raspberrypi/linux issue 6462). With `unconfigured`, the kernel instead waits for a user to
+    configure the radio, as it does for a Broadcom radio that has its factory address.
+    """
+
+    def __init__(self, *, unconfigured: bool = False) -> None:
+        super().__init__()
+        self.index = -1
+        if unconfigured:
+            self._options = _EXTERNAL_CONFIGURATION
+        else:
+            self.line.ignored.add(_LE_READ_SUPPORTED_STATES)
+
+    def plug(self, wanted: int | None = None) -> int:
+        """Plug the radio in, and return its index at once."""
+        self.index = self._create()
+        return self.index
 
 
 @contextlib.contextmanager

@@ -16,7 +16,7 @@ from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.plan.radios.restart_pending_condition import waiting_reset
 from bluetooth_operator.world import LeFaults
 from bluezclient import _hci
-from bluezclient.kernel import Block, _probe, _radios, _watch, unresponsive_radios
+from bluezclient.kernel import Block, _links, _probe, _radios, _watch, unresponsive_radios
 from bluezclient.storage import KernelAdapter
 
 from .conftest import PAD, RADIO, Build
@@ -104,6 +104,7 @@ async def test_the_running_operator_probes_only_a_used_radio(node, monkeypatch, 
     probe = Mock()
     monkeypatch.setattr(_hci, "open_socket", Mock())
     monkeypatch.setattr(_radios, "read_radios", lambda _: [UP])
+    monkeypatch.setattr(_links, "is_connecting", lambda *_: False)
     monkeypatch.setattr(_watch, "Probe", probe)
     node.server.create(ADAPTERS, {"metadata": {"name": RADIO.dashes}, "spec": {"unused": unused}})
     await node.run(asyncio.sleep(150), kill_at=None)  # seconds of a virtual clock

@@ -27,13 +27,22 @@ def kernel_battery(address: Address, supplies: Path = POWER_SUPPLIES) -> Battery
     The kernel sends no event when the charge changes, so the caller has to poll.
     """
     for supply in sorted(supplies.glob("*")):
-        is_parent = f"HID_UNIQ={address.colons}" in _text(supply / "device/uevent").upper().split()
-        if is_parent or address.colons.lower() in supply.name.lower():
+        if _belongs_to(supply, address):
             percentage = _percentage(supply)
             if percentage is not None:
                 charging = _CHARGING.get(_text(supply / "status"))
                 return Battery(percentage=percentage, source=supply.name, charging=charging)
     return None
+
+
+def _belongs_to(supply: Path, address: Address) -> bool:
+    if address.colons.lower() in supply.name.lower():
+        return True
+    if f"HID_UNIQ={address.colons}" in _text(supply / "device/uevent").upper().split():
+        return True
+    # On USB, hid-nintendo gives the Bluetooth address only to the input devices.
+    inputs = supply.glob("device/input/input*/uniq")
+    return any(_text(file).upper() == address.colons for file in inputs)
 
 
 def _percentage(supply: Path) -> int | None:

@@ -110,7 +110,3 @@ HID_OVER_GATT = "00001812-0000-1000-8000-00805f9b34fb"
 
 # What the operator and doctor say about a radio that the kernel could not set up.
 KERNEL_LOG = "sudo dmesg | grep -i bluetooth"
-FIRMWARE_ADVICE = (
-    "Usually its firmware is missing. Install the package linux-firmware, or on Debian the package"
-    " for its maker, such as firmware-realtek. Then plug the radio in again or restart the node."
-)

@@ -11,7 +11,7 @@ import socket
 import struct
 from collections.abc import Callable, Mapping, Set
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bluezclient._hci import COMMAND_COMPLETE, COMMAND_STATUS, open_replies
 from bluezclient.address import Address
@@ -100,19 +100,30 @@ class KernelLinks:
 
     def _links(self, radio: Address) -> Links:
         index, hci = self._sockets[radio]
-        reply = bytearray(_REQUEST.pack(index, _MAX_LINKS) + bytes(_MAX_LINKS * _LINK.size))
-        fcntl.ioctl(hci, _HCIGETCONNLIST, reply, True)
-        _, count = _REQUEST.unpack_from(reply)
-        established = set()
-        connecting = set()
-        encrypted = set()
-        for raw, kind, state, mode in list(_LINK.iter_unpack(reply[_REQUEST.size :]))[:count]:
-            address = Address.from_little_endian(raw)
-            if (kind, state) == (_LE_LINK, _BT_CONNECT):
-                connecting.add(address)
-            else:
-                established.add(address)
-            if mode & _HCI_LM_ENCRYPT:
-                encrypted.add(address)
-        cancelled = self._cancelled.get(radio, 0)
-        return Links(frozenset(established), frozenset(connecting), cancelled, frozenset(encrypted))
+        return replace(_read_links(hci, index), cancelled=self._cancelled.get(radio, 0))
+
+
+def is_connecting(hci: socket.socket, index: int) -> bool:
+    """Return whether the kernel is trying to connect an LE device through this radio."""
+    try:
+        return bool(_read_links(hci, index).connecting)
+    except OSError:  # the radio was unplugged
+        return False
+
+
+def _read_links(hci: socket.socket, index: int) -> Links:
+    reply = bytearray(_REQUEST.pack(index, _MAX_LINKS) + bytes(_MAX_LINKS * _LINK.size))
+    fcntl.ioctl(hci, _HCIGETCONNLIST, reply, True)
+    _, count = _REQUEST.unpack_from(reply)
+    established = set()
+    connecting = set()
+    encrypted = set()
+    for raw, kind, state, mode in list(_LINK.iter_unpack(reply[_REQUEST.size :]))[:count]:
+        address = Address.from_little_endian(raw)
+        if (kind, state) == (_LE_LINK, _BT_CONNECT):
+            connecting.add(address)
+        else:
+            established.add(address)
+        if mode & _HCI_LM_ENCRYPT:
+            encrypted.add(address)
+    return Links(frozenset(established), frozenset(connecting), encrypted=frozenset(encrypted))

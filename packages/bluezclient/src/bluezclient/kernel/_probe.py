@@ -10,12 +10,12 @@ from contextlib import closing
 
 from bluezclient import _hci
 from bluezclient.address import Address
-from bluezclient.kernel import _radios
-from bluezclient.kernel._liveness import ANSWER_WITHIN
+from bluezclient.kernel import _links, _radios
+from bluezclient.kernel._liveness import ANSWER_WITHIN, LONGEST_POSTPONEMENT
 from bluezclient.kernel._radios import CountedRadio
 
 # Read Local Version Information (Core, Vol 4 Part E 7.4.1). Every radio must answer it, and it
-# changes nothing.
+# changes nothing in the radio.
 _READ_VERSION = 0x1001
 _POLL = 0.05  # seconds
 
@@ -47,9 +47,10 @@ class Probe:
 
 
 async def unresponsive_radios(unused: Collection[Address] = ()) -> frozenset[int]:
-    """Return the indexes of the radios that are on, but neither answer nor deliver data.
+    """Return the indexes of the radios that are on, but neither answer nor send data.
 
-    The radios in `unused` are not probed.
+    The radios in `unused` are not probed. This takes ten seconds if a radio does not answer, and up
+    to 25 seconds more while the kernel is trying to connect an LE device.
     """
     radios = [
         radio
@@ -62,6 +63,7 @@ async def unresponsive_radios(unused: Collection[Address] = ()) -> frozenset[int
 
 async def _is_unresponsive(radio: CountedRadio) -> bool:
     try:
+        await _wait_until_not_connecting(radio.index)
         with closing(Probe(radio.index)) as probe:
             probe.send()
             for _ in range(int(ANSWER_WITHIN / _POLL)):
@@ -71,4 +73,12 @@ async def _is_unresponsive(radio: CountedRadio) -> bool:
     except OSError:  # the radio was switched off or unplugged meanwhile
         return False
     later = _radios.read_all().get(radio.index)
-    return later is not None and later.is_up and later.data == radio.data
+    return later is not None and later.is_up and not later.has_sent_data_since(radio)
+
+
+async def _wait_until_not_connecting(index: int) -> None:
+    with _hci.open_socket() as hci:
+        for _ in range(int(LONGEST_POSTPONEMENT / _POLL)):
+            if not _links.is_connecting(hci, index):
+                return
+            await asyncio.sleep(_POLL)

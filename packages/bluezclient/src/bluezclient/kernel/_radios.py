@@ -4,20 +4,25 @@ from __future__ import annotations
 
 import socket
 import struct
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 
 from bluezclient import _hci
 from bluezclient.address import Address
+from bluezclient.model import State
 
 # These members of struct hci_dev_info (include/net/bluetooth/hci_sock.h): dev_id, bdaddr, flags,
-# features, acl_mtu, and the counters cmd_tx, evt_rx, acl_rx and sco_rx.
-_INFO = struct.Struct("=H8x6sIx8s15xH14xII4xI4xI8x")
+# features, acl_mtu, and the counters cmd_tx, evt_rx and acl_tx.
+_INFO = struct.Struct("=H8x6sIx8s15xH14xIII20x")
 _UP = 1 << 0
 _INIT = 1 << 1
 _RAW = 1 << 8
 # The position of "LE Supported" among a radio's features (Core, Vol 2 Part C 3.3).
 _LE_BYTE = 4  # the index of the byte
 _LE_BIT = 0x40  # the mask within that byte
+# The kernel hands a radio only as many packets as the radio has buffers, and then waits until the
+# radio reports that a connection has carried them (Core, Vol 4 Part E 4.1). Radios have far fewer
+# buffers than this. If one had more, its reset would only come somewhat later.
+_MOST_BUFFERS = 64
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -41,25 +46,49 @@ class KernelRadio:
         """The kernel's name of the radio, such as hci0."""
         return f"hci{self.index}"
 
-    @property
-    def has_failed_set_up(self) -> bool:
-        """Whether the kernel has given up initialising the radio, as it does without firmware."""
-        return not (self.has_answered or self.is_initialising or self.is_unconfigured)
+    def has_failed_set_up(self, bluez: State | None = None) -> bool:
+        """Return whether the kernel has given up initialising the radio.
+
+        The initialisation has four stages, and the kernel shows no flag for a failure after the
+        second (net/bluetooth/hci_sync.c, hci_init_sync). Such a radio is down, and the kernel hides
+        it from bluetoothd, whose state is `bluez`. A healthy radio looks the same for a moment
+        after it was plugged in.
+        """
+        if self.is_up or self.is_initialising:
+            return False
+        if self.is_unconfigured or not self.has_answered:
+            return True
+        if bluez is None or not bluez.available:
+            return False
+        return all(path.rpartition("/")[2] != self.name for path in bluez.adapters)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CountedRadio(KernelRadio):
-    """A radio together with the kernel's counters of its packets."""
+    """A radio together with the kernel's counters of its packets.
 
-    # These counters rise with each command to the radio, and each event and data packet from it.
+    Received data is not counted here, because it proves nothing. A serial line without framing
+    delivers random data packets, and the kernel counts them before it looks for their connection
+    (net/bluetooth/hci_core.c, hci_acldata_packet and hci_scodata_packet).
+    """
+
     commands: int = 0
     events: int = 0
-    data: int = 0
+    # The data packets that the kernel has handed to the radio.
+    sent: int = 0
+
+    def has_sent_data_since(self, earlier: CountedRadio) -> bool:
+        """Return whether a connection of the radio has carried outgoing data, such as sound."""
+        return self.sent - earlier.sent > _MOST_BUFFERS
+
+    def without_counters(self) -> KernelRadio:
+        """Return the state of the radio alone, which does not change with each packet."""
+        return KernelRadio(**{item.name: getattr(self, item.name) for item in fields(KernelRadio)})
 
 
 def parse_radio(info: bytes) -> CountedRadio:
     """Return the radio that a reply to HCIGETDEVINFO describes."""
-    index, address, flags, features, mtu, commands, events, acl, sound = _INFO.unpack_from(info)
+    index, address, flags, features, mtu, commands, events, sent = _INFO.unpack_from(info)
     return CountedRadio(
         index=index,
         address=Address.from_little_endian(address) or None,
@@ -70,7 +99,7 @@ def parse_radio(info: bytes) -> CountedRadio:
         supports_le=bool(features[_LE_BYTE] & _LE_BIT),
         commands=commands,
         events=events,
-        data=acl + sound,
+        sent=sent,
     )
 
 
@@ -90,4 +119,4 @@ def read_all() -> dict[int, CountedRadio]:
 
 def kernel_radios() -> dict[int, KernelRadio]:
     """Return the kernel's radios by their index; empty if this process cannot see them."""
-    return dict(read_all())
+    return {index: radio.without_counters() for index, radio in read_all().items()}

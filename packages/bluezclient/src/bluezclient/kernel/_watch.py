@@ -12,15 +12,16 @@ from dataclasses import dataclass, field
 
 from bluezclient import _hci
 from bluezclient.address import Address
-from bluezclient.kernel import _radios
-from bluezclient.kernel._liveness import ANSWER_WITHIN, Liveness, next_liveness
+from bluezclient.kernel import _links, _radios
+from bluezclient.kernel._liveness import ANSWER_WITHIN, Liveness, Signs, next_liveness
 from bluezclient.kernel._probe import Probe
-from bluezclient.kernel._radios import CountedRadio
+from bluezclient.kernel._radios import CountedRadio, KernelRadio
 from bluezclient.model import State
 
 _log = logging.getLogger("bluezclient.kernel")
 
 CHECK_EVERY = ANSWER_WITHIN
+_SHOWN_WITHIN = 5.0  # seconds in which bluetoothd shows a radio that the kernel has set up
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -38,20 +39,31 @@ class RadioFaults:
     hangs: Mapping[Address, int] = field(default_factory=dict)
     # The radios that support only Bluetooth Classic.
     without_le: frozenset[Address] = frozenset()
-    # The names of the radios that the kernel could not initialise, such as hci1.
-    not_set_up: tuple[str, ...] = ()
+    # The radios that the kernel could not initialise.
+    not_set_up: tuple[KernelRadio, ...] = ()
 
 
 class RadioWatch:
     """Finds the radios that have stopped answering, lack LE, or could not be initialised.
 
-    It reads the kernel's counters of each radio, and sends a silent radio a harmless
-    command. `bluez` returns the current state of bluetoothd; only the radios
-    that it shows and that `probe_only` has named are probed. `changed` is called when the result of
-    `faults` has changed.
+    It sends a harmless command to a radio that has given no sign of life for a while. `bluez`
+    returns the current state of bluetoothd; only the radios that it shows and that `probe_only` has
+    named are probed. `changed` is called when the result of `faults` has changed.
+
+    `delivered` returns for each radio a number that rises whenever your program receives data from
+    one of its devices. A radio is neither probed nor reported while that number rises.
     """
 
-    def __init__(self, bluez: Callable[[], State], changed: Callable[[], None]) -> None:
+    def __init__(
+        self,
+        bluez: Callable[[], State],
+        changed: Callable[[], None],
+        delivered: Callable[[], Mapping[Address, int]] = dict,
+    ) -> None:
+        self._delivered = delivered
+        self._last_delivered: Mapping[Address, int] = {}
+        # The indexes of the radios that looked as if their set-up had failed, and since when.
+        self._failed_since: dict[int, float] = {}
         self._bluez = bluez
         self._changed = changed
         self._socket: socket.socket | None = None
@@ -96,7 +108,12 @@ class RadioWatch:
         }
         shown = [radio for radio in radios if (radio.name, radio.address) in known]
         used = [radio for radio in shown if radio.address in self._allowed]
-        self._states = {radio.index: self._update_liveness(radio, bluez) for radio in used}
+        delivering = self._delivering_radios()
+        now = asyncio.get_running_loop().time()
+        self._states = {
+            radio.index: self._update_liveness(radio, bluez, now, radio.address in delivering)
+            for radio in used
+        }
         for index in self._probes.keys() - self._states.keys():
             self._probes.pop(index).close()
         states = {state.radio.address or Address.ZERO: state for state in self._states.values()}
@@ -109,7 +126,27 @@ class RadioWatch:
             without_le=frozenset(
                 radio.address for radio in shown if radio.address and _lacks_le(radio)
             ),
-            not_set_up=tuple(radio.name for radio in radios if radio.has_failed_set_up),
+            not_set_up=self._not_set_up(radios, bluez, now),
+        )
+
+    def _delivering_radios(self) -> set[Address]:
+        """Return the radios whose devices have delivered data since the previous call."""
+        before = self._last_delivered
+        self._last_delivered = counts = dict(self._delivered())
+        return {radio for radio, count in counts.items() if count > before.get(radio, count)}
+
+    def _not_set_up(
+        self, radios: list[CountedRadio], bluez: State, now: float
+    ) -> tuple[KernelRadio, ...]:
+        """Return the radios whose set-up has failed, except those that may have only just come."""
+        failed = [radio for radio in radios if radio.has_failed_set_up(bluez)]
+        self._failed_since = {
+            radio.index: self._failed_since.get(radio.index, now) for radio in failed
+        }
+        return tuple(
+            radio.without_counters()
+            for radio in failed
+            if not radio.has_answered or now >= self._failed_since[radio.index] + _SHOWN_WITHIN
         )
 
     def _read(self) -> list[CountedRadio]:
@@ -121,21 +158,24 @@ class RadioWatch:
             _log.debug("the kernel does not list its radios: %s", error)
             return []
 
-    def _update_liveness(self, radio: CountedRadio, bluez: State) -> Liveness:
+    def _update_liveness(
+        self, radio: CountedRadio, bluez: State, now: float, has_delivered: bool
+    ) -> Liveness:
         """Return the new record of whether a radio answers, and send it a test command if due."""
-        now = asyncio.get_running_loop().time()
-        fresh = Liveness(radio=radio, silent_since=now)
+        fresh = Liveness(radio=radio, silent_since=now, radio_then=radio)
         before = self._states.get(radio.index, fresh)
         devices = bluez.devices_of(radio.address or Address.ZERO)
         probe = self._probes.get(radio.index)
         try:
-            state = next_liveness(
-                before,
-                radio,
-                now,
+            signs = Signs(
                 is_answered=probe is not None and probe.is_answered(),
+                has_delivered=has_delivered,
                 has_devices=any(device.connected for device in devices),
+                is_connecting=bool(
+                    self._socket and _links.is_connecting(self._socket, radio.index)
+                ),
             )
+            state = next_liveness(before, radio, now, signs)
             if state.probed_at not in (None, before.probed_at):
                 self._probes[radio.index] = probe = probe or Probe(radio.index)
                 probe.send()

@@ -26,6 +26,7 @@ from uinputrelay import Observed
 from ..config import Config
 from ..kinds.adapter import Adapter
 from ..kinds.json_conversion import RawObject
+from ..kinds.reasons import Reason
 from ..kinds.resources import ADAPTERS
 from ..settings import files as settings
 from .containerd import CdiOption, read_cdi
@@ -91,6 +92,8 @@ class Cluster:
     error: str = ""
     # The radios of this node whose Adapter sets `spec.unused`.
     unused: frozenset[Address] = frozenset()
+    # The radios of this node that the operator is resetting or trying to switch on.
+    failing: frozenset[Address] = frozenset()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -174,21 +177,31 @@ async def _cluster(config: Config) -> Cluster | None:
                 node = await api.get(NODES, config.node)
             except NotFound:
                 return Cluster(version=version)
-            return Cluster(version=version, node=node, unused=await _unused(api, config.node))
+            adapters = await _adapters(api, config.node)
+            return Cluster(
+                version=version,
+                node=node,
+                unused=frozenset(adapter.address for adapter in adapters if adapter.spec.unused),
+                failing=frozenset(adapter.address for adapter in adapters if _is_failing(adapter)),
+            )
     except NotConfigured:
         return None
     except ApiError as error:
         return Cluster(error=" ".join(str(error).split()))
 
 
-async def _unused(api: Api, node: str) -> frozenset[Address]:
-    """Return the radios of a node that are marked as unused; empty if that cannot be read."""
+async def _adapters(api: Api, node: str) -> list[Adapter]:
+    """Return the Adapters of a node; empty if they cannot be read."""
     try:
         listed = await api.list(ADAPTERS, field_selector=f"status.node={node}")
     except ApiError:  # doctor also runs before the CRDs are installed
-        return frozenset()
-    adapters = (Adapter.parse(RawObject(raw)) for raw in listed)
-    return frozenset(adapter.address for adapter in adapters if adapter.spec.unused)
+        return []
+    return [Adapter.parse(RawObject(raw)) for raw in listed]
+
+
+def _is_failing(adapter: Adapter) -> bool:
+    reasons = (Reason.ADAPTER_NOT_RESPONDING, Reason.ADAPTER_POWERED_OFF)
+    return any(condition.reason in reasons for condition in adapter.status.conditions)
 
 
 def read_files(config: Config, root: Path) -> NodeFiles:

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from bluezclient import Address, State
 from bluezclient.kernel import KernelRadio
 
-from ..names import FIRMWARE_ADVICE, KERNEL_LOG
+from ..names import KERNEL_LOG
+from ..radio_advice import set_up_advice
 from .facts import Facts
 from .finding import (
     INSTALL,
@@ -120,9 +121,9 @@ def _fault(facts: Facts, radio: KernelRadio | None) -> Finding | None:
         return problem_finding(text, KERNEL_LOG)
     if radio.index in facts.unresponsive:
         text = (
-            f"Radio {radio.name} does not answer commands, so no controller works. The operator"
-            " resets it within a few minutes. If this lasts, unplug it and plug it in again, or"
-            " restart the node. The log of the kernel shows the unanswered commands:"
+            f"Radio {radio.name} does not answer commands, so no controller can connect. The"
+            " operator resets it within a few minutes. If this lasts, unplug it and plug it in"
+            " again, or restart the node. The log of the kernel shows the unanswered commands:"
         )
         return problem_finding(text, KERNEL_LOG)
     addresses = [other.address for other in facts.radio_states.values()]
@@ -136,10 +137,24 @@ def _fault(facts: Facts, radio: KernelRadio | None) -> Finding | None:
             " program. It is one of the programs that this command lists:"
         )
         return problem_finding(text, "sudo lsof | grep -w HCI")
-    if radio.has_failed_set_up or is_unused:
-        text = f"The kernel could not set up radio {radio.name}. {FIRMWARE_ADVICE} This shows why:"
+    if radio.has_failed_set_up(facts.bluez):
+        text = f"The kernel could not set up radio {radio.name}. {set_up_advice(radio)}"
+        return problem_finding(f"{text} This shows why:", KERNEL_LOG)
+    if is_unique and _stays_down(facts, radio):
+        text = (
+            f"Radio {radio.name} is down, and the operator cannot switch it on, so no controller"
+            " works. Unplug it and plug it in again, or restart the node. This shows why:"
+        )
         return problem_finding(text, KERNEL_LOG)
     return None
+
+
+def _stays_down(facts: Facts, radio: KernelRadio) -> bool:
+    """Return whether a radio is down although the operator wants it to be up."""
+    blocked = {block.radio for block in facts.files.blocks or () if block.is_active}
+    if radio.is_up or radio.name in blocked or facts.cluster is None:
+        return False
+    return radio.address in facts.cluster.failing
 
 
 def _is_unknown_to_bluetoothd(facts: Facts, address: Address | None) -> bool:

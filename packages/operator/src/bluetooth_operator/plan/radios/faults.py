@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from bluezclient import Address
 
 from ...kinds.reasons import Reason
-from ...names import FIRMWARE_ADVICE, KERNEL_LOG
+from ...names import KERNEL_LOG
+from ...radio_advice import set_up_advice
 from ...world import World
 from ..actions import TakeDown
 
@@ -31,19 +32,28 @@ def not_responding(world: World, address: Address) -> tuple[Reason, str] | None:
     if radio is None or radio.blocked or address not in world.radio_faults.unresponsive:
         return None
     failure = world.failures.get(TakeDown(address, "").target)
-    repair = f"The operator cannot reset it: {failure}." if failure else "The operator resets it."
+    repair = "The operator resets it. If this lasts,"
+    if failure:
+        repair = f"The operator cannot reset it: {failure}. So"
+    elif world.radio_faults.hangs.get(address, 0) > 1 or not radio.powered:
+        # A reset only sends a command over the same line (drivers/bluetooth/hci_serdev.c).
+        repair = (
+            "The operator resets it, but a reset neither cuts its power nor loads its firmware"
+            " again. If this lasts or returns,"
+        )
     return Reason.ADAPTER_NOT_RESPONDING, (
-        f"The radio does not answer commands, so no device works. {repair} If this lasts, unplug"
-        f" the radio and plug it in again, or restart node {world.node}."
+        f"The radio does not answer commands, so no device works. {repair} unplug the radio and"
+        f" plug it in again, or restart node {world.node}."
     )
 
 
 def not_set_up(world: World) -> str:
     """Return a message that names the radios that the kernel could not set up, or ""."""
-    if not world.radio_faults.not_set_up:
+    sentences = [
+        f"The kernel of node {world.node} could not set up the radio {radio.name}."
+        f" {set_up_advice(radio)}"
+        for radio in world.radio_faults.not_set_up
+    ]
+    if not sentences:
         return ""
-    radios = " and ".join(world.radio_faults.not_set_up)
-    return (
-        f"The kernel of node {world.node} could not set up the radio {radios}. {FIRMWARE_ADVICE}"
-        f' Run "{KERNEL_LOG}" on the node to see the cause.'
-    )
+    return " ".join([*sentences, f'Run "{KERNEL_LOG}" on the node to see the cause.'])

@@ -77,11 +77,14 @@ def _off(world: World, address: Address) -> tuple[Reason, str]:
 
 def removal_problem(world: World, address: Address) -> str:
     """Return the message for a radio that is unplugged, or that the kernel could not set up."""
-    # A radio that the kernel could not set up has no address, so it may or may not be this radio.
     # The reason stays AdapterRemoved, which lets another node serve this radio if it was moved
     # there.
-    if failed := faults.not_set_up(world):
-        return f"Radio {address.dashes} is unplugged or does not work. {failed}"
+    failed = world.radio_faults.not_set_up
+    if any(radio.address == address for radio in failed):
+        return f"Radio {address.dashes} does not work. {faults.not_set_up(world)}"
+    # A radio that has failed before it reported its own address may or may not be this radio.
+    if any(radio.is_unconfigured or not radio.has_answered for radio in failed):
+        return f"Radio {address.dashes} is unplugged or does not work. {faults.not_set_up(world)}"
     message = f"Radio {address.dashes} is not plugged into node {world.node}. Plug it in."
     if world.radios():
         message += (
